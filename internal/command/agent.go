@@ -68,11 +68,11 @@ func runAgent(args []string, _ io.Reader, stdout, stderr io.Writer) int {
 	if err != nil {
 		return failed(stderr, "agent", exitUsage, err)
 	}
-	links := httplink.New(httplink.Config{TLS: o.tls, Principal: o.credential.Principal, Secret: o.credential.Secret})
-	c := &nodes{ended: make(chan error, 1), asked: first, network: links}
+	c := newNodes(1, httplink.Config{TLS: o.tls, Principal: o.credential.Principal, Secret: o.credential.Secret})
+	c.asked = first
 	passHangups()
 	log := o.log
-	a, err := c.join(first, o, links, log)
+	a, err := c.join(first, o, log)
 	if err == nil {
 		log.Info("started", "version", buildVersion(), "agent", a.URL, "work_dir", o.workDir, "masters", o.masters)
 		ready(log, "looks for the master") // the master may be down for a long time
@@ -158,7 +158,7 @@ func masterAddress(text string) (*url.URL, error) {
 }
 
 // join starts the agent.
-func (c *nodes) join(ctx context.Context, o agentOptions, links *httplink.Transport, log *slog.Logger) (*localAgent, error) {
+func (c *nodes) join(ctx context.Context, o agentOptions, log *slog.Logger) (*localAgent, error) {
 	dir, err := filepath.Abs(o.workDir)
 	if err == nil {
 		err = os.MkdirAll(dir, 0o755)
@@ -188,7 +188,7 @@ func (c *nodes) join(ctx context.Context, o agentOptions, links *httplink.Transp
 	if o.credential.Principal != "" { // owns the names with this prefix
 		name = o.credential.Principal + "/" + name
 	}
-	leader, follow := followMasters(o.masters, links, log)
+	leader, follow := followMasters(o.masters, c.network, log)
 	return c.startAgent(ctx, o.clusterConfig, agentConfig{name: msg.Node(name), dir: dir, share: shares[0], lasting: true,
 		limits: func() *process.Limits { return o.openLimits(dir, log) }, observe: logAgent(log, leader)}, listener, follow)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry/filestore"
 	"github.com/proffer-go/proffer/transport/host"
-	"github.com/proffer-go/proffer/transport/inproc"
+	"github.com/proffer-go/proffer/transport/httplink"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
@@ -45,9 +45,7 @@ type clusterConfig struct {
 
 // startCluster starts a cluster and waits until the master knows all agents. It calls warn for problems that do not prevent the start.
 func startCluster(ctx context.Context, cfg clusterConfig, warn func(string)) (*nodes, error) {
-	network := inproc.NewLive(inproc.Config{})
-	c := &nodes{ended: make(chan error, cfg.agents+1), network: network}
-	c.closeLast(network.Close)
+	c := newNodes(cfg.agents+1, httplink.Config{})
 	if err := c.start(ctx, cfg, warn); err != nil {
 		return nil, errors.Join(err, c.stop(ctx))
 	}
@@ -93,7 +91,10 @@ func (c *nodes) start(ctx context.Context, cfg clusterConfig, warn func(string))
 		c.closeLast(store.Close)
 		remembers = append(remembers, host.WithStore(store))
 	}
-	if err := c.startMaster(ctx, cfg, listener, nil, remembers...); err != nil {
+	if err := c.startMaster(ctx, cfg, listener, host.DefaultMaster, remembers...); err != nil {
+		return err
+	}
+	if err := c.awaitLead(ctx); err != nil {
 		return err
 	}
 	for i, s := range shares { // one after the other, so that ids and names have the same order

@@ -161,6 +161,32 @@ func TestMasterRefusesAgents(t *testing.T) {
 	require.NoError(t, master.Wait())
 }
 
+// An agent in a process of its own joins proffer local. Unlike the agents of that process, it needs a rule.
+func TestAgentJoinsLocal(t *testing.T) {
+	dir := t.TempDir()
+	write := func(name, text string) string {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+		return filepath.Join(dir, name)
+	}
+	credentials := write("credentials", "ann a\nbob b\n")
+	local := startLocal(t, "--credentials", credentials, "--acls",
+		write("acls", `{"permissive": false, "register_agents": [{"principals": {"values": ["ann"]}, "agents": {"type": "ANY"}}]}`))
+	args := []string{"agent", "--master", local.master, "--work-dir", filepath.Join(dir, "agent"), "--listen", "127.0.0.1:0",
+		"--resources", "cpus:1;mem:256;disk:100", "--master-credentials"}
+
+	refused, log := startLogging(t, append(args, write("bob", "bob b\n"))...)
+	require.Contains(t, lineWith(t, log, "refused by the master"), "register_agents")
+	require.NoError(t, refused.Process.Signal(syscall.SIGTERM))
+	require.NoError(t, refused.Wait())
+
+	agent, words := startDaemon(t, append(args, credentials)...)
+	_, text := postJSON(t, local.master+"/api/v1", `{"type":"GET_AGENTS"}`, func(r *http.Request) { r.SetBasicAuth("ann", "a") })
+	require.Contains(t, text, words[1])
+	require.Contains(t, text, local.agents[0][0])
+	agent.finish(t)
+	local.end(t, syscall.SIGTERM)
+}
+
 // A master whose registry another one has waits, and leads when the other has ended.
 func TestStandby(t *testing.T) {
 	registry := filepath.Join(t.TempDir(), "registry")

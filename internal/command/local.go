@@ -16,7 +16,7 @@ import (
 const localUsage = `usage: proffer local [flags]
 
 Runs a cluster on this machine: a master and agents in one process. They serve the HTTP API of Mesos and run tasks as processes. When
-the cluster is ready, it prints the master's address, then the id and address of each agent.
+the cluster is ready, it prints the master's address, then the id and address of each agent. More agents can join it (proffer agent).
 
 An interrupt, SIGTERM or closing the terminal ends the cluster and all its tasks within 10 s; a second one kills them at once. On
 Linux this includes processes that have left their task's process group; on other systems they go on.
@@ -115,7 +115,7 @@ func localFlags(args []string, help, stderr io.Writer) (cfg clusterConfig, err e
 	}
 	if rules := cfg.authorize; rules != nil {
 		cfg.authorize = func(r master.Request) error {
-			if r.Action == master.RegisterAgent { // the agents of this cluster are its own, and need no rule
+			if r.Action == master.RegisterAgent && r.Principal == "" { // only agents of this process have no principal; they need no rule
 				return nil
 			}
 			return rules(r)

@@ -105,9 +105,8 @@ func masterFlags(args []string, help, stderr io.Writer) (o masterOptions, err er
 
 // serve serves one master until it is told to end, or resigns. led is false if it never led.
 func (o *masterOptions) serve(ctx, atOnce context.Context, stdout io.Writer, log *slog.Logger) (led bool, err error) {
-	links := httplink.New(httplink.Config{})
-	c := &nodes{ended: make(chan error, 1), network: links, leads: make(chan struct{})}
-	err = o.start(ctx, c, links, log)
+	c := newNodes(1, httplink.Config{})
+	err = o.start(ctx, c, log)
 	if err == nil {
 		err = c.awaitLead(ctx)
 	}
@@ -124,7 +123,7 @@ func (o *masterOptions) serve(ctx, atOnce context.Context, stdout io.Writer, log
 }
 
 // start opens the registry, waits for it if necessary, and starts the master.
-func (o *masterOptions) start(ctx context.Context, c *nodes, links *httplink.Transport, log *slog.Logger) error {
+func (o *masterOptions) start(ctx context.Context, c *nodes, log *slog.Logger) error {
 	remembers := []host.Option{host.Observe(logMaster(log))}
 	if o.shared == nil {
 		store, err := openRegistry(ctx, o.registry, log)
@@ -149,10 +148,7 @@ func (o *masterOptions) start(ctx context.Context, c *nodes, links *httplink.Tra
 			return err
 		}
 	}
-	beside := func(api http.Handler) http.Handler {
-		return c.withLinks(api, links, self, len(o.access.Credentials) > 0)
-	}
-	return c.startMaster(ctx, o.clusterConfig, listener, beside, append(remembers, host.As(self))...)
+	return c.startMaster(ctx, o.clusterConfig, listener, self, remembers...)
 }
 
 // awaitLead waits until the master has read its registry and leads. If the master cannot, it ends by itself.
@@ -197,14 +193,14 @@ func openRegistry(ctx context.Context, dir string, log *slog.Logger) (*filestore
 // dialPatience is how long an agent that dials waits until the master has read its registry.
 const dialPatience = 5 * time.Second
 
-// withLinks adds links to the master and the name of the leader to the master's HTTP API. The master is the only node here, so agents may
+// withLinks adds links to the master and the name of the leader to the master's HTTP API. Every link goes to the master, so agents may
 // dial it by any address of this machine.
-func (c *nodes) withLinks(api http.Handler, links *httplink.Transport, self msg.Node, authenticated bool) http.Handler {
+func (c *nodes) withLinks(api http.Handler, self msg.Node, authenticated bool) http.Handler {
 	var principal func(*http.Request) string
 	if authenticated {
 		principal = func(r *http.Request) string { return mesosv1.Principal(r.Context()) }
 	}
-	accept := links.Handler(principal)
+	accept := c.network.Handler(principal)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case httplink.LeaderPath:

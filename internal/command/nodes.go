@@ -21,7 +21,6 @@ import (
 	"github.com/proffer-go/proffer/offer/agent/process"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
-	"github.com/proffer-go/proffer/transport"
 	"github.com/proffer-go/proffer/transport/console"
 	"github.com/proffer-go/proffer/transport/host"
 	"github.com/proffer-go/proffer/transport/httplink"
@@ -34,7 +33,7 @@ type nodes struct {
 	agents []*localAgent
 
 	ended   chan error // an unexpected end of a node
-	network transport.Transport
+	network *httplink.Transport
 	master  *host.MasterNode
 	address string          // host:port of a master for other machines; "": the address that a request came to
 	leader  httplink.Leader // the leader, as far as the master knows it
@@ -44,6 +43,11 @@ type nodes struct {
 
 	// asked ends when this program is asked to end. If the cause is errInterrupted, all tasks end, too. nil: they always end.
 	asked context.Context
+}
+
+// newNodes prepares for count nodes.
+func newNodes(count int, links httplink.Config) *nodes {
+	return &nodes{ended: make(chan error, count), network: httplink.New(links), leads: make(chan struct{})}
 }
 
 type localAgent struct {
@@ -56,8 +60,8 @@ type localAgent struct {
 	registered chan struct{} // closed when the master knows the agent
 }
 
-// startMaster starts a master and serves its HTTP API on l. If beside is not nil, it can add handlers.
-func (c *nodes) startMaster(ctx context.Context, cfg clusterConfig, l *net.TCPListener, beside func(http.Handler) http.Handler, opts ...host.Option) error {
+// startMaster starts a master with the name self. It serves the HTTP API, the page and the links of agents on l.
+func (c *nodes) startMaster(ctx context.Context, cfg clusterConfig, l *net.TCPListener, self msg.Node, opts ...host.Option) error {
 	// With Mesos's own rules clients of Mesos get the behaviour that they expect, and offers stay valid while a user types.
 	config := master.Config{Version: mesosVersion, Allocator: offer.Config{Rules: offer.StrictDRF()}, Authorize: cfg.authorize}
 	var node atomic.Pointer[host.MasterNode]
@@ -73,7 +77,7 @@ func (c *nodes) startMaster(ctx context.Context, cfg clusterConfig, l *net.TCPLi
 			return node.Load().Follow(ctx, principal, queue, first, next)
 		},
 	})
-	n, err := host.OpenMaster(ctx, server, config, opts...)
+	n, err := host.OpenMaster(ctx, server, config, append(opts, host.As(self))...)
 	if err != nil {
 		return err
 	}
@@ -82,10 +86,7 @@ func (c *nodes) startMaster(ctx context.Context, cfg clusterConfig, l *net.TCPLi
 	c.run("the master", func() error { return n.Run(context.Background()) })
 	page := console.New(n, server, console.Options{MayRead: mayRead(cfg.authorize, c.userOf)})
 	c.closeLast(page.Close)
-	var served http.Handler = page
-	if beside != nil {
-		served = beside(page)
-	}
+	served := c.withLinks(page, self, len(cfg.access.Credentials) > 0)
 	c.URL = cfg.url(cmp.Or(c.address, cfg.address(l)))
 	c.serve(cfg.certificate.listen(l), cfg.access.Protect(served))
 	return nil

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"net"
 	"os"
 	"slices"
@@ -47,18 +46,6 @@ func (f flags) access(cfg *clusterConfig, address, usage string) (read func() er
 			cfg.name = host
 		}
 		return err
-	}
-}
-
-// maxOutput adds the flag that limits the output of tasks. After parse, read checks it and completes cfg.
-func (f flags) maxOutput(cfg *clusterConfig) (read func() error) {
-	mib := f.Int64("max-output", 100, "largest size in `MIB` of a task's files stdout and stderr. A full file is renamed to stdout.1 or stderr.1, which replaces the previous one. 0: no limit")
-	return func() error {
-		if *mib < 0 || *mib > math.MaxInt64>>20 {
-			return fmt.Errorf("--max-output %d: want a number of MiB, or 0 for no limit", *mib)
-		}
-		cfg.maxOutput = *mib << 20
-		return nil
 	}
 }
 

@@ -97,7 +97,7 @@ func agentFlags(args []string, help, stderr io.Writer) (o agentOptions, err erro
 	f.StringVar(&o.resources, "resources", "", "`RESOURCES` of the agent, such as cpus:4;mem:1024. Missing ones are detected")
 	f.StringVar(&o.attributes, "attributes", "", "`ATTRIBUTES` of the agent, such as rack:abc;level:10")
 	access := f.access(&o.clusterConfig, "127.0.0.1:5051", "`HOST:PORT` of the agent's API, which also serves the files of tasks")
-	output := f.maxOutput(&o.clusterConfig)
+	sandboxes := f.sandboxes(&o.clusterConfig)
 	f.BoolVar(&o.limits, "limits", true, "limit tasks to their own cpus and mem, if this system can do it")
 	if err := f.parseSettings(args, agentUsage, help, stderr); err != nil {
 		return o, err
@@ -118,7 +118,7 @@ func agentFlags(args []string, help, stderr io.Writer) (o agentOptions, err erro
 	if o.tls, err = authorities(urls[0]); err != nil {
 		return o, err
 	}
-	if err := errors.Join(output(), access()); err != nil {
+	if err := errors.Join(sandboxes(), access()); err != nil {
 		return o, err
 	}
 	known := o.access.Credentials

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry/filestore"
@@ -34,8 +35,10 @@ type clusterConfig struct {
 	listen                *net.TCPAddr // of the master; agents take the ports after it, or any if they are taken
 	agents                int
 	resources, attributes string
-	workDir               string // "": a temporary one, which is removed at the end
-	maxOutput             int64  // bytes: process.Options.MaxOutput
+	workDir               string        // "": a temporary one, which is removed at the end
+	maxOutput             int64         // bytes: process.Options.MaxOutput
+	keepSandboxes         time.Duration // 0: a week
+	rules                 offer.Rules
 	access                mesosv1.Access
 	certificate           *certificate // nil: plain HTTP
 	name                  string       // of this machine, as its certificate has it; "": the system's

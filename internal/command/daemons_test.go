@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -187,6 +188,26 @@ func TestAgentJoinsLocal(t *testing.T) {
 	local.end(t, syscall.SIGTERM)
 }
 
+// A master decides by Proffer's own rules unless --offer-rules names those of Mesos. Only its own rules offer nothing from an agent that has
+// too little memory for any task.
+//
+// docs/allocator.md §8
+func TestOfferRules(t *testing.T) {
+	for flags, want := range map[string]bool{"": false, "--offer-rules mesos": true} {
+		dir := t.TempDir()
+		master, words := startDaemon(t, append([]string{"master", "--registry", dir + "/registry"}, strings.Fields(flags)...)...)
+		small, ids := startDaemon(t, "agent", "--master", words[1], "--work-dir", dir+"/small", "--resources", "cpus:1;mem:1;disk:100")
+		large, _ := startDaemon(t, "agent", "--master", words[1], "--work-dir", dir+"/large", "--resources", "cpus:1;mem:64;disk:100")
+		l := subscribe(t, words[1])
+		first := l.offer(t)
+		offered := slices.ContainsFunc(append(l.offers, first), func(o msg.Offer) bool { return string(o.Agent) == ids[1] })
+		require.Equal(t, want, offered, flags)
+		for _, s := range []*server{small, large, master} {
+			s.finish(t)
+		}
+	}
+}
+
 // A master whose registry another one has waits, and leads when the other has ended.
 func TestStandby(t *testing.T) {
 	registry := filepath.Join(t.TempDir(), "registry")
@@ -211,6 +232,9 @@ func TestDaemonsRefuse(t *testing.T) {
 		"master --registry disk://127.0.0.1:1/proffer":                        "unknown kind of registry disk://; want a directory",
 		"master --registry " + dir + " --advertise :1":                        `--advertise ":1": want HOST:PORT`,
 		"agent --work-dir " + dir + " --master http://a:1,https://b:1":        "all masters must be alike",
+		"master --registry " + dir + " --offer-rules fair":                    `--offer-rules "fair": want v1 or mesos`,
+		"agent --master http://127.0.0.1:1 --work-dir x --keep-sandboxes 7d":  "want minutes or hours",
+		"agent --master http://127.0.0.1:1 --work-dir x --keep-sandboxes 0":   "at least 1m",
 		"agent --master http://127.0.0.1:1":                                   "name a directory with --work-dir DIR",
 		"agent --work-dir " + dir:                                             "--master: want http://HOST:PORT",
 		"agent --work-dir " + dir + " --master 127.0.0.1:5050":                "--master: want http://HOST:PORT",

@@ -100,7 +100,8 @@ func localFlags(args []string, help, stderr io.Writer) (cfg clusterConfig, err e
 	f.StringVar(&cfg.attributes, "attributes", "", "`ATTRIBUTES` of each agent, such as rack:abc;level:10")
 	f.StringVar(&cfg.workDir, "work-dir", "", "`DIR` for sandboxes, volumes and the cluster's state. With it, ids, reservations and volumes survive a restart (default: a temporary directory)")
 	access := f.access(&cfg, "127.0.0.1:5050", "`HOST:PORT` of the master; agents take the ports after it, or free ones")
-	output := f.maxOutput(&cfg)
+	sandboxes := f.sandboxes(&cfg)
+	offerRules := f.offerRules(&cfg, "mesos") // with these rules an offer stays valid while a user types
 	if err := f.parseSettings(args, localUsage, help, stderr); err != nil {
 		return cfg, err
 	}
@@ -110,7 +111,7 @@ func localFlags(args []string, help, stderr io.Writer) (cfg clusterConfig, err e
 	case cfg.agents < 1 || cfg.agents > maxAgents:
 		return cfg, fmt.Errorf("--agents %d: want 1 to %d", cfg.agents, maxAgents)
 	}
-	if err := errors.Join(output(), access()); err != nil {
+	if err := errors.Join(sandboxes(), offerRules(), access()); err != nil {
 		return cfg, err
 	}
 	if rules := cfg.authorize; rules != nil {

@@ -83,6 +83,7 @@ func masterFlags(args []string, help, stderr io.Writer) (o masterOptions, err er
 	f.StringVar(&o.registry, "registry", "", "`REGISTRY` for the state of the masters: a directory, which is created if it is missing"+registryForms())
 	f.StringVar(&o.advertise, "advertise", "", "`HOST:PORT` at which agents, frameworks and other masters reach this master (default: the address of --listen)")
 	access := f.access(&o.clusterConfig, "127.0.0.1:5050", "`HOST:PORT` for agents, frameworks and operators")
+	offerRules := f.offerRules(&o.clusterConfig, "v1")
 	open := f.registries()
 	if err := f.parseSettings(args, masterUsage, help, stderr); err != nil {
 		return o, err
@@ -96,7 +97,7 @@ func masterFlags(args []string, help, stderr io.Writer) (o masterOptions, err er
 	if host, port, err := net.SplitHostPort(o.advertise); o.advertise != "" && (err != nil || host == "" || port == "") {
 		return o, fmt.Errorf("--advertise %q: want HOST:PORT, such as 10.0.0.1:5050", o.advertise)
 	}
-	if err := access(); err != nil {
+	if err := errors.Join(offerRules(), access()); err != nil {
 		return o, err
 	}
 	o.open, err = open(o.registry, o.access.Insecure)

@@ -62,8 +62,7 @@ type localAgent struct {
 
 // startMaster starts a master with the name self. It serves the HTTP API, the page and the links of agents on l.
 func (c *nodes) startMaster(ctx context.Context, cfg clusterConfig, l *net.TCPListener, self msg.Node, opts ...host.Option) error {
-	// With Mesos's own rules clients of Mesos get the behaviour that they expect, and offers stay valid while a user types.
-	config := master.Config{Version: mesosVersion, Allocator: offer.Config{Rules: offer.StrictDRF()}, Authorize: cfg.authorize}
+	config := master.Config{Version: mesosVersion, Allocator: offer.Config{Rules: cfg.rules}, Authorize: cfg.authorize}
 	var node atomic.Pointer[host.MasterNode]
 	server := mesosv1.Wrap(c.network, mesosv1.Options{
 		Leading: func() bool { n := node.Load(); return n != nil && n.Leading() },
@@ -126,7 +125,7 @@ func (c *nodes) startAgent(ctx context.Context, cfg clusterConfig, one agentConf
 		return nil, err
 	}
 	known := sync.OnceFunc(func() { close(a.registered) })
-	opts = append(opts, host.WithLauncher(a.launcher), host.Observe(func(o host.Observation) {
+	opts = append(opts, host.WithLauncher(a.launcher), host.WithSandboxAge(cfg.keepSandboxes), host.Observe(func(o host.Observation) {
 		if one.observe != nil {
 			one.observe(o)
 		}

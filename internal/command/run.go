@@ -17,6 +17,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/transport/mesosv1"
@@ -96,7 +97,7 @@ func (s *shared) Write(p []byte) (int, error) {
 // ownCluster starts a temporary cluster that only this command can use.
 func (o *runOptions) ownCluster(ctx context.Context, warn func(string)) (*nodes, error) {
 	o.credential = mesosv1.Credential{Principal: "run", Secret: rand.Text()}
-	return startCluster(ctx, clusterConfig{listen: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}, agents: 1,
+	return startCluster(ctx, clusterConfig{listen: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}, agents: 1, rules: offer.StrictDRF(),
 		access: mesosv1.Access{Credentials: []mesosv1.Credential{o.credential}}}, warn)
 }
 

@@ -109,7 +109,8 @@ func Woken(f func(self msg.Node)) Option { return func(o *options) { o.woken = f
 func WithVolumes(v Volumes) Option { return func(o *options) { o.volumes = v } }
 
 // WithSandboxAge sets how long the directory of an executor's run is kept after its end. The default is 7 days; negative means
-// forever. It works for live agents that have a WorkDir and use Directories. They check every hour.
+// forever. It works for live agents that have a WorkDir and use Directories. They check every hour; for a short time more often, up to
+// once a minute.
 func WithSandboxAge(d time.Duration) Option { return func(o *options) { o.sandboxAge = d } }
 
 // WithLauncher sets the launcher of an agent's executors, in place of registered functions. The node closes it when it has ended,

@@ -35,9 +35,10 @@ func (n *AgentNode) sweepSandboxes() {
 	}
 }
 
-// watch sweeps regularly until the node has ended.
+// watch sweeps regularly until the node has ended. The end of a run is known only to within one interval, so the interval is a small
+// part of the age.
 func (s *sandboxes) watch() {
-	for wait := firstSweep; ; wait = max(firstSweep, min(sweepInterval, s.age)) {
+	for wait := firstSweep; ; wait = max(firstSweep, min(sweepInterval, s.age/10)) {
 		select {
 		case <-s.n.gone:
 			return

@@ -70,7 +70,7 @@ func TestOldSandboxesAreRemoved(t *testing.T) {
 				require.True(t, exists(runs), "it lives")
 
 				require.NoError(t, cell.m.Operate(ctx, "", msg.TeardownFramework{Framework: f}))
-				time.Sleep(30 * time.Minute)
+				time.Sleep(100 * time.Minute)
 				require.True(t, exists(runs))
 				time.Sleep(3 * time.Hour)
 				require.Equal(t, c.ended, !exists(runs))

@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -21,6 +22,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
@@ -48,8 +50,10 @@ func (h hostile) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 	}
 	line := strings.Repeat("x", 1023) + "\n"
 	go func() {
-		for range 50 << 10 {
-			_, _ = io.WriteString(os.Stdout, line)
+		mib := strings.Repeat(line, 1024)
+		count, _ := strconv.Atoi(string(t.Data))
+		for range count {
+			_, _ = io.WriteString(os.Stdout, mib)
 		}
 		_ = os.WriteFile(filepath.Join(h.dir, "filled"), nil, 0o600)
 	}()
@@ -99,7 +103,8 @@ func TestHostileExecutor(t *testing.T) {
 	resources := resource.MustParse("cpus:0.1;mem:32")
 	good := msg.TaskInfo{ID: "good", Name: "good", Agent: o.Agent, Resources: resources,
 		Command: &msg.CommandInfo{Value: "until test -e " + c.dir + "/end; do sleep 0.05; done", Shell: true}}
-	bad := msg.TaskInfo{ID: "bad", Name: "bad", Agent: o.Agent, Resources: resources,
+	bad := msg.TaskInfo{ID: "bad", Name: "bad", Agent: o.Agent, Resources: resource.MustParse("cpus:1;mem:512"),
+		Data:     []byte(strconv.Itoa(long.Or(t, 1024, 50))), // MiB of output
 		Executor: &msg.ExecutorInfo{ID: "bad", ShutdownGrace: 100 * time.Millisecond, Command: &msg.CommandInfo{Value: os.Args[0], Env: []msg.EnvVar{{Name: asHostile, Value: c.dir}}}}}
 	c.accept(t, o, msg.Launch(good, bad))
 	c.until(t, func() bool {
@@ -118,7 +123,7 @@ func TestHostileExecutor(t *testing.T) {
 		if len(done) == 3 && time.Since(begun) > 2*time.Second {
 			break
 		}
-		require.Less(t, time.Since(begun), time.Minute)
+		require.Less(t, time.Since(begun), 3*time.Minute)
 		asked := time.Now()
 		status, text := postJSON(t, c.url+"/api/v1", `{"type":"GET_EXECUTORS"}`, func(r *http.Request) { r.SetBasicAuth("ann", "a") })
 		require.Equal(t, http.StatusOK, status, text)
@@ -130,6 +135,16 @@ func TestHostileExecutor(t *testing.T) {
 	refused, err := os.ReadFile(filepath.Join(c.dir, "claimed"))
 	require.NoError(t, err)
 	require.Equal(t, "403 Forbidden", string(refused))
+	outputs, err := filepath.Glob(filepath.Join(c.dir, "agent/frameworks/*/executors/bad/runs/*/stdout*"))
+	require.NoError(t, err)
+	require.NotEmpty(t, outputs)
+	var kept int64
+	for _, file := range outputs {
+		if info, err := os.Stat(file); err == nil {
+			kept += info.Size()
+		}
+	}
+	require.LessOrEqual(t, kept, int64(200<<20), "twice --max-output")
 	var pids []int
 	for i := range 10 {
 		pids = append(pids, pidIn(t, filepath.Join(c.dir, fmt.Sprint("left", i))))

@@ -3,6 +3,7 @@
 package command
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -18,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/long"
@@ -25,7 +27,7 @@ import (
 )
 
 var (
-	kills     = flag.Int("kills", 20, "how many processes TestKills kills")
+	kills     = flag.Int("kills", 0, "how many processes TestKills kills (default: 20, or 200 with PROFFER_TESTS=long-and-more)")
 	killsSeed = flag.Uint64("kills.seed", 1, "seed of TestKills")
 )
 
@@ -109,10 +111,11 @@ func freePort(t *testing.T, random *rand.Rand) string {
 }
 
 // docs/failures.md §1: master, agent, scheduler and executors are killed at random moments. Every task is accounted for, those that nobody
-// killed run to their end and the scheduler hears how they ended, and nothing is left over.
+// killed run to their end and the scheduler hears how they ended, and no process and no sandbox is left.
 func TestKills(t *testing.T) {
 	long.Only(t, "kills processes of a cluster, and waits until it has recovered")
-	t.Logf("repeat it with -kills %d -kills.seed %d", *kills, *killsSeed)
+	count := cmp.Or(*kills, long.OrMore(t, 200, 20))
+	t.Logf("repeat it with -kills %d -kills.seed %d", count, *killsSeed)
 	random := rand.New(rand.NewPCG(*killsSeed, 0))
 	ports := rand.New(rand.NewPCG(uint64(os.Getpid()), 0))
 	dir, err := filepath.EvalSymlinks(t.TempDir())
@@ -121,7 +124,7 @@ func TestKills(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "master"), []byte("http://"+at), 0o600))
 	master := &daemon{args: []string{"master", "--registry", filepath.Join(dir, "registry"), "--listen", at}, env: asProffer + "=1", log: filepath.Join(dir, "master.log")}
 	agent := &daemon{args: []string{"agent", "--master", "http://" + at, "--work-dir", work, "--listen", freePort(t, ports),
-		"--resources", "cpus:8;mem:4096;disk:1000"}, env: asProffer + "=1", log: filepath.Join(dir, "agent.log")}
+		"--resources", "cpus:8;mem:4096;disk:1000", "--keep-sandboxes", "1m"}, env: asProffer + "=1", log: filepath.Join(dir, "agent.log")}
 	scheduler := &daemon{env: asScheduler + "=" + dir, log: filepath.Join(dir, "scheduler.log")}
 	t.Cleanup(func() { // if the test failed: tasks outlive their agent
 		for pid, sandbox := range inSandboxes(work) {
@@ -145,7 +148,7 @@ func TestKills(t *testing.T) {
 	require.Eventually(t, func() bool { return len(inSandboxes(work)) > 0 }, 30*time.Second, 10*time.Millisecond, "no task runs")
 
 	killed := map[string]bool{} // tasks whose executor was
-	for range *kills {
+	for range count {
 		time.Sleep(time.Duration(random.IntN(3000)) * time.Millisecond)
 		if victim := random.IntN(4); victim < 3 {
 			daemons[victim].end(t, syscall.SIGKILL)
@@ -165,13 +168,14 @@ func TestKills(t *testing.T) {
 
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "stop"), nil, 0o600))
 	var a accounts
-	require.Eventually(t, func() bool {
+	for late := time.Now().Add(3 * time.Minute); time.Now().Before(late); time.Sleep(100 * time.Millisecond) {
 		for _, d := range daemons {
 			d.keep(t)
 		}
-		a = account(dir, killed)
-		return len(a.open) == 0
-	}, time.Minute, 100*time.Millisecond)
+		if a = account(dir, killed); len(a.open) == 0 {
+			break
+		}
+	}
 	require.Empty(t, a.open, "not accounted for")
 	require.Empty(t, a.wrong)
 	t.Logf("%d tasks: %v", a.all, a.states)
@@ -180,20 +184,16 @@ func TestKills(t *testing.T) {
 	agent.end(t, syscall.SIGKILL)
 	clean, lines := startProffer(t, agent.args...) // it finds what the others have left
 	require.True(t, lines.Scan(), "the agent does not start again")
+	require.EventuallyWithT(t, func(t *assert.CollectT) {
+		require.Empty(t, inSandboxes(work), "processes are left")
+		for _, dir := range []string{"containers", "frameworks"} {
+			left, err := os.ReadDir(filepath.Join(work, dir))
+			require.NoError(t, err)
+			require.Empty(t, left, dir)
+		}
+	}, 4*time.Minute, 500*time.Millisecond)
 	clean.finish(t)
 	master.end(t, syscall.SIGTERM)
-	require.Eventually(t, func() bool { return len(inSandboxes(work)) == 0 }, time.Minute, 10*time.Millisecond, "processes are left")
-	left, err := os.ReadDir(filepath.Join(work, "containers"))
-	require.NoError(t, err)
-	require.Empty(t, left)
-	sandboxes, err := filepath.Glob(filepath.Join(work, "frameworks/*/executors/*"))
-	require.NoError(t, err)
-	for _, s := range sandboxes {
-		for _, task := range tasksIn(s) {
-			_, err := strconv.Atoi(task)
-			require.True(t, err == nil || task == "own" || task == "group", "%s is no sandbox of a task", s)
-		}
-	}
 }
 
 // accounts is what became of the tasks.

@@ -197,6 +197,9 @@ func (l *scheduler) until(t *testing.T, enough func() bool) {
 		if o, ok := m.(msg.Offers); ok {
 			l.offers = append(l.offers, o.Offers...)
 		}
+		if r, ok := m.(msg.Rescind); ok {
+			l.offers = slices.DeleteFunc(l.offers, func(o msg.Offer) bool { return o.ID == r.Offer })
+		}
 		if u, ok := m.(msg.Update); ok {
 			l.states[u.Status.Task] = u.Status
 			if u.Status.UUID.IsZero() { // the master's own word

@@ -36,7 +36,7 @@ func startLasting(t *testing.T) *lastingCluster {
 		"--resources", "cpus:4;mem:1024;disk:100"}}
 	c.start(t)
 	info := msg.FrameworkInfo{Name: "lasting", User: "nobody", Roles: []role.Name{"dev"}, Checkpoint: true, FailoverTimeout: time.Hour,
-		Capabilities: msg.Capabilities{MultiRole: true, ReservationRefinement: true, PartitionAware: true}}
+		Capabilities: msg.Capabilities{MultiRole: true, ReservationRefinement: true, PartitionAware: true, SharedResources: true}}
 	stream, err := (&mesosv1.Client{URL: words[1], User: "ann", Password: "a"}).Subscribe(t.Context(), msg.Subscribe{Framework: info})
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = stream.Close() })

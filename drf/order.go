@@ -104,6 +104,48 @@ func (s *Sorter) delist(id int32) {
 	}
 }
 
+// charge changes the holdings of a node and its ancestors. A service also changes their places among equal shares.
+func (s *Sorter) charge(id int32, add, sub *Vec, service bool) {
+	place := uint64(1)
+	if service {
+		s.clock++
+		if s.tie != Count {
+			place = s.clock
+		}
+	}
+	s.unsettle(id)
+	for ; id != none; id = s.nodes[id].parent {
+		n := s.mut(id)
+		if sub != &nothing {
+			n.held.Sub(sub)
+		}
+		if add != &nothing {
+			n.held.Add(add)
+		}
+		if service {
+			s.servedNow(n, place)
+		}
+		s.rekeyLater(id)
+	}
+}
+
+// serve changes the service counts of a node and its ancestors, but not their holdings.
+func (s *Sorter) serve(id int32, place uint64) {
+	for ; id != none; id = s.nodes[id].parent {
+		s.servedNow(s.mut(id), place)
+		s.rekeyLater(id)
+	}
+}
+
+// servedNow sets the time of the last service, or with Count adds to the number of services.
+func (s *Sorter) servedNow(n *node, place uint64) {
+	if s.tie == Count {
+		n.served += place
+	} else {
+		n.served = place
+	}
+}
+
 // rekeyLater has the next order bring the key of a node up to date: however often it changes between two orders, it is
 // moved once. A level of older totals is left for rekey.
 func (s *Sorter) rekeyLater(id int32) {

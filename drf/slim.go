@@ -57,6 +57,15 @@ func (s *Slim) Sub(d *Vec) {
 	}
 }
 
+// AddSigned calls Add, or Sub if sign is negative.
+func (s *Slim) AddSigned(d *Vec, sign int) {
+	if sign < 0 {
+		s.Sub(d)
+		return
+	}
+	s.Add(d)
+}
+
 // IsZero reports whether every quantity is 0.
 func (s *Slim) IsZero() bool { return s.n == [slim]int64{} && (s.rest == nil || s.rest.IsZero()) }
 

@@ -34,6 +34,27 @@ func (s Set) Drop(i int32) {
 	}
 }
 
+// Select sets s to the numbers of from that are in every set of only, and in no set of not. It returns how many they are. A nil set in
+// only excludes nothing.
+func (s *Set) Select(from Set, only, not []Set) int {
+	kept := append((*s)[:0], from...)
+	for _, t := range only {
+		if t != nil {
+			kept = kept[:min(len(kept), len(t))]
+			for w := range kept {
+				kept[w] &= t[w]
+			}
+		}
+	}
+	for _, t := range not {
+		for w := range min(len(kept), len(t)) {
+			kept[w] &^= t[w]
+		}
+	}
+	*s = kept
+	return kept.Len()
+}
+
 // Len counts the numbers in s.
 func (s Set) Len() (n int) {
 	for _, word := range s {

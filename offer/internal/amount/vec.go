@@ -24,15 +24,6 @@ func Add(v, d *Vec, sign int) {
 	v.Add(d)
 }
 
-// AddSlim is like Add, for a Slim.
-func AddSlim(s *Slim, d *Vec, sign int) {
-	if sign < 0 {
-		s.Sub(d)
-		return
-	}
-	s.Add(d)
-}
-
 // Less returns a − b for each name, at least 0.
 func Less(a, b *Vec) Vec {
 	d := a.Clone()

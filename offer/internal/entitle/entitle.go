@@ -132,7 +132,7 @@ func (t *Tree) Set(n int32, guaranteed resource.Quantities, limits resource.Limi
 // Consume adds sign times v to the offered and allocated resources of role n. v has only unreserved, non-revocable scalars.
 func (t *Tree) Consume(n int32, v *amount.Vec, sign int) {
 	for up := n; up != 0; up = t.roles[up].up {
-		amount.AddSlim(&t.roles[up].open, v, sign)
+		t.roles[up].open.AddSigned(v, sign)
 	}
 	if t.Count > 0 {
 		t.renew(n)

@@ -1,37 +1,40 @@
 package next
 
 import (
-	"math/bits"
 	"slices"
 
 	"github.com/proffer-go/proffer/drf"
 	"github.com/proffer-go/proffer/offer/internal/amount"
 )
 
-// Who says whom to ask about an agent.
+// Who selects the candidates for an agent among the listed clients.
 type Who struct {
-	Only       [2]amount.Set      // of the listed clients only those in both of these; nil: all
-	Not        [3]amount.Set      // and in none of these
-	Open       func(n int32) bool // whether to ask the clients of role n; nil: those of all roles
+	Only       [2]amount.Set      // a candidate is in both sets; a nil set excludes nobody
+	Not        [3]amount.Set      // a candidate is in none of these
+	Open       func(n int32) bool // whether to ask the clients of role n; nil: ask those of all roles
 	Run, Agent uint64             // for orders that draw lots
 }
 
-// Ask calls ask for listed clients, first the one that is next, until it returns false. It may be called inside ask.
+// Ask calls ask for each candidate, in the order of their shares, until it returns false. ask may call Ask again. The result is true if
+// w.Open was called for every role with a listed client, and returned false each time.
 //
-// This is the only place that decides who is next. With thousands of clients most are known to take nothing: if few are left,
-// those are put in order by themselves, else the orders of roles and of the clients in each are read as far as it takes. shut:
-// w.Open was asked about every role with a listed client, and was false.
+// This is the only place that decides who is next. In a large cluster most clients are known to take nothing. If few candidates are
+// left, Ask sorts just these. Otherwise it walks the order of roles, and the order of clients in each role.
 func (o *Order) Ask(w *Who, ask func(c int32) (more bool)) (shut bool) {
 	r := o.reader()
 	r.who, r.ask, r.more, r.shut = w, ask, true, false
-	if o.rules.Foreign { // it cannot compare two, and must not be read again while it is read
+	if o.rules.Foreign { // a user's order must not be read again during a walk, so the walk only collects
 		r.ask = func(c int32) bool { r.few = append(r.few, c); return true }
 	}
-	if !r.pick() {
-		r.shut, r.few, r.about = !o.rules.Foreign, r.few[:0], r.about[:0]
-		for i, listed := range o.listed {
-			r.about = append(r.about, w.about(i, listed))
+	if count := r.candidates.Select(o.listed, w.Only[:], w.Not[:]); o.sortsDirectly(w, count) {
+		for c := range r.candidates.All() {
+			r.few = append(r.few, c)
 		}
+		if count > 1 {
+			slices.SortFunc(r.few, o.compare)
+		}
+	} else {
+		r.shut = !o.rules.Foreign
 		o.byRole.BeginAgent(w.Run, w.Agent)
 		o.byRole.Ascend(r.onRole)
 	}
@@ -45,14 +48,28 @@ func (o *Order) Ask(w *Who, ask func(c int32) (more bool)) (shut bool) {
 	return r.shut
 }
 
-// reader is what one Ask needs. Its functions are made once, as a run asks about many agents.
+// fewClients is the most candidates that Ask sorts directly.
+const fewClients = 16
+
+// sortsDirectly reports whether sorting count candidates is better than walking the orders.
+func (o *Order) sortsDirectly(w *Who, count int) bool {
+	switch {
+	case o.rules.Foreign: // a user's order cannot compare two clients
+		return false
+	case len(o.clients) <= fewClients: // the walk is fast, and it finds out whether all roles are shut
+		return count <= 1 && w.Open == nil
+	}
+	return count <= fewClients
+}
+
+// reader has the state of one Ask. It is reused, because a run asks about many agents.
 type reader struct {
 	o                *Order
 	who              *Who
 	ask              func(c int32) bool
 	more, shut       bool
-	about            amount.Set // whom who is about, where the orders are read
-	few              []int32    // the same in their order, where they are few
+	candidates       amount.Set
+	few              []int32 // candidates in their order, if they are not asked during a walk
 	onRole, onClient func(drf.Client) bool
 }
 
@@ -82,55 +99,13 @@ func (r *reader) role(slot drf.Client) bool {
 }
 
 func (r *reader) client(slot drf.Client) bool {
-	if r.about.Has(int32(slot)) {
+	if r.candidates.Has(int32(slot)) {
 		r.more = r.ask(int32(slot))
 	}
 	return r.more
 }
 
-// about returns whom w is about of listed, which are clients from 64·i on.
-func (w *Who) about(i int, listed uint64) uint64 {
-	for k := range w.Only {
-		if w.Only[k] != nil {
-			listed &= w.Only[k].Word(i)
-		}
-	}
-	for k := range w.Not {
-		listed &^= w.Not[k].Word(i)
-	}
-	return listed
-}
-
-// mostPicked is how many are put in order by themselves.
-const mostPicked = 16
-
-// pick fills r.few if there are few. Where there are few clients in all, the orders are read as fast, unless just one is left.
-func (r *reader) pick() bool {
-	most := mostPicked
-	if len(r.o.clients) <= mostPicked {
-		most = 1
-	}
-	if r.o.rules.Foreign || most == 1 && r.who.Open != nil { // Ask tells whether all are shut
-		return false
-	}
-	for i, word := range r.o.listed {
-		if word == 0 {
-			continue
-		}
-		for word = r.who.about(i, word); word != 0; word &= word - 1 {
-			if len(r.few) == most {
-				return false
-			}
-			r.few = append(r.few, int32(i*64+bits.TrailingZeros64(word)))
-		}
-	}
-	if len(r.few) > 1 {
-		slices.SortFunc(r.few, r.o.compare)
-	}
-	return true
-}
-
-// compare is the order of roles, and of the clients in one.
+// compare orders two clients: by their roles, or within their common role.
 func (o *Order) compare(c, d int32) int {
 	n, m := o.clients[c].role, o.clients[d].role
 	order, x, y := o.byRole, n, m
@@ -144,5 +119,5 @@ func (o *Order) compare(c, d int32) int {
 	return 1
 }
 
-// Read reads who is first, for orders that take note of it.
+// Read reads the first role. The order of Mesos behaves differently after it was read.
 func (o *Order) Read() { o.byRole.Ascend(func(drf.Client) bool { return false }) }

@@ -74,15 +74,15 @@ func (o *Order) IsListed(c int32) bool { return o.listed.Has(c) }
 // Hold adds sign times the amounts to the resources that client c and its role hold. Grant, Exchange and Release tell the orders.
 func (o *Order) Hold(c int32, byClient, byRole *amount.Vec, sign int) {
 	x := &o.clients[c]
-	amount.AddSlim(&x.held, byClient, sign)
-	amount.AddSlim(&o.roles[x.role].held, byRole, sign)
+	x.held.AddSigned(byClient, sign)
+	o.roles[x.role].held.AddSigned(byRole, sign)
 }
 
 // Offer counts a new offer of client c, or with sign −1 an ended one.
 func (o *Order) Offer(c int32, v *amount.Vec, sign int) {
 	x := &o.clients[c]
 	x.out += int32(sign)
-	amount.AddSlim(&x.offered, v, sign)
+	x.offered.AddSigned(v, sign)
 }
 
 // Grant tells the orders that client c was served: it holds byClient more, and its role byRole.

@@ -74,3 +74,19 @@ func TestFractions(t *testing.T) {
 	num, den := amount.Part(&part, &all)
 	require.Equal(t, [2]int64{3, 4}, [2]int64{num, den}, "of a name that all has none of there is no part")
 }
+
+// Select agrees with a test of each number, whatever the set held before.
+func TestSelect(t *testing.T) {
+	sets := rapid.Map(rapid.SliceOfN(rapid.Uint64(), 0, 3), func(words []uint64) amount.Set { return append(amount.Set(nil), words...) })
+	rapid.Check(t, func(t *rapid.T) {
+		got, from, only, not := sets.Draw(t, "before"), sets.Draw(t, "from"), sets.Draw(t, "only"), sets.Draw(t, "not")
+		var want []int32
+		for i := range from.All() {
+			if (only == nil || only.Has(i)) && !not.Has(i) {
+				want = append(want, i)
+			}
+		}
+		require.Equal(t, len(want), got.Select(from, []amount.Set{nil, only}, []amount.Set{not, nil}))
+		require.Equal(t, want, slices.Collect(got.All()))
+	})
+}

@@ -93,7 +93,7 @@ func (b *books) taskRows(q query) list[taskRow] {
 			q.agent != "" && string(t.Agent) != q.agent || q.role != "" && string(t.Role) != q.role || q.task != "" && string(t.ID) != q.task {
 			continue
 		}
-		if q.finds(string(t.ID), t.Name, string(t.Role), b.frameworks[t.Framework].Info.Name, b.agents[t.Agent].Info.Hostname) {
+		if q.text == "" || q.finds(string(t.ID), t.Name, string(t.Role), b.frameworks[t.Framework].Info.Name, b.agents[t.Agent].Info.Hostname) {
 			found = append(found, t)
 		}
 	}
@@ -101,7 +101,10 @@ func (b *books) taskRows(q query) list[taskRow] {
 }
 
 func laterChange(x, y *master.TaskReport) int {
-	return cmp.Or(-cmp.Compare(changed(x), changed(y)), -compareIDs(string(x.ID), string(y.ID)), cmp.Compare(x.Framework, y.Framework), cmp.Compare(x.Agent, y.Agent))
+	if c := cmp.Compare(changed(y), changed(x)); c != 0 { // comparing ids is slow, and rarely needed
+		return c
+	}
+	return cmp.Or(-compareIDs(string(x.ID), string(y.ID)), cmp.Compare(x.Framework, y.Framework), cmp.Compare(x.Agent, y.Agent))
 }
 
 func changed(t *master.TaskReport) offer.Time {

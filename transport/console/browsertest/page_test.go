@@ -3,7 +3,6 @@ package browsertest
 import (
 	"fmt"
 	"path/filepath"
-	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -16,7 +15,7 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
-// What happens is shown within a second. Other programs may slow one of the tasks down, but not all of them.
+// New tasks are shown within a second, and a click shows their output.
 func TestTasksAreShownAtOnce(t *testing.T) {
 	url := local(t, "--resources", "cpus:8;mem:1024;disk:100")
 	ctx := open(t, 1600)
@@ -34,35 +33,47 @@ func TestTasksAreShownAtOnce(t *testing.T) {
 		took = append(took, shows(t, ctx, id))
 		offer = f.next(t) // of what is left
 	}
-	t.Logf("shown after %v", took)
-	require.Less(t, slices.Min(took), time.Second)
+	withinASecond(t, "a new task", took)
 	shows(t, ctx, "running")
 
 	do(t, ctx, chromedp.Click("td.name a"))
 	shows(t, ctx, "hello from server-4")
 }
 
-// An agent on another machine joins, runs a task whose output the page shows, and is lost.
+// An agent in a process of its own joins, runs a task whose output the page shows, and is killed.
 func TestAgentsComeAndGo(t *testing.T) {
-	dir := t.TempDir()
-	_, line := proffer(t, "master", "--registry", filepath.Join(dir, "registry"), "--listen", "127.0.0.1:0")
-	url := line[len("master "):]
 	ctx := open(t, 1600)
-	do(t, ctx, chromedp.Navigate(url))
-	shows(t, ctx, "No agent has registered yet")
+	var joined, killed []time.Duration
+	for range 3 {
+		url := local(t, "--resources", "cpus:1;mem:1024;disk:100")
+		do(t, ctx, chromedp.Navigate(url))
+		shows(t, ctx, "0 of 1 used")
 
-	agent, _ := proffer(t, "agent", "--master", url, "--work-dir", filepath.Join(dir, "agent"), "--listen", "127.0.0.1:0", "--resources", "cpus:4;mem:1024;disk:100")
-	t.Logf("joined: shown after %v", shows(t, ctx, "0 of 4 used"))
-	f := (&framework{info: in("shop", "web"), jobs: []job{{"server", "server", "echo hello; sleep 600", "cpus:1;mem:64"}}}).subscribe(t, url)
-	f.next(t)
-	shows(t, ctx, "1 of 4 used")
-	do(t, ctx, chromedp.Evaluate[chromedp.Void]("location.hash = '#tasks'"), chromedp.Click("td.name a"))
-	shows(t, ctx, "hello")
+		agent, _ := proffer(t, "agent", "--master", url, "--work-dir", t.TempDir(), "--listen", "127.0.0.1:0", "--resources", "cpus:4;mem:1024;disk:100")
+		joined = append(joined, shows(t, ctx, "0 of 5 used"))
+		(&framework{info: in("shop", "web"), jobs: []job{{"server", "server", "echo hello; sleep 600", "cpus:2;mem:64"}}}).subscribe(t, url)
+		shows(t, ctx, "2 of 5 used")
+		do(t, ctx, chromedp.Evaluate[chromedp.Void]("location.hash = '#tasks'"))
+		showsView(t, ctx, "tasks")
+		do(t, ctx, chromedp.Click("td.name a"))
+		holds(t, ctx, "document.getElementById('output')?.textContent.includes('hello')")
 
-	do(t, ctx, chromedp.Evaluate[chromedp.Void]("location.hash = '#agents'"))
-	shows(t, ctx, "Filter by host")
-	require.NoError(t, agent.Process.Signal(syscall.SIGKILL))
-	t.Logf("killed: shown after %v", shows(t, ctx, "disconnected"))
+		do(t, ctx, chromedp.Evaluate[chromedp.Void]("location.hash = '#agents'"))
+		showsView(t, ctx, "agents")
+		require.NoError(t, agent.Process.Signal(syscall.SIGKILL))
+		killed = append(killed, shows(t, ctx, "disconnected"))
+	}
+	withinASecond(t, "an agent that joins", joined)
+	withinASecond(t, "an agent that is killed", killed)
+}
+
+// The page names the rule that keeps an agent from a framework.
+func TestWhyNot(t *testing.T) {
+	url := local(t, "--resources", "cpus:4;mem:1024;disk:100")
+	(&framework{info: in("shop", "web")}).subscribe(t, url).next(t) // it declines
+	ctx := open(t, 1600)
+	do(t, ctx, chromedp.Navigate(url+"/#why"))
+	shows(t, ctx, "refused")
 }
 
 // The page says when its connection is lost, and goes on by itself when a master is there again.
@@ -73,6 +84,7 @@ func TestLostConnection(t *testing.T) {
 	ctx := open(t, 1600)
 	do(t, ctx, chromedp.Navigate(url))
 	shows(t, ctx, "Live")
+	shows(t, ctx, "No agent has registered yet")
 	require.NoError(t, first.Process.Signal(syscall.SIGTERM))
 	shows(t, ctx, "Connection lost")
 	proffer(t, "master", "--registry", registry, "--listen", url[len("http://"):])
@@ -89,12 +101,14 @@ func TestTextStaysText(t *testing.T) {
 	do(t, ctx, chromedp.Navigate(url))
 	for _, view := range []string{"overview", "frameworks", "tasks", "offers", "why"} {
 		do(t, ctx, chromedp.Evaluate[chromedp.Void]("location.hash = '#"+view+"'"))
-		holds(t, ctx, "document.querySelector('main').dataset.view === '"+view+"'")
+		showsView(t, ctx, view)
 		if view != "offers" {
 			shows(t, ctx, evil)
 		}
 	}
-	do(t, ctx, chromedp.Evaluate[chromedp.Void]("location.hash = '#tasks'"), chromedp.Click("td.name a"))
+	do(t, ctx, chromedp.Evaluate[chromedp.Void]("location.hash = '#tasks'"))
+	showsView(t, ctx, "tasks")
+	do(t, ctx, chromedp.Click("td.name a"))
 	holds(t, ctx, "document.getElementById('output')?.textContent.includes('onerror')")
 	require.True(t, ask[bool](t, ctx, "window.broken === undefined && document.querySelectorAll('main script, main img').length === 0"))
 	require.Empty(t, ask[[]string](t, ctx, "performance.getEntriesByType('resource').map(r => r.name).filter(n => !n.startsWith(location.origin + '/'))"))

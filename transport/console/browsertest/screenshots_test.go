@@ -76,7 +76,7 @@ func TestScreenshots(t *testing.T) {
 				"task":   "#task?" + ask[string](t, ctx, "fetch('state').then(r => r.json()).then(s => { const f = s.frameworks.find(f => f.name === 'shop'), t = f.tasks[0]; return String(new URLSearchParams({framework: f.id, agent: t.slave_id, task: t.id})) })"),
 			} {
 				ask[any](t, ctx, "location.hash = '"+at+"'")
-				holds(t, ctx, "document.querySelector('main').dataset.view === '"+name+"'")
+				showsView(t, ctx, name)
 				do(t, ctx, chromedp.Sleep(time.Second)) // a picture for people also shows what is loaded beside
 				picture, err := chromedp.Run(ctx, chromedp.FullScreenshot(100))
 				require.NoError(t, err)

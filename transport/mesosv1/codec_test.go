@@ -66,6 +66,8 @@ func (g filler) own(v reflect.Value) bool {
 		*p = msg.TaskState(rapid.IntRange(1, 13).Draw(g.t, "state"))
 	case *msg.OperationState:
 		*p = msg.OperationState(rapid.IntRange(1, 9).Draw(g.t, "state"))
+	case *offer.Answer:
+		*p = offer.Declined
 	case *msg.Source:
 		*p = msg.SourceExecutor
 	case *msg.ExecutorType:
@@ -96,7 +98,7 @@ func (g filler) fill(v reflect.Value) {
 		for i := range v.NumField() {
 			if k := v.Field(i).Type(); k == reflect.TypeFor[msg.Opaque]() {
 				v.Field(i).SetString(opaques[v.Type().Field(i).Name])
-			} else if g.yes() || k == reflect.TypeFor[reservation.Op]() || k == reflect.TypeFor[msg.UUID]() {
+			} else if g.yes() || k == reflect.TypeFor[reservation.Op]() || k == reflect.TypeFor[msg.UUID]() || k == reflect.TypeFor[resource.Resource]() {
 				g.fill(v.Field(i))
 			}
 		}
@@ -127,7 +129,9 @@ func (g filler) fill(v reflect.Value) {
 		v.SetInt(int64(rapid.IntRange(1, 1<<31-1).Draw(g.t, "int")))
 	case reflect.Int64: // times and durations
 		v.SetInt(rapid.Int64Range(1, 1<<62).Draw(g.t, "time"))
-	case reflect.Uint8:
+	case reflect.Float64:
+		v.SetFloat(rapid.Float64Range(0, 1e18).Draw(g.t, "double"))
+	case reflect.Uint8, reflect.Uint64:
 		v.SetUint(uint64(rapid.IntRange(1, 255).Draw(g.t, "byte")))
 	default:
 		panic(v.Type())

@@ -2,6 +2,9 @@ package mesosv1
 
 import (
 	"cmp"
+	"net"
+	"slices"
+	"strings"
 
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -28,6 +31,11 @@ func agentRow(o *object, a *master.AgentRow) {
 	timeInfo(o, "estimated_drain_start_time", &a.DrainSince, may)
 	if o.reading {
 		a.Connected = active
+		_, hostPort, _ := strings.Cut(pid, "@")
+		a.Info.IP, _, _ = net.SplitHostPort(hostPort) // "" if there is no pid
+		a.Capabilities.ResourceProvider = slices.Contains(capabilities, "RESOURCE_PROVIDER")
+		a.Capabilities.OperationFeedback = slices.Contains(capabilities, "AGENT_OPERATION_FEEDBACK")
+		a.Capabilities.TaskResourceLimits = slices.Contains(capabilities, "TASK_RESOURCE_LIMITS")
 	}
 }
 

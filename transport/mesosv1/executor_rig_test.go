@@ -52,7 +52,7 @@ func newPrograms(t *testing.T, access mesosv1.Access, timeouts agent.Timeouts, c
 	c := &programs{t: t, agent: agents.URL, master: masters.URL, node: node, cut: agents.CloseClientConnections, work: t.TempDir()}
 	timeouts.RegistrationBackoff = time.Millisecond
 	cfg := agent.Config{WorkDir: c.work, Timeouts: timeouts,
-		Info: msg.AgentInfo{Hostname: "127.0.0.1", IP: "127.0.0.1", Port: 5051, Resources: resource.MustParse("cpus:4;mem:1024")}}
+		Info: msg.AgentInfo{Hostname: "127.0.0.1", IP: "127.0.0.1", Port: 5051, Resources: resource.MustParse("cpus:4;mem:1024;ports:[31000-32000]")}}
 	launcher := process.New(network, process.Options{ExecutorEnv: api.Env})
 	var running sync.WaitGroup
 	running.Go(func() { _ = node.Run(ctx) })

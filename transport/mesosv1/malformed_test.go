@@ -65,6 +65,7 @@ func TestMalformedRequests(t *testing.T) {
 	for _, g := range good {
 		g.wrongHeaders(send)
 		g.wrongTexts(send)
+		g.wrongID(t, send)
 		g.wrongJSON(t, send)
 		g.wrongProtobuf(t, send)
 		g.withoutRequired(t, send)
@@ -144,6 +145,25 @@ func (g *goodCall) wrongHeaders(send func(malformed)) {
 	for _, method := range []string{"GET", "PUT", "DELETE", "PATCH", "OPTIONS"} {
 		bad := g.with(method, typeJSON, []byte(g.text))
 		bad.method, bad.status = method, http.StatusMethodNotAllowed
+		send(bad)
+	}
+}
+
+// wrongID sends the call for an unknown framework. For an operator it names an unknown agent.
+func (g *goodCall) wrongID(t *testing.T, send func(malformed)) {
+	field := `"framework_id":{"value":"`
+	if g.message == "master.Call" {
+		field = `"agent_id":{"value":"`
+	}
+	other := *g
+	if other.text = strings.Replace(g.text, field, field+"x", 1); other.text == g.text {
+		return
+	}
+	for content, body := range map[string][]byte{typeJSON: []byte(other.text), typeProtobuf: other.binary(t)} {
+		bad := g.with("unknown id", content, body)
+		if g.message == "executor.Call" {
+			bad.status = http.StatusForbidden
+		}
 		send(bad)
 	}
 }

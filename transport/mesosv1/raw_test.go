@@ -154,6 +154,7 @@ var exchanges = []exchange{
 	{rule: "POST where tasks are read", send: "POST /tasks/?task_id=t&framework_id=nobody" + asReader, want: answered + `{"tasks":\[\]}`},
 	{rule: "paths below /master", info: plain, send: strings.Replace(asCompose, "/api", "/master/api", 1) + withStream + reviving, want: accepted},
 	{rule: "leader in the state", send: "GET /state" + asReader, want: answered + `.*"leader":"master@127\.0\.0\.1:\d+"`},
+	{rule: "ports as text", send: "GET /slaves" + asReader, want: answered + `.*"ports":"\[31000-32000\]"`},
 	{rule: "no pid of frameworks", info: plain, send: "GET /frameworks" + asReader, want: answered + `{"frameworks":\[{"id":".*"completed_frameworks"`, never: `"pid"`},
 }
 
@@ -183,7 +184,7 @@ func TestRawExchanges(t *testing.T) {
 			}
 		})
 	}
-	// 27: who closes the connection is gone, unless it has a failover_timeout.
+	// A framework that closes its connection is removed, unless it has a failover_timeout.
 	require.Eventually(t, func() bool {
 		return strings.HasPrefix(document(t, http.MethodGet, c.master+"/frameworks", ""), `{"frameworks":[],`)
 	}, waitFor, tick)

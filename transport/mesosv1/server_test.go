@@ -201,6 +201,16 @@ func TestStreamIdentity(t *testing.T) {
 	require.ErrorContains(t, err, "Framework has been removed")
 }
 
+// A subscription beyond Options.Streams is refused until another one ends.
+func TestLimitOfStreams(t *testing.T) {
+	c := newCluster(t, "cpus:1", mesosv1.Options{Streams: 1})
+	first := request(t, "POST", c.URL+path, subscribe)
+	require.Equal(t, 200, first.StatusCode)
+	requireStatus(t, 503, "subscriptions", request(t, "POST", c.URL+path, subscribe))
+	require.NoError(t, first.Body.Close())
+	require.Eventually(t, func() bool { return request(t, "POST", c.URL+path, subscribe).StatusCode == 200 }, waitFor, tick)
+}
+
 // UPDATE_FRAMEWORK is answered once it took effect.
 func TestUpdateFramework(t *testing.T) {
 	c := newCluster(t, "cpus:1", mesosv1.Options{})

@@ -15,8 +15,8 @@ import (
 	"github.com/proffer-go/proffer/transport/host"
 )
 
-// AgentAPI serves an agent's POST /api/v1, also under /slave(1), and GET /health (docs/http.md §1). Protect it with Access, because it shows
-// every task and its output.
+// AgentAPI serves an agent's POST /api/v1, GET /metrics/snapshot and GET /health, also under /slave(1) (docs/http.md §1). Protect it with
+// Access, because it shows every task and its output.
 type AgentAPI struct {
 	Files   Sandboxes
 	Version string // "": 1.12.0, whose API this is
@@ -35,10 +35,12 @@ func (a AgentAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch at := strings.TrimSuffix(strings.TrimPrefix(r.URL.Path, "/slave(1)"), "/"); {
 	case at == "/health":
 		w.WriteHeader(http.StatusOK)
-	case at == "/api/v1":
+	case at == "/api/v1", at == "/api/v1/operator": // pymesos uses the second path
 		a.serve(w, r)
+	case at == "/metrics/snapshot" && a.Do != nil:
+		a.serveMetrics(w, r)
 	default:
-		http.Error(w, "This agent serves /api/v1 and /health.", http.StatusNotFound)
+		http.Error(w, "This agent serves /api/v1, /metrics/snapshot and /health.", http.StatusNotFound)
 	}
 }
 
@@ -63,6 +65,16 @@ func (a AgentAPI) serve(w http.ResponseWriter, r *http.Request) {
 		message(o, strings.ToLower(c.kind), must, fields)
 	})
 	answerWith(w, r, how.content, answer, err)
+}
+
+func (a AgentAPI) serveMetrics(w http.ResponseWriter, r *http.Request) {
+	v, err := a.view(r.Context())
+	if err != nil {
+		answerError(w, refuse(agentStatus(err), "%v", err))
+		return
+	}
+	document, err := metricsSnapshot(v.metrics())
+	answerWith(w, r, typeJSON, document, err)
 }
 
 // agentCall is a call to an agent. Only calls about files have parameters.
@@ -134,7 +146,7 @@ func fileData(o *object, data *[]byte, size *int64) {
 
 var (
 	errNoCall     = errors.New("this agent does not serve the call")
-	errMayNotRead = errors.New("these files are not for you to read")
+	errMayNotRead = errors.New("you may not read these files")
 )
 
 // frameworkOf returns the framework in a path of Sandboxes, or "" if the path has none.

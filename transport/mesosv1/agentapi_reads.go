@@ -113,7 +113,8 @@ func (v *agentView) flags() []master.Flag {
 
 // metrics returns the metrics for the tasks that the caller may see.
 func (v *agentView) metrics() []master.Metric {
-	figures := map[string]float64{"slave/registered": 0, "slave/frameworks_active": float64(len(v.frameworks))}
+	figures := map[string]float64{"slave/registered": 0, "slave/frameworks_active": float64(len(v.frameworks)),
+		"slave/executors_running": float64(len(v.executors))}
 	if v.registered {
 		figures["slave/registered"] = 1
 	}

@@ -140,7 +140,7 @@ func TestAgentAPIShowsWhatMayBeRead(t *testing.T) {
 			for _, call := range []string{read, list} {
 				status, got := ask(as(who), fmt.Sprintf(call, at))
 				require.Equal(t, http.StatusForbidden, status, "%s %s", who, got)
-				require.Equal(t, "these files are not for you to read: ask ops", got)
+				require.Equal(t, "you may not read these files: ask ops", got)
 			}
 		}
 	}

@@ -81,9 +81,11 @@ func TestAgentReads(t *testing.T) {
 			require.Contains(t, text, part)
 		}
 	}
+	requireStatus(t, 200, `"get_agent"`, request(t, "POST", s.URL+"/api/v1/operator", agentRead("GET_AGENT")))
+	requireStatus(t, 200, `"slave/executors_running":1,`, request(t, "GET", s.URL+"/metrics/snapshot", ""))
 }
 
-// What there is of frameworks that a caller may not read is left out, and does not count.
+// Answers and metrics leave out the frameworks that a caller may not read.
 func TestAgentReadsShowWhatMayBeRead(t *testing.T) {
 	c := newCluster(t, "cpus:4;mem:1024;ports:[1000-2000]", mesosv1.Options{})
 	runTask(t, c)
@@ -106,6 +108,7 @@ func TestAgentReadsAfterItsEnd(t *testing.T) {
 	s := httptest.NewServer(mesosv1.AgentAPI{Do: c.agent.Do})
 	t.Cleanup(s.Close)
 	c.stop()
+	requireStatus(t, 503, "ended", request(t, "GET", s.URL+"/metrics/snapshot", ""))
 	requireStatus(t, 503, "ended", request(t, "POST", s.URL+"/api/v1", agentRead("GET_STATE")))
 }
 

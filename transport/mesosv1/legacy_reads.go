@@ -109,9 +109,13 @@ func flagFields(o *object, r master.FlagsResult) {
 }
 
 func legacyMetrics(l *legacyRequest) ([]byte, error) {
-	r := fetch[master.MetricsResult](l, msg.GetMetrics{})
-	return l.document(func(o *object) {
-		for _, m := range r.Metrics {
+	return metricsSnapshot(fetch[master.MetricsResult](l, msg.GetMetrics{}).Metrics)
+}
+
+// metricsSnapshot returns the document of /metrics/snapshot.
+func metricsSnapshot(metrics []master.Metric) ([]byte, error) {
+	return encode(nil, form{content: typeJSON}, func(o *object) {
+		for _, m := range metrics {
 			double(o, m.Name, &m.Value)
 		}
 	})

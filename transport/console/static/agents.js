@@ -1,7 +1,7 @@
 // Agents: what each has, and what is left of it.
 import { h } from "./dom.js";
 import { amount, amounts, count, resourceName, short } from "./format.js";
-import { fill, filter, link, more, state, table } from "./parts.js";
+import { fill, filter, legend, link, more, state, table } from "./parts.js";
 
 export function agents(page, hash) {
   const { head, view } = page;
@@ -9,6 +9,7 @@ export function agents(page, hash) {
   return [
     h("h2", {}, "Agents"),
     h("div", { class: "tools" }, filter(hash, "Filter by host, id or attribute")),
+    legend(),
     table("Agents", [["Host", "name"], ...names.map((name) => [`${resourceName(name)} free`, name === "cpus" || name === "mem" ? "gauge" : "gauge wide"]), ["Reserved", "wide"], ["Tasks", "number wide"]],
       view.rows.map((a) => ({
         key: a.id,

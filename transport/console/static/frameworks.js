@@ -21,6 +21,6 @@ export const frameworks = ({ view }, hash, now) => [
 /** status tells what a framework does in a role. */
 export function status(c, now) {
   const since = c.since ? ` for ${age(c.since, now)}` : "";
-  const text = { away: "", content: "wants no offers", decides: "has offers", declined: "declined what there is", limit: "at the limit", waits: `waits${since}` }[c.state];
+  const text = { away: "", content: "wants no offers", decides: "has offers", declined: "declined its offers", limit: "at the limit", waits: `waits${since}` }[c.state];
   return c.state === "waits" || c.state === "limit" ? h("a", { class: "state waiting", href: link("why", { framework: c.framework, role: c.role }) }, text) : h("span", { class: "note" }, text);
 }

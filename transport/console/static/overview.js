@@ -2,7 +2,7 @@
 import { h } from "./dom.js";
 import { age, amount, amounts, count, percent, resourceName } from "./format.js";
 import { chart } from "./chart.js";
-import { bar, fill, link, table } from "./parts.js";
+import { bar, fill, legend, link, table } from "./parts.js";
 import { taskTable } from "./tasks.js";
 
 export function overview(page, hash, now, history) {
@@ -27,9 +27,6 @@ const usage = (head) => head.resources.length === 0 ? h("p", { class: "empty" },
       fill(r.name, r.total, r.used, r.offered, r.idle),
       h("span", { class: "note" }, `${amount(r.name, r.used)} of ${amount(r.name, r.total)} used`,
         r.offered > 0 && `, ${amount(r.name, r.offered)} offered`, r.idle > 0 && `, ${amount(r.name, r.idle)} reserved and idle`)))));
-
-const legend = () => h("p", { class: "legend" }, ["used", "offered", "idle", "free"].map((kind) =>
-  h("span", { class: kind }, { used: "used by tasks", offered: "offered, not answered yet", idle: "reserved, idle", free: "free" }[kind])));
 
 function counts(head) {
   const tasks = (group, text) => head.tasks[group] > 0 && h("li", { class: group }, h("a", { href: link("tasks", { state: group }) }, h("b", {}, count(head.tasks[group])), ` ${text}`));

@@ -49,3 +49,7 @@ export const filter = (hash, label) => h("label", { class: "filter" }, h("span",
 
 /** state writes a word with a dot of its colour. */
 export const state = (kind, text) => h("span", { class: `state ${kind}` }, text);
+
+/** legend explains the colours of fill. */
+export const legend = () => h("p", { class: "legend" }, ["used", "offered", "idle", "free"].map((kind) =>
+  h("span", { class: kind }, { used: "used by tasks", offered: "offered, not answered yet", idle: "reserved, idle", free: "free" }[kind])));

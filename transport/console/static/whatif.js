@@ -33,9 +33,9 @@ function told(answer, kind, hash) {
   const settable = kind !== "agent" && h("p", {}, h("button", { "data-set": kind }, kind === "weight" ? `Set this weight of ${hash.query.role} …` : `Set this quota of ${hash.query.role} …`));
   return [
     h("h3", {}, answer.total === 0 ? "Nobody would be offered anything else." : `${count(answer.total)} ${answer.total === 1 ? "offer" : "offers"} would be different`),
-    answer.total > 0 && table("Offers that would be different", [["Framework", "name"], ["Role", ""], ["Agent", "wide"], ["Now", ""], ["Then", ""]], answer.rows.map((c) => ({
+    answer.total > 0 && table("Offers that would be different", [["Framework", "name"], ["Agent", "wide"], ["Now", ""], ["Then", ""]], answer.rows.map((c) => ({
       key: `${c.framework} ${c.role} ${c.agent}`,
-      cells: [c.name || short(c.framework), c.role, c.agent, amounts(c.before), h("b", {}, amounts(c.after))],
+      cells: [[c.name || short(c.framework), h("div", { class: "note" }, c.role)], c.agent, amounts(c.before), h("b", {}, amounts(c.after))],
     }))),
     settable,
   ].filter(Boolean);

@@ -56,6 +56,6 @@ func ExampleAllocator_Answer() {
 	fmt.Println(err, a.Explain("batch", "night", "a1"))
 	// Output:
 	// {batch night a1} <nil>
-	// framework "batch" refused as much of agent "a1"
+	// framework "batch" recently refused the free resources of agent "a1"
 	// <nil> it would be offered cpus:4; mem:1024
 }

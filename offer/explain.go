@@ -160,7 +160,7 @@ func (a *Allocator) reason(c *client, g *agent, gate Gate) string {
 		}
 		why := fmt.Sprintf("agent %q has nothing free that role %q may have", g.id, c.role.name)
 		if len(g.offers) > 0 {
-			why += fmt.Sprintf(": an offer of it is out to framework %q", byID(g.offers)[0].client.framework.id)
+			why += fmt.Sprintf(": its resources are offered to framework %q", byID(g.offers)[0].client.framework.id)
 		}
 		return why
 	case GateTooLittle:
@@ -176,18 +176,18 @@ func (a *Allocator) reason(c *client, g *agent, gate Gate) string {
 	case GateCutTooSmall:
 		return fmt.Sprintf("what role %q may have of agent %q is below the minimum", c.role.name, g.id)
 	case GateRefused:
-		return fmt.Sprintf("framework %q refused as much of agent %q", c.framework.id, g.id)
+		return fmt.Sprintf("framework %q recently refused the free resources of agent %q", c.framework.id, g.id)
 	case GateCap:
 		if c.framework.out >= a.bounds.Offers {
-			return fmt.Sprintf("framework %q has %d offers out, which is the bound", c.framework.id, c.framework.out)
+			return fmt.Sprintf("framework %q has %d open offers, which is the maximum", c.framework.id, c.framework.out)
 		}
-		return fmt.Sprintf("framework %q has %d offers of role %q out and may have no more", c.framework.id, len(c.offers), c.role.name)
+		return fmt.Sprintf("framework %q has %d open offers in role %q and must answer them first", c.framework.id, len(c.offers), c.role.name)
 	case GateHint:
 		return a.hintReason(c, g)
 	case GateKept:
 		return fmt.Sprintf("agent %q is kept whole for framework %q in role %q", g.id, g.keptFor.framework.id, g.keptFor.role.name)
 	case GateBackoff:
-		return fmt.Sprintf("framework %q refused as much of agent %q again and again", c.framework.id, g.id)
+		return fmt.Sprintf("framework %q recently refused the free resources of agent %q again and again", c.framework.id, g.id)
 	case GateTurn:
 		return fmt.Sprintf("framework %q refused agent %q as it is, and others have not seen it yet", c.framework.id, g.id)
 	case GateHeadroom:

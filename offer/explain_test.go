@@ -152,7 +152,7 @@ func TestExplainTellsWhoDecided(t *testing.T) {
 	s.agent("A", "cpus:4")
 	s.expect("A -> F/r: cpus:4")
 	s.framework("G", "g")
-	require.Equal(t, `agent "A" has nothing free that role "g" may have: an offer of it is out to framework "F"`, s.a.Explain("G", "g", "A").Reason)
+	require.Equal(t, `agent "A" has nothing free that role "g" may have: its resources are offered to framework "F"`, s.a.Explain("G", "g", "A").Reason)
 }
 
 // Where nothing but a limit is at stake after a failover, Explain tells the short time that this takes.

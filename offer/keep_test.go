@@ -382,6 +382,6 @@ func ExampleRules_keepWhole() {
 	fmt.Println(batch.Offers[0].Framework, batch.Offers[0].Resources)
 	// Output:
 	// agent "a1" is kept whole for framework "train" in role "ml"
-	// agent "a1" has nothing free that role "site" may have: an offer of it is out to framework "train"
+	// agent "a1" has nothing free that role "site" may have: its resources are offered to framework "train"
 	// train cpus:4; mem:1024
 }

@@ -43,5 +43,5 @@ func ExampleWithPolicy() {
 	c.CheckOffers("late", 3)
 	c.CheckBooks()
 	// Output:
-	// agent "M1-S0" has nothing free that role "all" may have: an offer of it is out to framework "M1-0000"
+	// agent "M1-S0" has nothing free that role "all" may have: its resources are offered to framework "M1-0000"
 }

@@ -214,6 +214,11 @@ func drainAgent(o *object, c *msg.DrainAgent) {
 			seconds, nanos := c.MaxGrace/time.Second, c.MaxGrace%time.Second
 			number(o, "seconds", &seconds, may)
 			number(o, "nanos", &nanos, may)
+			for _, m := range o.members { // if a wrong name were ignored, all tasks would be killed at once
+				if name := string(m.name); name != "seconds" && name != "nanos" {
+					o.fail(`unknown field %.40q; write this duration like {"seconds": 60}`, name)
+				}
+			}
 			if seconds < 0 || nanos < 0 || nanos >= 1e9 {
 				o.fail("%d seconds and %d nanoseconds are no grace period", seconds, nanos)
 			}

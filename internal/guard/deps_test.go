@@ -136,6 +136,7 @@ var timeAllowed = []string{"Duration", "Nanosecond", "Microsecond", "Millisecond
 // TestImportTable holds every non-test file of the module against the table and the bans
 // (docs/design.md §1 for the packages of values).
 func TestImportTable(t *testing.T) {
+	t.Chdir(projectRoot)
 	packages := packageFiles(t, ".")
 	for _, dir := range slices.Sorted(maps.Keys(table)) {
 		require.NotEmpty(t, packages[dir], "the import table has a row for %s, which is not there", dir)
@@ -158,6 +159,7 @@ func TestImportTable(t *testing.T) {
 // TestTestPackagesAreUsedFromOutside holds that a test is external where it imports a …test package that may import the tested
 // package: that would import itself.
 func TestTestPackagesAreUsedFromOutside(t *testing.T) {
+	t.Chdir(projectRoot)
 	seen := 0
 	err := filepath.WalkDir(".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.HasSuffix(name, "_test.go") {
@@ -185,6 +187,7 @@ func TestTestPackagesAreUsedFromOutside(t *testing.T) {
 
 // TestBansBite runs the bans over one fixture per ban; each must be found, and for its own reason.
 func TestBansBite(t *testing.T) {
+	t.Chdir(projectRoot)
 	pure := rule{pure: true, own: []string{"role"}}
 	entries, err := os.ReadDir("internal/guard/testdata/deps")
 	require.NoError(t, err)

@@ -20,6 +20,7 @@ const (
 )
 
 func TestTheManualIsShort(t *testing.T) {
+	t.Chdir(projectRoot)
 	total := 0
 	for name, text := range manual(t) {
 		words := len(strings.Fields(text))
@@ -39,6 +40,7 @@ var (
 // TestCitations holds that each citation, such as "docs/roles.md §2, §4", leads to a numbered section of the manual, and that
 // a test cites each of these sections: the one that shows that its rules hold.
 func TestCitations(t *testing.T) {
+	t.Chdir(projectRoot)
 	sections := map[string]bool{} // whether a test cites it
 	for name, text := range manual(t) {
 		for _, h := range heading.FindAllStringSubmatch(text, -1) {
@@ -86,6 +88,7 @@ func TestCitations(t *testing.T) {
 
 // TestEachFaultIsTested holds that each line of the table of faults is named by a test that cites the table.
 func TestEachFaultIsTested(t *testing.T) {
+	t.Chdir(projectRoot)
 	_, table, found := strings.Cut(manual(t)["failures.md"], "\n## 1. ")
 	require.True(t, found)
 	table, _, _ = strings.Cut(table, "\n## ")
@@ -108,6 +111,7 @@ var link = regexp.MustCompile(`\]\(([^)#:]*)(#[^)]+)?\)`)
 
 // TestLinks holds that each link between files of the project leads somewhere.
 func TestLinks(t *testing.T) {
+	t.Chdir(projectRoot)
 	pages := manual(t)
 	readme, err := os.ReadFile("README.md")
 	require.NoError(t, err)

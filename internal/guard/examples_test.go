@@ -22,6 +22,7 @@ var (
 // and runs it. So to change an example, change it in both places. Of a program only the package and the name of main may differ. Output
 // that follows the code in the page is that of the Example.
 func TestExamplesRun(t *testing.T) {
+	t.Chdir(projectRoot)
 	pages := manual(t)
 	readme, err := os.ReadFile("README.md")
 	require.NoError(t, err)
@@ -55,6 +56,7 @@ func flat(code string) string {
 
 // TestReadme holds that the README begins with the commands that run a job and the tests, and that its programs are short.
 func TestReadme(t *testing.T) {
+	t.Chdir(projectRoot)
 	readme, err := os.ReadFile("README.md")
 	require.NoError(t, err)
 	commands := regexp.MustCompile(`(?m)^go (?:run|test) .*$`).FindAllString(string(readme), -1)

@@ -1,5 +1,5 @@
-// Package guard_test holds the project to its own rules: who may import what, what pure packages may not do, that each section and
-// row of the specifications has a test, and that the README's programs are those that run.
+// Package guard_test holds the project to its own rules: who may import what, what pure packages may not do, that each section
+// of the manual has a test, and that the README's programs are those that run.
 package guard_test
 
 import (
@@ -10,11 +10,11 @@ import (
 	"testing"
 )
 
-// TestMain runs the tests in the project's root: that is where the files are that they read.
+// projectRoot is the directory in which each test runs. The cache of go test would not notice a change of directory in TestMain, and
+// so it would not notice changed files.
+const projectRoot = "../.."
+
 func TestMain(m *testing.M) {
-	if err := os.Chdir("../.."); err != nil {
-		panic(err)
-	}
 	if build.Default.GOROOT == "" { // a test built with -trimpath does not know where the standard library is
 		if out, err := exec.Command("go", "env", "GOROOT").Output(); err == nil {
 			build.Default.GOROOT = strings.TrimSpace(string(out))

@@ -159,7 +159,7 @@ func TestLeadersDie(t *testing.T) {
 	slices.Sort(offers)
 	t.Logf("until the lease ended: median %v, longest %v; from then to the first offer: median %v, longest %v", leases[losses/2], leases[losses-1], offers[losses/2], offers[losses-1])
 	if losses > 5 { // a busy machine needs longer
-		require.Less(t, offers[losses/2], time.Second)
+		require.Less(t, offers[losses-1], time.Second)
 	}
 }
 
@@ -167,7 +167,7 @@ func TestLeadersDie(t *testing.T) {
 func (m *masters) awaitFreedLead(t *testing.T, i int) <-chan time.Time {
 	c := m.client(t, i)
 	freed := make(chan time.Time, 1)
-	changes := c.Watch(clientv3.WithRequireLeader(t.Context()), defaultPrefix+"/leader", clientv3.WithCreatedNotify())
+	changes := c.Watch(t.Context(), defaultPrefix+"/leader", clientv3.WithCreatedNotify())
 	<-changes
 	go func() {
 		defer c.Close()

@@ -4,7 +4,7 @@
 //	proffer master --registry etcd://10.0.0.1:2379,10.0.0.2:2379/proffer
 //	proffer master --registry etcd:DIR --etcd-member a --etcd-cluster a=https://10.0.0.1:2380,b=https://10.0.0.2:2380,c=https://10.0.0.3:2380
 //
-// The first form uses an etcd that runs. In the second one each of three masters starts a member of an etcd cluster in its own process.
+// The first form uses an existing etcd. In the second one each of three masters starts a member of an etcd cluster in its own process.
 package main
 
 import (
@@ -30,7 +30,7 @@ import (
 func main() {
 	os.Exit(command.Main(command.RegistryKind{
 		Scheme: "etcd",
-		Forms:  "etcd://HOST:PORT,HOST:PORT/PREFIX for an etcd that runs, or etcd:DIR for one that the masters run themselves, with --etcd-cluster",
+		Forms:  "etcd://HOST:PORT,HOST:PORT/PREFIX for an existing etcd, or etcd:DIR for one that the masters run themselves, with --etcd-cluster",
 		Flags:  addFlags,
 	}))
 }
@@ -45,12 +45,12 @@ type options struct {
 
 func addFlags(f *flag.FlagSet) func(context.Context, string, bool, *slog.Logger) (command.SharedRegistry, error) {
 	var o options
-	f.StringVar(&o.tls.TrustedCAFile, "etcd-cacert", "", "`FILE` with the certificates of the authority that etcd's certificates are from; it turns on TLS")
+	f.StringVar(&o.tls.TrustedCAFile, "etcd-cacert", "", "`FILE` with the certificates of the authority that signs etcd's certificates; it turns on TLS")
 	f.StringVar(&o.tls.CertFile, "etcd-cert", "", "`FILE` with this machine's certificate for etcd")
 	f.StringVar(&o.tls.KeyFile, "etcd-key", "", "`FILE` with the key of --etcd-cert")
 	f.StringVar(&o.credentials, "etcd-credentials", "", "`FILE` whose first credential is the user of etcd, in the form of --credentials")
-	f.IntVar(&o.lease, "etcd-lease", int(etcdstore.DefaultLease/time.Second), "`SECONDS` until another master leads after the leader has died; in a shorter time a slow disk or network can end a lead")
-	f.StringVar(&o.member, "etcd-member", "", "`NAME` of this master in --etcd-cluster; the name of this machine unless told")
+	f.IntVar(&o.lease, "etcd-lease", int(etcdstore.DefaultLease/time.Second), "`SECONDS` until another master leads after the leader has died. If it is short, a slow disk or network can cause a needless failover")
+	f.StringVar(&o.member, "etcd-member", "", "`NAME` of this master in --etcd-cluster (default: the name of this machine)")
 	f.StringVar(&o.cluster, "etcd-cluster", "", "`NAME=URL,…` with every master that runs a member of etcd, and the URL by which the other members reach it, such as a=https://10.0.0.1:2380")
 	return o.open
 }
@@ -70,7 +70,7 @@ func (o *options) open(ctx context.Context, address string, insecure bool, log *
 		return embedded{etcdstore.New(m.client, defaultPrefix, opts...), m}, nil
 	}
 	if o.cluster != "" || o.member != "" {
-		return nil, errors.New("--etcd-cluster and --etcd-member start a member of etcd, and etcd://HOST names one that runs; write --registry etcd:DIR")
+		return nil, errors.New("--etcd-cluster and --etcd-member start a member of etcd, and etcd://HOST names an existing etcd; write --registry etcd:DIR")
 	}
 	if path = strings.Trim(path, "/"); path != "" {
 		path = "/" + path
@@ -88,7 +88,7 @@ type embedded struct {
 
 func (e embedded) Close() error { return errors.Join(e.Store.Close(), e.member.close()) }
 
-// connect waits until an etcd that runs answers.
+// connect waits until an existing etcd answers.
 func (o *options) connect(ctx context.Context, hosts []string, prefix string, log *slog.Logger, opts ...etcdstore.Option) (*etcdstore.Store, error) {
 	cfg := clientv3.Config{}
 	scheme := "http://"

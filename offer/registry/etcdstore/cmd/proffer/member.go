@@ -71,7 +71,7 @@ func (m *member) close() error {
 
 func (o *options) memberConfig(dir string, insecure bool) (*embed.Config, error) {
 	if o.cluster == "" {
-		return nil, errors.New("etcd:DIR needs --etcd-cluster NAME=URL,… with all masters; for an etcd that runs write etcd://HOST:PORT")
+		return nil, errors.New("etcd:DIR needs --etcd-cluster NAME=URL,… with all masters; for an existing etcd write etcd://HOST:PORT")
 	}
 	if dir == "" {
 		return nil, errors.New("etcd: names no directory; write etcd:DIR")
@@ -87,17 +87,17 @@ func (o *options) memberConfig(dir string, insecure bool) (*embed.Config, error)
 	if err != nil {
 		return nil, fmt.Errorf("--etcd-cluster: %w; want NAME=URL,…", err)
 	}
-	host, _ := os.Hostname() // an error: the name must be told
+	host, _ := os.Hostname() // after an error --etcd-member is needed
 	name := cmp.Or(o.member, host)
 	own := all[name]
 	if len(own) != 1 {
-		return nil, fmt.Errorf("--etcd-cluster names no member %q, or twice; add %s=URL, or tell the name with --etcd-member", name, name)
+		return nil, fmt.Errorf("--etcd-cluster must name the member %q exactly once; add %s=URL, or set the name with --etcd-member", name, name)
 	}
 	peer := own[0]
 	cfg := embed.NewConfig()
 	cfg.Name, cfg.Dir, cfg.InitialCluster = name, dir, o.cluster
 	cfg.AdvertisePeerUrls, cfg.ListenPeerUrls = own, []url.URL{bindable(peer)}
-	// etcdctl can be used on this machine, by who started the master.
+	// etcdctl can be used on this machine, by the user who started the master.
 	socket := url.URL{Scheme: "unix", Path: filepath.Join(dir, "etcd.sock")}
 	cfg.ListenClientUrls, cfg.AdvertiseClientUrls = []url.URL{socket}, []url.URL{socket}
 	cfg.AutoCompactionMode, cfg.AutoCompactionRetention = embed.CompactorModePeriodic, "1h"
@@ -109,7 +109,7 @@ func (o *options) memberConfig(dir string, insecure bool) (*embed.Config, error)
 			return nil, errors.New("--etcd-cluster has https URLs: they need --etcd-cacert, --etcd-cert and --etcd-key")
 		}
 	} else if ip := net.ParseIP(peer.Hostname()); !insecure && peer.Hostname() != "localhost" && !(ip != nil && ip.IsLoopback()) {
-		return nil, fmt.Errorf("--etcd-cluster: other machines could write the registry at %s; use https URLs, or --insecure if everybody may", peer.String())
+		return nil, fmt.Errorf("--etcd-cluster: other machines could write the registry at %s; use https URLs, or --insecure to allow this", peer.String())
 	}
 	if !wal.Exist(filepath.Join(dir, "member", "wal")) && joins(all, name, cfg.PeerTLSInfo) {
 		cfg.ClusterState = embed.ClusterStateFlagExisting
@@ -117,7 +117,7 @@ func (o *options) memberConfig(dir string, insecure bool) (*embed.Config, error)
 	return cfg, nil
 }
 
-// bindable is where a member listens that others reach by u: at its address, or everywhere if that is a name.
+// bindable returns the address on which the member with the URL u listens: its IP address, or all addresses if u has a host name.
 func bindable(u url.URL) url.URL {
 	if net.ParseIP(u.Hostname()) == nil && u.Hostname() != "localhost" {
 		u.Host = net.JoinHostPort("::", u.Port())
@@ -129,7 +129,7 @@ func bindable(u url.URL) url.URL {
 func joins(all types.URLsMap, name string, tls transport.TLSInfo) bool {
 	wire, err := transport.NewTransport(tls, 5*time.Second)
 	if err != nil {
-		return false // the start of the member tells
+		return false // the start of the member reports this error
 	}
 	defer wire.CloseIdleConnections()
 	var others []string

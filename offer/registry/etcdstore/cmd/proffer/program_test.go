@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -88,13 +89,15 @@ func (p *program) await(t testing.TB, text string) {
 	}
 }
 
-// freeAddresses returns addresses on loopback where nobody listens.
+// freeAddresses returns addresses on loopback where nobody listens. Their ports are below the range that the system hands out, so no
+// other socket takes one while its master restarts.
 func freeAddresses(t testing.TB, n int) (all []string) {
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		require.NoError(t, err)
-		defer l.Close()
-		all = append(all, l.Addr().String())
+	for tries := 0; len(all) < n; tries++ {
+		require.Less(t, tries, 100, "no port is free")
+		if l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", 10_000+rand.IntN(20_000))); err == nil {
+			defer l.Close()
+			all = append(all, l.Addr().String())
+		}
 	}
 	return all
 }
@@ -115,8 +118,9 @@ func startMasters(t *testing.T, tls bool) *masters {
 	dir, err := os.MkdirTemp("", "proffer-")
 	require.NoError(t, err)
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	m := &masters{dir: dir, addresses: freeAddresses(t, 3), programs: make([]*program, 3)}
-	peers := freeAddresses(t, 3)
+	free := freeAddresses(t, 6)
+	m := &masters{dir: dir, addresses: free[:3], programs: make([]*program, 3)}
+	peers := free[3:]
 	scheme := "http"
 	if tls {
 		scheme = "https"

@@ -278,7 +278,7 @@ func scalar(name string, amount resource.Scalar) resource.Resource {
 // checkCount returns an error for a negative count, because it cannot be right.
 func checkCount(probe string, n int, err error) error {
 	if err == nil && n < 0 {
-		return fmt.Errorf("detect: %s: the prober counted %d", probe, n)
+		return fmt.Errorf("detect: %s: the prober returned the negative count %d", probe, n)
 	}
 	return err
 }

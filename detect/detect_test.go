@@ -188,7 +188,7 @@ func TestNegativeCountIsAFailure(t *testing.T) {
 	require.NoError(t, err)
 	requireText(t, "cpus:1;mem:1;disk:1", res.Resources)
 	require.Len(t, res.Failed, 1)
-	require.ErrorContains(t, res.Failed[0].Err, "counted -1")
+	require.ErrorContains(t, res.Failed[0].Err, "negative count -1")
 }
 
 // docs/resources.md §6: measurements are listed as measured, without headroom.

@@ -18,7 +18,7 @@ func (s *Sorter) Check() error {
 		}
 	}
 	if got, want := len(s.nodes)-len(s.free), len(s.paths)+s.virtuals()+1; got != want {
-		return fmt.Errorf("%d nodes for %d paths and virtual leaves: %w", got, want, ErrInconsistent)
+		return fmt.Errorf("the tree has %d nodes, but its paths and virtual leaves need %d: %w", got, want, ErrInconsistent)
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func (s *Sorter) checkNode(id int32, seen *census) error {
 			}
 		}
 		if kid.parent != id || int(kid.at) != i {
-			return fmt.Errorf("%q is not where its parent has it: %w", kid.path, ErrInconsistent)
+			return fmt.Errorf("%q has a wrong parent or a wrong index in its parent: %w", kid.path, ErrInconsistent)
 		}
 		held := kid.held.View()
 		sum.Add(&held)
@@ -86,13 +86,13 @@ func (s *Sorter) checkNode(id int32, seen *census) error {
 	}
 	switch {
 	case !n.held.Equal(&sum):
-		return fmt.Errorf("%q holds %v, its children %v: %w", n.path, n.held.View(), sum, ErrInconsistent)
+		return fmt.Errorf("%q holds %v, but its children hold %v: %w", n.path, n.held.View(), sum, ErrInconsistent)
 	case live != n.live:
-		return fmt.Errorf("%q counts %d active leaves, its children %d: %w", n.path, n.live, live, ErrInconsistent)
+		return fmt.Errorf("%q counts %d active leaves, but its children count %d: %w", n.path, n.live, live, ErrInconsistent)
 	case id != 0 && len(n.kids) == 0:
 		return fmt.Errorf("%q is internal and has no children: %w", n.path, ErrInconsistent)
 	case s.levels[n.level].tree.Len() != listed:
-		return fmt.Errorf("%q orders %d children of %d: %w", n.path, s.levels[n.level].tree.Len(), listed, ErrInconsistent)
+		return fmt.Errorf("the order of %q has %d children, want %d: %w", n.path, s.levels[n.level].tree.Len(), listed, ErrInconsistent)
 	}
 	return s.checkLevel(n)
 }
@@ -123,7 +123,7 @@ func (s *Sorter) checkLevel(n *node) (err error) {
 			return fmt.Errorf("%q has an outdated key and is not on the list for new keys: %w", kid.path, ErrInconsistent)
 		}
 		if want := kid.live > 0 && s.lottery == nil; kid.listed != want {
-			return fmt.Errorf("%q is ordered: %v: %w", kid.path, kid.listed, ErrInconsistent)
+			return fmt.Errorf("%q has the wrong flag listed=%v: %w", kid.path, kid.listed, ErrInconsistent)
 		}
 	}
 	var last *node
@@ -132,7 +132,7 @@ func (s *Sorter) checkLevel(n *node) (err error) {
 		case k != s.nodes[k.id]:
 			err = fmt.Errorf("%q is ordered by an outdated node: %w", k.path, ErrInconsistent)
 		case last != nil && compareNodes(last, k) >= 0:
-			err = fmt.Errorf("%q comes after %q: %w", k.path, last.path, ErrInconsistent)
+			err = fmt.Errorf("%q is wrongly sorted after %q: %w", k.path, last.path, ErrInconsistent)
 		case l.epoch == s.epoch && !k.late && s.settled(k) && k.key != s.keyOf(k):
 			err = fmt.Errorf("%q has key %v, want %v: %w", k.path, k.key, s.keyOf(k), ErrInconsistent)
 		}

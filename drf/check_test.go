@@ -18,12 +18,12 @@ func TestCheckFindsEveryBreach(t *testing.T) {
 		"leaf":               {func(s *Sorter) { at(s, "s").held.n[0]-- }, `"" holds`},
 		"active leaves":      {func(s *Sorter) { at(s, "r").live++ }, `"r" counts 4 active leaves`},
 		"active leaf":        {func(s *Sorter) { at(s, "s").live = 0 }, `leaf "s" counts 0`},
-		"place in parent":    {func(s *Sorter) { at(s, "r/a").at = 7 }, `"r/a" is not where`},
-		"parent":             {func(s *Sorter) { at(s, "r/a").parent = 0 }, `"r/a" is not where`},
+		"place in parent":    {func(s *Sorter) { at(s, "r/a").at = 7 }, `"r/a" has a wrong parent`},
+		"parent":             {func(s *Sorter) { at(s, "r/a").parent = 0 }, `"r/a" has a wrong parent`},
 		"client":             {func(s *Sorter) { s.clients[0] = s.clients[1] }, `leaf "r/a" names client 0`},
 		"client without":     {func(s *Sorter) { s.clients[9] = s.clients[1] }, `client 9 has no leaf`},
 		"path":               {func(s *Sorter) { s.paths["s"] = s.paths["r"] }, `path "s" leads`},
-		"node too many":      {func(s *Sorter) { s.free = append(s.free, 99) }, `nodes for`},
+		"node too many":      {func(s *Sorter) { s.free = append(s.free, 99) }, `nodes, but its paths`},
 		"children of a leaf": {func(s *Sorter) { at(s, "s").kids = []int32{1} }, `leaf "s" has children`},
 		"empty node": {func(s *Sorter) {
 			n := at(s, "t/u")
@@ -36,12 +36,12 @@ func TestCheckFindsEveryBreach(t *testing.T) {
 		"share":           {func(s *Sorter) { at(s, "s").key.share *= 1.0000001 }, `"s" has key`},
 		"late unknown":    {func(s *Sorter) { at(s, "s").late = true }, `"s" has an outdated key`},
 		"place in ties":   {func(s *Sorter) { at(s, "s").served++ }, `"s" has key`},
-		"order":           {func(s *Sorter) { at(s, "s").key.share = 7; s.epoch++ }, `comes after "s"`},
-		"not listed":      {func(s *Sorter) { at(s, "s").listed = false }, `orders 3 children of 2`},
-		"listed in error": {func(s *Sorter) { at(s, "q").listed = true }, `orders 3 children of 4`},
+		"order":           {func(s *Sorter) { at(s, "s").key.share = 7; s.epoch++ }, `sorted after "s"`},
+		"not listed":      {func(s *Sorter) { at(s, "s").listed = false }, `has 3 children, want 2`},
+		"listed in error": {func(s *Sorter) { at(s, "q").listed = true }, `has 3 children, want 4`},
 		"key missing": {func(s *Sorter) {
 			s.delist(s.paths["s"])
-		}, `"s" is ordered: false`},
+		}, `"s" has the wrong flag listed=false`},
 		"outdated node": {func(s *Sorter) {
 			n := *at(s, "s")
 			s.nodes[n.id] = &n

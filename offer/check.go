@@ -27,14 +27,14 @@ func (a *Allocator) checkOffers() error {
 		count++
 		o, g, c := e.offer, e.agent, e.client
 		if a.offers.get(o.id) != o || !slices.Contains(g.offers, o) || int(o.place) >= len(c.offers) || c.offers[o.place] != o {
-			return fmt.Errorf("offer %d is misplaced", o.id)
+			return fmt.Errorf("offer %d is not listed correctly by id, agent or client", o.id)
 		}
 	}
 	for g := range a.agents.all() {
 		listed += len(g.offers)
 		for _, u := range g.uses {
 			if u.agent != g || u.client.uses[g.index] != u {
-				return fmt.Errorf("use of agent %q by framework %q is misplaced", g.id, u.client.framework.id)
+				return fmt.Errorf("use of agent %q by framework %q is stored under the wrong agent or client", g.id, u.client.framework.id)
 			}
 		}
 	}
@@ -42,7 +42,7 @@ func (a *Allocator) checkOffers() error {
 		listed += len(c.offers)
 		for u := range c.eachUse() {
 			if !slices.Contains(u.agent.uses, u) {
-				return fmt.Errorf("framework %q uses agent %q, which does not know", c.framework.id, u.agent.id)
+				return fmt.Errorf("framework %q uses agent %q, but the agent does not list this use", c.framework.id, u.agent.id)
 			}
 		}
 	}
@@ -87,7 +87,7 @@ func (a *Allocator) checkSums() error {
 		{"freeRevocable", &sums.freeRevocable, &a.cluster.freeRevocable}, {"taken", &sums.taken, &a.cluster.taken},
 	} {
 		if !sum.got.Equal(sum.want) {
-			return fmt.Errorf("%s is %v, the agents give %v", sum.what, *sum.got, *sum.want)
+			return fmt.Errorf("the sum %s is %v, but the agents add up to %v", sum.what, *sum.got, *sum.want)
 		}
 	}
 	var roles, clients []int32
@@ -159,7 +159,7 @@ func (a *Allocator) checkKeeping() error {
 		if c := g.keptFor; c != nil {
 			kept++
 			if c.keep.agent != g || !slices.Contains(a.keeping.kept, c) || !a.mayKeep(c, g) {
-				return fmt.Errorf("agent %q is kept for framework %q in role %q", g.id, c.framework.id, c.role.name)
+				return fmt.Errorf("agent %q is wrongly kept for framework %q in role %q", g.id, c.framework.id, c.role.name)
 			}
 		}
 	}
@@ -180,7 +180,7 @@ func (a *Allocator) checkLeaving() error {
 			switch {
 			case f == nil || !f.known, p == pair{framework: p.framework},
 				p.ask != 0 && (!f.active || g.window.IsZero() || a.offers.get(p.ask) != nil || p.ask > a.offers.lastID):
-				return fmt.Errorf("agent %q has %+v with framework %d", g.id, p, p.framework)
+				return fmt.Errorf("agent %q has the invalid inverse offer state %+v for framework %d", g.id, p, p.framework)
 			}
 		}
 	}

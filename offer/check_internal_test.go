@@ -68,8 +68,8 @@ func TestCheckNamesWhatIsWrong(t *testing.T) {
 		named   string
 		corrupt func(b busy)
 	}{
-		{"an offer that its client has elsewhere", "offer 2 is misplaced", func(b busy) { b.offers.first().place++ }},
-		{"an offer that its client does not have", "offer 2 is misplaced", func(b busy) { b.f.offers = nil }},
+		{"an offer that its client has elsewhere", "offer 2 is not listed correctly", func(b busy) { b.offers.first().place++ }},
+		{"an offer that its client does not have", "offer 2 is not listed correctly", func(b busy) { b.f.offers = nil }},
 		{"an offer too many", "1 offers, 2 counted", func(b busy) { b.offers.count++ }},
 		{"a use that the client does not have", `"used" by framework "G"`, func(b busy) { b.g.uses = nil }},
 		{"a use that the agent does not have", `framework "G" uses agent "used"`, func(b busy) { b.used.uses = b.used.uses[:1] }},
@@ -97,12 +97,12 @@ func TestCheckNamesWhatIsWrong(t *testing.T) {
 		{"how many offers a client has", "in 2 offers", func(b busy) { b.order.Offer(b.f.index, &none, 1) }},
 		{"what a client is charged", `order of role "a"`, func(b busy) { b.order.Grant(b.f.index, &one, &none) }},
 		{"what a role is charged", "order of roles", func(b busy) { b.order.Grant(b.f.index, &none, &one) }},
-		{"a client that is not listed", `framework "F" in role "a": listed`, func(b busy) { b.f.suppressed = true }},
+		{"a client that is not listed", `framework "F" in role "a": the flag listed`, func(b busy) { b.f.suppressed = true }},
 		{"how many are listed", "2 clients listed", func(b busy) { b.order.Listed++ }},
 
-		{"a refusal that nobody made", "does not refuse all", func(b busy) { b.refusals.NoteAll(b.refused.index, b.g.index, b.refused.free) }},
+		{"a refusal that nobody made", "does not refuse them all", func(b busy) { b.refusals.NoteAll(b.refused.index, b.g.index, b.refused.free) }},
 
-		{"an agent kept for somebody else", `agent "used" is kept for framework "F"`, func(b busy) { b.used.keptFor = b.f }},
+		{"an agent kept for somebody else", `agent "used" is wrongly kept for framework "F"`, func(b busy) { b.used.keptFor = b.f }},
 		{"a kept agent that does not know", "0 agents are kept, for 1", func(b busy) { b.used.keptFor = nil }},
 
 		{"a window that is not listed", `agent "refused" has the window`, func(b busy) { b.refused.window.Start = 1 }},

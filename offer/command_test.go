@@ -325,7 +325,7 @@ func TestNoCommand(t *testing.T) {
 		`{"op":"update_agent","agent":"A","total":[{"name":"cpus"}]}`:             `update_agent: `,
 		`{"op":"add_framework","framework":{"id":"F","capabilities":["FLYING"]}}`: `capability "FLYING"`,
 		`{"op":"add_framework","framework":{"id":"F","constraints":{"r":[]}}}`:    `field "r" is not known`,
-		`{"op":"operate","agent":"A"}`:                                            `0 operations in place of one`,
+		`{"op":"operate","agent":"A"}`:                                            `0 operations, but needs exactly one`,
 		`{"op":"operate","agent":"A","operations":[{"type":"LAUNCH"}]}`:           `operate: operations[0]: "LAUNCH"`,
 		`{"op":"convert","operations":7}`:                                         `convert: `,
 		`{"op":"set_quota","quota":[{"guarantees":{}}]}`:                          `set_quota: `,

@@ -65,7 +65,7 @@ func (c *Operate) UnmarshalJSON(b []byte) error {
 		return err
 	}
 	if len(w.Ops) != 1 {
-		return fmt.Errorf("%d operations in place of one: %w", len(w.Ops), ErrCommand)
+		return fmt.Errorf("the command has %d operations, but needs exactly one: %w", len(w.Ops), ErrCommand)
 	}
 	*c = Operate(w.operate)
 	c.Op = w.Ops[0]

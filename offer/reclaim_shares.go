@@ -35,14 +35,14 @@ func (a *Allocator) ReclaimShares(wishes ...Wish) (Reclaim, error) {
 	for _, w := range wishes {
 		n := f.roles.get(w.Role)
 		if n == nil || w.Unit.IsEmpty() || w.Count < 0 || slices.ContainsFunc(open, func(o *wish) bool { return o.role == n }) {
-			return Reclaim{}, fmt.Errorf("reclaim shares: %d × %s for role %q: %w", w.Count, w.Unit, w.Role, ErrSpec)
+			return Reclaim{}, fmt.Errorf("reclaim shares: %d × %s for role %q: a wish needs a known role that is named once, a unit, and a count of at least 0: %w", w.Count, w.Unit, w.Role, ErrSpec)
 		}
 		if units += w.Count; units > mostWished || w.Count > mostWished {
-			return Reclaim{}, fmt.Errorf("reclaim shares: %d units: %w", units, ErrTooMany)
+			return Reclaim{}, fmt.Errorf("reclaim shares: %d units are too many for one call: %w", units, ErrTooMany)
 		}
 		for name := range w.Unit.All() {
 			if _, known := f.sizes.Find(name); !known {
-				return Reclaim{}, fmt.Errorf("reclaim shares: %q for role %q: %w", name, w.Role, ErrSpec)
+				return Reclaim{}, fmt.Errorf("reclaim shares: unknown resource %q for role %q: %w", name, w.Role, ErrSpec)
 			}
 		}
 		open = append(open, &wish{role: n, unit: f.sizes.Vec(w.Unit), left: w.Count})

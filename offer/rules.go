@@ -199,14 +199,14 @@ func StrictDRF() Rules {
 func (r *Rules) check() error {
 	switch {
 	case !r.made:
-		return fmt.Errorf("rules made by hand: %w", ErrRules)
+		return fmt.Errorf("the Rules value was built from scratch: %w", ErrRules)
 	case r.Triggers > OnRequest, r.Quota > QuotaReference:
-		return fmt.Errorf("triggers %d, quota %d: no such rule: %w", r.Triggers, r.Quota, ErrRules)
+		return fmt.Errorf("unknown value of Rules.Triggers (%d) or Rules.Quota (%d): %w", r.Triggers, r.Quota, ErrRules)
 	case r.Coalesce < 0, r.Interval < 0, r.OfferLifetime < 0, r.HeadroomExpiry < 0, r.BackoffCap < 0, r.KeepWhole < 0,
 		r.HoldTime < 0, r.BackoffAlone < 0:
-		return fmt.Errorf("a negative duration: %w", ErrRules)
+		return fmt.Errorf("durations must not be negative: %w", ErrRules)
 	case !(r.HoldFraction >= 0 && r.HoldFraction <= 1): // this also finds NaN
-		return fmt.Errorf("a hold until %v of the agents are back: %w", r.HoldFraction, ErrRules)
+		return fmt.Errorf("HoldFraction is %v, but must be from 0 to 1: %w", r.HoldFraction, ErrRules)
 	case r.KeepWhole > 0 && !r.Hints:
 		return fmt.Errorf("KeepWhole needs Hints: %w", ErrRules)
 	case r.Quota == QuotaReference && r.GuaranteeFirst:

@@ -79,11 +79,11 @@ func resizeToWire(w *wireOp, op Resize) error {
 		return nil
 	}
 	if op.Shrink != 0 || op.Grow.Len() != 1 {
-		return fmt.Errorf("%w: grow by one entry, or shrink: %s", ErrMalformed, cite(op.Volume))
+		return fmt.Errorf("%w: a Resize needs either exactly one resource in Grow, or an amount in Shrink: %s", ErrMalformed, cite(op.Volume))
 	}
 	for added, count := range op.Grow.All() {
 		if count != 1 {
-			return fmt.Errorf("%w: grow by one entry: %s", ErrMalformed, cite(added))
+			return fmt.Errorf("%w: Resize.Grow must have exactly one copy of the resource: %s", ErrMalformed, cite(added))
 		}
 		w.Grow = &wireGrow{Volume: &op.Volume, Addition: &added}
 	}

@@ -94,7 +94,7 @@ func ownDirs(host string) ([]string, error) {
 	}
 	for _, c := range []string{"cpu", "memory"} {
 		if !slices.Contains(strings.Fields(string(there)), c) {
-			return nil, fmt.Errorf("%s has no controller %s: control groups of version 1 have it, or nobody; "+
+			return nil, fmt.Errorf("%s has no controller %s: cgroup v1 uses it, or it is not enabled; "+
 				"start the host with systemd.unified_cgroup_hierarchy=1", top, c)
 		}
 	}
@@ -112,7 +112,7 @@ func leave(dir string) error {
 		return err
 	}
 	if strings.TrimSpace(string(all)) != self {
-		return fmt.Errorf("%s has other processes, too", dir)
+		return fmt.Errorf("the control group %s also contains other processes", dir)
 	}
 	below := filepath.Join(dir, "agent")
 	if err := errors.Join(mkdir(below), write(below, "cgroup.procs", self)); err != nil {

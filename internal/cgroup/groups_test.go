@@ -86,7 +86,7 @@ func TestLeave(t *testing.T) {
 	dir := t.TempDir()
 	self := strconv.Itoa(os.Getpid())
 	require.NoError(t, os.WriteFile(dir+"/cgroup.procs", []byte("1\n"+self+"\n"), 0o644))
-	require.ErrorContains(t, leave(dir), "has other processes")
+	require.ErrorContains(t, leave(dir), "contains other processes")
 	require.NoDirExists(t, dir+"/agent")
 
 	require.NoError(t, os.WriteFile(dir+"/cgroup.procs", []byte(self+"\n"), 0o644))

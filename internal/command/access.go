@@ -32,7 +32,7 @@ func (f flags) access(cfg *clusterConfig, address, usage string) (read func() er
 		}
 		if *acls != "" {
 			if len(cfg.access.Credentials) == 0 {
-				return errors.New("--acls needs --credentials: else anybody could claim to be any principal")
+				return errors.New("--acls needs --credentials: without authentication a client could claim to be any principal")
 			}
 			if cfg.authorize, err = readACLs(*acls); err != nil {
 				return fmt.Errorf("--acls: %w", err)

@@ -141,7 +141,7 @@ func masterAddresses(text string) (all []*url.URL, err error) {
 			return nil, err
 		}
 		if all = append(all, u); u.Scheme != all[0].Scheme {
-			return nil, errors.New("--master: some URLs begin with http and some with https; all masters must be alike")
+			return nil, errors.New("--master: some URLs begin with http and some with https; use the same scheme for all masters")
 		}
 	}
 	return all, nil
@@ -178,7 +178,7 @@ func (c *nodes) join(ctx context.Context, o agentOptions, log *slog.Logger) (*lo
 	}
 	listener, err := listenAgain(o.listen, dir)
 	if err != nil {
-		return nil, fmt.Errorf("--listen: %w; port 0 takes a free one", err)
+		return nil, fmt.Errorf("--listen: %w; use port 0 to get a free port", err)
 	}
 	c.closeLast(listener.Close)
 	name, err := nodeName(dir, o.hostname())

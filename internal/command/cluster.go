@@ -60,7 +60,7 @@ func (c *nodes) start(ctx context.Context, cfg clusterConfig, warn func(string))
 	defer cancel()
 	listener, err := net.ListenTCP("tcp", cfg.listen)
 	if err != nil {
-		return fmt.Errorf("--listen: %w; port 0 takes a free one", err)
+		return fmt.Errorf("--listen: %w; use port 0 to get a free port", err)
 	}
 	c.closeLast(listener.Close)
 	dir := cfg.workDir

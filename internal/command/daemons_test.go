@@ -231,7 +231,7 @@ func TestDaemonsRefuse(t *testing.T) {
 		"master --registry etcd://127.0.0.1:1/proffer":                        "this proffer is built without etcd. In the source of Proffer, run: cd offer/registry/etcdstore",
 		"master --registry disk://127.0.0.1:1/proffer":                        "unknown kind of registry disk://; want a directory",
 		"master --registry " + dir + " --advertise :1":                        `--advertise ":1": want HOST:PORT`,
-		"agent --work-dir " + dir + " --master http://a:1,https://b:1":        "all masters must be alike",
+		"agent --work-dir " + dir + " --master http://a:1,https://b:1":        "use the same scheme for all masters",
 		"master --registry " + dir + " --offer-rules fair":                    `--offer-rules "fair": want v1 or mesos`,
 		"agent --master http://127.0.0.1:1 --work-dir x --keep-sandboxes 7d":  "want minutes or hours",
 		"agent --master http://127.0.0.1:1 --work-dir x --keep-sandboxes 0":   "at least 1m",

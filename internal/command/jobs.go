@@ -117,10 +117,10 @@ func jobsFlags(args []string, help io.Writer) (o jobsOptions, err error) {
 	}
 	var ok bool
 	if o.Queue.Behind, ok = behinds[*behind]; !ok {
-		return o, fmt.Errorf("--behind %q: say wait, estimates or pass", *behind)
+		return o, fmt.Errorf("--behind %q: want wait, estimates or pass", *behind)
 	}
 	if o.Role, ok = jobRoles[*roles]; !ok {
-		return o, fmt.Errorf("--roles %q: say none, user, group or queue", *roles)
+		return o, fmt.Errorf("--roles %q: want none, user, group or queue", *roles)
 	}
 	if o.Agents < 1 || o.Agents > 1_000_000 {
 		return o, errors.New("--agents must be from 1 to 1000000")

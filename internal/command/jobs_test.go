@@ -82,11 +82,11 @@ func TestJobsMisused(t *testing.T) {
 		trace, say string
 	}{
 		{[]string{"jobs"}, "", "proffer jobs: name one trace, not 0; - reads standard input\n"},
-		{[]string{"jobs", "--behind", "x", "-"}, "", "proffer jobs: --behind \"x\": say wait, estimates or pass\n"},
-		{[]string{"jobs", "-"}, "", "proffer jobs: no job that ran: not a trace in the Standard Workload Format\n"},
-		{[]string{"jobs", "-"}, "1 2 3\n", "proffer jobs: line 1: not a trace in the Standard Workload Format: 3 numbers, but a job has 18\n"},
+		{[]string{"jobs", "--behind", "x", "-"}, "", "proffer jobs: --behind \"x\": want wait, estimates or pass\n"},
+		{[]string{"jobs", "-"}, "", "proffer jobs: the file has no job that ran: not a trace in the Standard Workload Format\n"},
+		{[]string{"jobs", "-"}, "1 2 3\n", "proffer jobs: line 1: not a trace in the Standard Workload Format: the line has 3 numbers, but a job needs 18\n"},
 		{[]string{"jobs", "-"}, strings.TrimPrefix(smallTrace, "; MaxProcs: 5\n"),
-			"proffer jobs: 0 processors for 1 agents: the trace does not say what each agent has: set it with --resources, such as cpus:100\n"},
+			"proffer jobs: 0 processors for 1 agents: the resources of an agent cannot be derived from the trace: set them with --resources, such as cpus:100\n"},
 	} {
 		var out, errors bytes.Buffer
 		require.Equal(t, exitUsage, run(c.args, strings.NewReader(c.trace), &out, &errors))

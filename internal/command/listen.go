@@ -14,13 +14,13 @@ import (
 func listenAddress(text string, guarded bool) (*net.TCPAddr, error) {
 	at, err := net.ResolveTCPAddr("tcp", text)
 	if err == nil && text == "" {
-		err = errors.New("no address")
+		err = errors.New("the address is empty")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("--listen %q: %w; want HOST:PORT, such as 127.0.0.1:5050", text, err)
 	}
 	if !at.IP.IsLoopback() && !guarded {
-		return nil, fmt.Errorf("--listen %s: other machines could run commands here; add --credentials FILE, or --insecure if everybody may", text)
+		return nil, fmt.Errorf("--listen %s: other machines could run commands here; add --credentials FILE, or --insecure to allow this", text)
 	}
 	return at, nil
 }

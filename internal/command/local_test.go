@@ -466,9 +466,9 @@ func TestLocalRefusesRules(t *testing.T) {
 	require.NoError(t, os.WriteFile(credentials, []byte("ops o\n"), 0o600))
 	require.NoError(t, os.WriteFile(acls, []byte(`{"run_task": []}`), 0o600))
 	for want, args := range map[string][]string{
-		"--acls needs --credentials":       {"--acls", acls},
-		`"run_task" is no kind of request`: {"--acls", acls, "--credentials", credentials},
-		"no such file":                     {"--acls", acls + "x", "--credentials", credentials},
+		"--acls needs --credentials":          {"--acls", acls},
+		`"run_task" is not a kind of request`: {"--acls", acls, "--credentials", credentials},
+		"no such file":                        {"--acls", acls + "x", "--credentials", credentials},
 	} {
 		_, err := localFlags(args, io.Discard, io.Discard)
 		require.ErrorContains(t, err, want)
@@ -545,7 +545,7 @@ func TestLocalRefuses(t *testing.T) {
 		"--max-output -1":                             {exitUsage, "--max-output -1: want a number of MiB"},
 		"--resources cpus --listen 127.0.0.1:0":       {exitUsage, "--resources: "},
 		"--credentials /no/such/file":                 {exitUsage, "no such file"},
-		"--credentials " + bad:                        {exitUsage, "it is no JSON from byte"},
+		"--credentials " + bad:                        {exitUsage, "the JSON is invalid at byte"},
 		"--work-dir " + bad + " --listen 127.0.0.1:0": {exitFail, "not a directory"},
 		"more": {exitUsage, `unexpected argument "more"`},
 		"--agents 3 --listen 127.0.0.1:0 --resources ports:[1-2]": {exitUsage, "too little for 3 agents"},

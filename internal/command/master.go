@@ -136,7 +136,7 @@ func (o *masterOptions) start(ctx context.Context, c *nodes, log *slog.Logger) e
 	}
 	listener, err := net.ListenTCP("tcp", o.listen)
 	if err != nil {
-		return fmt.Errorf("--listen: %w; port 0 takes a free one", err)
+		return fmt.Errorf("--listen: %w; use port 0 to get a free port", err)
 	}
 	c.closeLast(listener.Close)
 	at := listener.Addr().(*net.TCPAddr)

@@ -165,7 +165,7 @@ func (c *nodes) run(name string, node func() error) {
 	c.running.Go(func() {
 		err := node()
 		if err == nil {
-			err = errors.New("it ended")
+			err = errors.New("the node stopped")
 		}
 		c.ended <- fmt.Errorf("%s: %w", name, err)
 	})

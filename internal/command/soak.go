@@ -123,7 +123,7 @@ func soakKinds(text string) (kinds []inproc.Kind, err error) {
 	for _, word := range strings.Split(text, ",") {
 		k := inproc.Kind(word)
 		if !slices.Contains(inproc.Kinds(), k) {
-			return nil, fmt.Errorf("--kinds: no kind %q; there are %v", word, inproc.Kinds())
+			return nil, fmt.Errorf("--kinds: unknown kind %q; use one of %v", word, inproc.Kinds())
 		}
 		kinds = append(kinds, k)
 	}

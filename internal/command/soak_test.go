@@ -78,7 +78,7 @@ func TestSoakFlags(t *testing.T) {
 		"--trace":          "--trace is for one seed",
 		"--jobs 0":         "must be at least 1",
 		"--seeds -1":       "must not be negative",
-		"--kinds melt":     `no kind "melt"`,
+		"--kinds melt":     `unknown kind "melt"`,
 		"--sed 1":          "flag provided but not defined",
 		"more":             `unexpected argument "more"`,
 		"--simulated -1m":  "must be positive",

@@ -58,7 +58,7 @@ func asked(t testing.TB) bool {
 	case "long", more:
 		return true
 	default:
-		t.Fatalf("PROFFER_TESTS=%s: it is long, %s, or not set", value, more)
+		t.Fatalf("PROFFER_TESTS=%s: set it to long or %s, or leave it unset", value, more)
 		return false
 	}
 }

@@ -41,7 +41,7 @@ func Apply(text string, read func(string) ([]byte, error)) (map[string]string, e
 			after = strings.TrimSuffix(part.String(), "\n")
 			part = &strings.Builder{}
 			if n := strings.Count(changed[file], before); n != 1 || before == "" || before == after {
-				return nil, fail("it stands %d times in %s, or changes nothing: choose another place for\n%s", n, file, before)
+				return nil, fail("the text occurs %d times in %s, but must occur once and differ from its replacement: choose another place for\n%s", n, file, before)
 			}
 			changed[file] = strings.Replace(changed[file], before, after, 1)
 			before = ""
@@ -50,7 +50,7 @@ func Apply(text string, read func(string) ([]byte, error)) (map[string]string, e
 		}
 	}
 	if len(changed) == 0 {
-		return nil, fmt.Errorf("no file is named")
+		return nil, fmt.Errorf("the patch names no file")
 	}
 	return changed, nil
 }

@@ -11,7 +11,7 @@ import (
 // Process is unused on this system.
 type Process struct{}
 
-var errSystem = errors.New("commands run on Unix systems only, and this is " + runtime.GOOS + "; run the agent on one of those")
+var errSystem = errors.New("commands run on Unix systems only, and this is " + runtime.GOOS + "; run the agent on a Unix system")
 
 // Start fails.
 func Start(Command, *os.File, *os.File) (*Process, error) { return nil, errSystem }

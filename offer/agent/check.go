@@ -84,7 +84,7 @@ func (m *checker) checkRecords() error {
 	for _, h := range j.held {
 		size += h.effects.size()
 		if h.after <= after || h.after > j.asked {
-			return broken("effects wait for record %d, after %d and of %d", h.after, after, j.asked)
+			return broken("effects wait for record %d; it must be above %d and at most %d", h.after, after, j.asked)
 		}
 		after = h.after
 	}
@@ -92,13 +92,13 @@ func (m *checker) checkRecords() error {
 	case awaited != m.awaited && !m.gone:
 		return broken("executors that may come back: counted %d, there are %d", m.awaited, awaited)
 	case m.recovering && j.restored && awaited+m.ensuring == 0 && !m.gone:
-		return broken("recovering, and nothing is waited for")
+		return broken("the agent is recovering, but waits for nothing")
 	case j.asked > 0 && !m.cfg.Checkpoint:
-		return broken("%d records without a checkpoint", j.asked)
+		return broken("%d records were written, but Config.Checkpoint is off", j.asked)
 	case size != j.size:
 		return broken("effects that wait: counted %d, there are %d", j.size, size)
 	case j.late.on() != (j.durable < j.asked):
-		return broken("record timer %v with %d of %d records durable", j.late.on(), j.durable, j.asked)
+		return broken("the record timer is wrong (on: %v): %d of %d records are durable", j.late.on(), j.durable, j.asked)
 	}
 	return nil
 }
@@ -107,19 +107,19 @@ func (m *checker) checkMaster() error {
 	s := &m.master
 	switch {
 	case s.dialing && s.link != 0:
-		return broken("dialing a master with a link to one")
+		return broken("the agent dials a master, but already has a link to a master")
 	case s.dialing && s.dials[s.leader] == 0:
-		return broken("dialing %s, and no answer to a dial is due", s.leader)
+		return broken("the agent is marked as dialing %s, but no dial is pending", s.leader)
 	case s.registered && s.link == 0:
 		return broken("registered without a link")
 	case s.registered && !s.served, s.served && s.link == 0:
-		return broken("registered %v on link %d, which served %v", s.registered, s.link, s.served)
+		return broken("the state of the master link is inconsistent: registered %v, link %d, served %v", s.registered, s.link, s.served)
 	case s.registered && m.id == "":
 		return broken("registered without an id")
 	case s.registered != s.silence.on():
-		return broken("registered %v, silence timer %v", s.registered, s.silence.on())
+		return broken("the silence timer must run exactly while the agent is registered: registered %v, timer on %v", s.registered, s.silence.on())
 	case s.retry.on() != (s.leader != "" && !s.registered && !s.dialing && !m.recovering):
-		return broken("retry timer %v with leader %q, registered %v, dialing %v", s.retry.on(), s.leader, s.registered, s.dialing)
+		return broken("the retry timer is wrong (on: %v) for leader %q, registered %v, dialing %v", s.retry.on(), s.leader, s.registered, s.dialing)
 	}
 	return nil
 }
@@ -130,10 +130,10 @@ func (m *checker) checkFrameworks() error {
 	for _, e := range m.lists.frameworks {
 		fid, f := e.Key, e.Value
 		if f.info.ID != fid {
-			return broken("framework %s is filed under %s", f.info.ID, fid)
+			return broken("framework %s is stored under the wrong key %s", f.info.ID, fid)
 		}
 		if len(f.executors)+len(f.tasks) == 0 {
-			return broken("framework %s has nothing here", fid)
+			return broken("framework %s has no tasks or executors, but was not removed", fid)
 		}
 		m.lists.executors = scratch.Entries(m.lists.executors, f.executors, m.ordered, cmp.Compare)
 		for _, e := range m.lists.executors {
@@ -174,7 +174,7 @@ func (m *checker) checkExecutor(f *framework, e *executor) error {
 		id, t := l.Key, l.Value
 		m.uses.Add(t.info.Resources.Unallocate())
 		if t.exec != e || f.tasks[id] != t || t.state.Terminal() {
-			return broken("executor %s: task %s is not one of its live ones", e.id, id)
+			return broken("executor %s: task %s is listed as live, but has ended or belongs elsewhere", e.id, id)
 		}
 		if t.launch != nil {
 			queued--
@@ -199,17 +199,17 @@ func (m *checker) checkExecutor(f *framework, e *executor) error {
 	case queued != 0:
 		return broken("executor %s: %d more tasks queued than waiting", e.id, queued)
 	case m.containers[e.container] != e || f.executors[e.id] != e || e.framework != f:
-		return broken("executor %s is filed wrongly", e.id)
+		return broken("executor %s is stored under the wrong container or framework", e.id)
 	case e.link != 0 && (m.links[e.link] == nil || m.links[e.link].exec != e):
-		return broken("executor %s: link %d is not its own", e.id, e.link)
+		return broken("executor %s: link %d is unknown or belongs to another executor", e.id, e.link)
 	case e.state == execRunning && e.link == 0 && !e.patience.on():
-		return broken("executor %s: out of reach without a time to come back", e.id)
+		return broken("executor %s: it is disconnected, but has no reconnect timer", e.id)
 	case e.state == execRegistering && (e.asked && !e.fetching()) != e.patience.on():
-		return broken("executor %s: asked for %v, registration timer %v", e.id, e.asked, e.patience.on())
+		return broken("executor %s: the registration timer is wrong: start requested %v, timer on %v", e.id, e.asked, e.patience.on())
 	case e.state == execTerminating && !e.stopping && !e.patience.on():
-		return broken("executor %s: terminating without a time to be stopped", e.id)
+		return broken("executor %s: it is terminating, but has no shutdown timer", e.id)
 	case e.stopping && e.patience.on():
-		return broken("executor %s: stopping, and still a time to be stopped", e.id)
+		return broken("executor %s: it is being stopped, but its shutdown timer still runs", e.id)
 	case f.ending && e.state != execTerminating:
 		return broken("executor %s: %v while its framework ends", e.id, e.state)
 	}
@@ -246,22 +246,22 @@ func (m *checker) checkTask(f *framework, t *task) error {
 	}
 	switch {
 	case t.framework != f:
-		return broken("task %s is of another framework", t.info.ID)
+		return broken("task %s belongs to another framework", t.info.ID)
 	case t.state.Terminal() && len(s.pending) == 0:
-		return broken("task %s: terminal, acknowledged and not forgotten", t.info.ID)
+		return broken("task %s: its terminal update is acknowledged, but the task was not removed", t.info.ID)
 	case !t.state.Terminal() && (t.exec == nil || t.exec.live[t.info.ID] != t):
 		return broken("task %s: %v without an executor", t.info.ID, t.state)
 	case s.retry.on() != (m.master.registered && len(s.pending) > 0):
-		return broken("task %s: retry timer %v with %d updates, registered %v", t.info.ID, s.retry.on(), len(s.pending), m.master.registered)
+		return broken("task %s: the retry timer is wrong (on: %v) for %d updates, registered %v", t.info.ID, s.retry.on(), len(s.pending), m.master.registered)
 	case len(s.recent) > m.cfg.Bounds.UpdatesPerTask:
-		return broken("task %s: %d acknowledged uuids kept", t.info.ID, len(s.recent))
+		return broken("task %s: %d acknowledged uuids are kept, more than Bounds.UpdatesPerTask", t.info.ID, len(s.recent))
 	case s.count-s.first+1 != uint64(len(s.recent)+len(s.pending)):
-		return broken("task %s: updates %d to %d, %d kept", t.info.ID, s.first, s.count, len(s.recent)+len(s.pending))
+		return broken("task %s: it should have updates %d to %d, but has %d updates", t.info.ID, s.first, s.count, len(s.recent)+len(s.pending))
 	case t.recorded && !m.kept(f):
 		return broken("task %s is recorded, its framework is not", t.info.ID)
 	}
 	if n := len(s.pending); n > 0 && s.pending[n-1].State != t.state {
-		return broken("task %s: state %v, newest update %v", t.info.ID, t.state, s.pending[n-1].State)
+		return broken("task %s: its state is %v, but its newest update says %v", t.info.ID, t.state, s.pending[n-1].State)
 	}
 	return nil
 }
@@ -271,7 +271,7 @@ func (m *checker) checkLinks() error {
 	for _, e := range m.lists.links {
 		l, p := e.Key, e.Value
 		if l == m.master.link {
-			return broken("link %d is the master's and an executor's", l)
+			return broken("link %d belongs to both the master and an executor", l)
 		}
 		if p.exec != nil && p.exec.link != l {
 			return broken("link %d: executor %s has link %d", l, p.exec.id, p.exec.link)
@@ -285,7 +285,7 @@ func (m *checker) checkLinks() error {
 
 func (m *checker) checkOperations() error {
 	if m.opsIn-m.opsDone != uint64(len(m.ops)) {
-		return broken("operations: %d came, %d done, %d wait", m.opsIn, m.opsDone, len(m.ops))
+		return broken("the counts of operations do not add up: %d received, %d done, %d waiting", m.opsIn, m.opsDone, len(m.ops))
 	}
 	m.lists.work = scratch.Entries(m.lists.work, m.work, m.ordered, cmp.Compare)
 	waiting := 0
@@ -293,12 +293,12 @@ func (m *checker) checkOperations() error {
 		if e.Value.op != nil {
 			waiting++
 			if len(m.ops) == 0 || e.Value.op != m.ops[0] {
-				return broken("volume work %d is of an operation that is not under way", e.Key)
+				return broken("volume work %d belongs to an operation that is not in progress", e.Key)
 			}
 		}
 	}
 	if len(m.ops) > 0 && m.ops[0].waiting != waiting {
-		return broken("operation %v waits for %d, %d are under way", m.ops[0].call.UUID, m.ops[0].waiting, waiting)
+		return broken("operation %v waits for %d volume changes, but %d are in progress", m.ops[0].call.UUID, m.ops[0].waiting, waiting)
 	}
 	return nil
 }

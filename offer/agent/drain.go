@@ -125,7 +125,7 @@ func (m *Machine) Draining() (msg.Drain, bool) {
 func (m *checker) checkDrain(f *framework, id msg.TaskID, t *task) error {
 	switch {
 	case m.drain == nil && t.drained:
-		return broken("task %s: told to end by a drain, and there is none", id)
+		return broken("task %s: a drain told it to end, but the agent is not draining", id)
 	case m.drain != nil && !t.drained && !t.state.Terminal() && !f.ending:
 		return broken("task %s: %v while the agent drains, and not told to end", id, t.state)
 	}

@@ -19,7 +19,7 @@ import (
 // the next Check reuses. Tests call it after every step. After a master has resigned, only the allocator's books are checked.
 func (m *Machine) Check() error {
 	if m.fault != nil {
-		return corrupt("the allocator refused what the books say: %v", m.fault)
+		return corrupt("the allocator rejected a change from the master: %v", m.fault)
 	}
 	if err := m.alloc.Check(); err != nil {
 		return err
@@ -132,13 +132,13 @@ func (c *checker) checkSums() error {
 	case c.places != 0:
 		return corrupt("places of frameworks: %d more recomputed than counted", c.places)
 	case c.asked != 0:
-		return corrupt("inverse offers: %d are out that the allocator does not have", c.asked)
+		return corrupt("inverse offers: %d are outstanding, but unknown to the allocator", c.asked)
 	case !maps.Equal(c.orphaned, c.orphans):
 		return corrupt("orphan operations: counted %v, recomputed %v", c.orphans, c.orphaned)
 	case !maps.Equal(c.subscribed, c.roles):
 		return corrupt("roles: counted %v, recomputed %v", c.roles, c.subscribed)
 	case len(c.maybeDrained) > 0:
-		return corrupt("draining: %d agents were not looked at", len(c.maybeDrained))
+		return corrupt("draining: %d agents were not checked for the end of their drain", len(c.maybeDrained))
 	}
 	return bound("roles", len(c.roles), c.cfg.Bounds.Roles)
 }
@@ -150,21 +150,21 @@ func (c *checker) checkLinks() error {
 		id, l := c.linkList[i].Key, c.linkList[i].Value
 		switch {
 		case l.id != id:
-			return corrupt("links: %d is filed under %d", l.id, id)
+			return corrupt("links: %d is stored under the wrong key %d", l.id, id)
 		case l.agent != nil && l.framework != nil, l.closing && (l.agent != nil || l.framework != nil):
-			return corrupt("links: %d carries more than one party, or one although it is closing", id)
+			return corrupt("links: %d has both an agent and a framework, or still has an owner while it closes", id)
 		case l.agent != nil && (l.agent.link != l || c.agents[l.agent.info.ID] != l.agent):
-			return corrupt("links: %d carries agent %s, which is elsewhere", id, l.agent.info.ID)
+			return corrupt("links: %d carries agent %s, which has another link or was removed", id, l.agent.info.ID)
 		case l.framework != nil && (l.framework.link != l || c.frameworks[l.framework.info.ID] != l.framework):
-			return corrupt("links: %d carries framework %s, which is elsewhere", id, l.framework.info.ID)
+			return corrupt("links: %d carries framework %s, which has another link or was removed", id, l.framework.info.ID)
 		case l.waiting:
 			waiting++
 		case len(l.held) > 0 || l.gone:
-			return corrupt("links: %d waits for nothing, holds %d messages, gone %t", id, len(l.held), l.gone)
+			return corrupt("links: %d has no pending registration, but holds %d messages or is marked as gone (%t)", id, len(l.held), l.gone)
 		}
 	}
 	if waiting != len(c.arriving) {
-		return corrupt("links: %d wait for %d arrivals", waiting, len(c.arriving))
+		return corrupt("links: %d wait for a registration, but %d registrations are pending", waiting, len(c.arriving))
 	}
 	return bound("links", len(c.links), c.cfg.Bounds.Links)
 }
@@ -175,10 +175,10 @@ func (c *checker) checkStreams() error {
 	for _, e := range c.streamList {
 		seq, s := e.Key, e.Value
 		if !s.beat.isSet() {
-			return corrupt("streams: %d has no heartbeat to come", seq)
+			return corrupt("streams: %d has no heartbeat timer", seq)
 		}
 		if s.n > c.newStreams {
-			return corrupt("streams: %d is the %d-th of %d", seq, s.n, c.newStreams)
+			return corrupt("streams: %d has the number %d, but only %d streams were opened", seq, s.n, c.newStreams)
 		}
 		c.set++
 	}
@@ -204,7 +204,7 @@ func (c *checker) checkAbsent() error {
 	for _, e := range c.recoveredList {
 		switch {
 		case e.Value.Info.ID != e.Key:
-			return corrupt("recovered agents: %s is filed under %s", e.Value.Info.ID, e.Key)
+			return corrupt("recovered agents: %s is stored under the wrong key %s", e.Value.Info.ID, e.Key)
 		case c.unreachable.has(e.Key):
 			return corrupt("agent %s is recovered and unreachable", e.Key)
 		case c.gone.has(e.Key):
@@ -217,7 +217,7 @@ func (c *checker) checkAbsent() error {
 		}
 	}
 	if len(c.recovered) > 0 && !c.sweep.isSet() && len(c.removals.queue)+len(c.moving) == 0 {
-		return corrupt("recovered agents: %d, and nobody waits for them", len(c.recovered))
+		return corrupt("recovered agents: %d remain, but no timer is set to remove them", len(c.recovered))
 	}
 	if err := bound("unreachable agents", c.unreachable.len(), c.cfg.Bounds.UnreachableAgents); err != nil {
 		return err
@@ -232,7 +232,7 @@ func (c *checker) checkLedger() error {
 		return corrupt("ledger: %d changes are under way, the alarm is set: %t", len(l.committing), l.alarm.isSet())
 	}
 	if idle := !l.alarm.isSet() && len(l.waiting) == 0; idle && len(c.moving)+len(c.arriving)+len(c.calls) > 0 {
-		return corrupt("ledger: nothing is under way, and %d agents, %d addresses and %d calls wait", len(c.moving), len(c.arriving), len(c.calls))
+		return corrupt("ledger: no commit is in progress, but %d agents, %d addresses and %d calls wait", len(c.moving), len(c.arriving), len(c.calls))
 	}
 	return bound("operators' calls", len(c.calls), c.cfg.Bounds.OperatorCalls)
 }
@@ -252,9 +252,9 @@ func (c *checker) checkSchedule() error {
 		w, planned := scheduled[k]
 		switch {
 		case x.ID.String() != k:
-			return corrupt("machines: %s is filed under %s", x.ID, k)
+			return corrupt("machines: %s is stored under the wrong key %s", x.ID, k)
 		case x.Mode == registry.Up:
-			return corrupt("machines: %s is %s and in the books", k, x.Mode)
+			return corrupt("machines: %s is %s, so it must not be stored", k, x.Mode)
 		case planned && w != x.Window:
 			return corrupt("machines: %s has window %v, the schedule says %v", k, x.Window, w)
 		}

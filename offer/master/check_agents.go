@@ -39,9 +39,9 @@ func (c *checker) checkAgent(id offer.AgentID, a *agent) error {
 	_, recovered := c.recovered[id]
 	switch {
 	case a.info.ID != id:
-		return corrupt("agents: %s is filed under %s", a.info.ID, id)
+		return corrupt("agents: %s is stored under the wrong key %s", a.info.ID, id)
 	case c.nodes[a.node] != a:
-		return corrupt("nodes: %q is not that of agent %s", a.node, id)
+		return corrupt("nodes: %q does not map to agent %s", a.node, id)
 	case recovered:
 		return corrupt("agent %s is registered and recovered", id)
 	case c.unreachable.has(id):
@@ -49,7 +49,7 @@ func (c *checker) checkAgent(id offer.AgentID, a *agent) error {
 	case c.gone.has(id):
 		return corrupt("agent %s is registered and gone", id)
 	case a.link != nil && (a.link.agent != a || c.links[a.link.id] != a.link):
-		return corrupt("link of agent %s does not carry it", id)
+		return corrupt("link of agent %s does not point back to it", id)
 	case c.moving[id]: // its alarms may be stopped or not
 	case (a.link == nil) != a.reregister.isSet():
 		return corrupt("reregister alarm of agent %s: connected %t, set %t", id, a.link != nil, a.reregister.isSet())
@@ -70,13 +70,13 @@ func (c *checker) checkHeld(id offer.AgentID, a *agent) error {
 		f := c.frameworks[t.Framework]
 		switch {
 		case t.agentKey() != *k || t.Agent != id:
-			return corrupt("agent tasks: %s is filed under %v at agent %s", t, *k, id)
+			return corrupt("agent tasks: %s is stored under the wrong key %v at agent %s", t, *k, id)
 		case f == nil:
 			return corrupt("agent tasks: %s has no framework", t)
 		case t.Unreachable != 0:
 			return corrupt("agent tasks: %s, but agent %s is registered", t, id)
 		case !t.stray && f.tasks[t.ID] != t:
-			return corrupt("framework tasks: %s is not among those of its framework", t)
+			return corrupt("framework tasks: %s is missing from its framework's tasks", t)
 		}
 		if t.holds() {
 			c.used.Add(t.Resources)
@@ -89,7 +89,7 @@ func (c *checker) checkHeld(id offer.AgentID, a *agent) error {
 		f := c.frameworks[e.Info.Framework]
 		switch {
 		case e.key() != *k || e.Agent != id:
-			return corrupt("executors: %s is filed under %v at agent %s", e, *k, id)
+			return corrupt("executors: %s is stored under the wrong key %v at agent %s", e, *k, id)
 		case f == nil:
 			return corrupt("executors: %s has no framework", e)
 		}
@@ -133,7 +133,7 @@ func (c *checker) checkAllocator(id offer.AgentID, a *agent) error {
 	case !books.Offered.Unallocate().Equal(offered):
 		return corrupt("offered on agent %s: offers hold %s, the allocator has %s", id, offered, books.Offered)
 	case !withPending(a.base, a.pending).Equal(a.total):
-		return corrupt("total of agent %s: %s, confirmed is %s, and %d pending operations do not make up for it", id, a.total, a.base, len(a.pending))
+		return corrupt("total of agent %s: %s, confirmed is %s, and %d pending operations do not explain the difference", id, a.total, a.base, len(a.pending))
 	case books.Active != c.isOffered(a):
 		return corrupt("agent %s: connected %t, deactivated %t, machine down %t, offered %t", id, a.link != nil, a.deactivated, c.isDown(a.info), books.Active)
 	}
@@ -149,11 +149,11 @@ func (c *checker) checkOperations(id offer.AgentID, a *agent) error {
 		f, name, waits := c.frameworks[o.Framework], o.Status.Operation, o.orphan.isSet()
 		switch {
 		case o.UUID != e.Key || o.Status.Agent != id:
-			return corrupt("operations: %s is filed wrongly at agent %s", name, id)
+			return corrupt("operations: %s is stored under the wrong key at agent %s", name, id)
 		case waits != (f == nil && !o.adopted):
 			return corrupt("operations: %s of %s, which is known: %t, adopted: %t, waits: %t", name, o.Framework, f != nil, o.adopted, waits)
 		case o.named && (f == nil || f.ops[name] != o):
-			return corrupt("operations: %s is not among those of %s", name, o.Framework)
+			return corrupt("operations: %s is missing from the operations of %s", name, o.Framework)
 		case waits:
 			c.orphaned[o.Framework]++
 			c.set++
@@ -195,7 +195,7 @@ func (c *checker) checkWindow(id offer.AgentID, a *agent) error {
 			continue
 		}
 		if f := c.frameworks[r.Framework]; f == nil || !f.isAsked(r.Open) {
-			return corrupt("inverse offers: %s is asked about agent %s, and nobody told it", r.Framework, id)
+			return corrupt("inverse offers: the allocator has an inverse offer to %s for agent %s, but the master did not send it", r.Framework, id)
 		}
 		c.asked--
 	}
@@ -206,11 +206,11 @@ func (c *checker) checkWindow(id offer.AgentID, a *agent) error {
 func (c *checker) checkDrain(id offer.AgentID, a *agent) error {
 	switch {
 	case a.drain != nil && !a.deactivated:
-		return corrupt("agent %s is %s and offered", id, a.drain)
+		return corrupt("agent %s is %s, but not deactivated", id, a.drain)
 	case a.drain == nil && a.drainSince != 0:
-		return corrupt("agent %s is %s, since %d", id, a.drain, a.drainSince)
+		return corrupt("agent %s is %s, but has the drain start time %d", id, a.drain, a.drainSince)
 	case a.isDraining() && a.isEmpty() && !c.moving[id]:
-		return corrupt("agent %s is draining and empty, and nobody writes that down", id)
+		return corrupt("agent %s is draining and empty, but no commit marks it as drained", id)
 	}
 	return nil
 }

@@ -16,10 +16,10 @@ func (c *checker) checkOffers() error {
 		for i := range c.offers {
 			n, o := c.offers[i].Key, &c.offers[i].Value
 			if o.ID != c.wireOffer(n) || o.Framework != id {
-				return corrupt("offers: %s of %s is filed under %d of %s", o.ID, o.Framework, n, id)
+				return corrupt("offers: %s of %s is stored under the wrong key %d of %s", o.ID, o.Framework, n, id)
 			}
 			if _, out := c.alloc.Outstanding(n); !out {
-				return corrupt("offers: %s is out with %s, and not by the allocator's books", o.ID, id)
+				return corrupt("offers: %s is outstanding for %s, but unknown to the allocator", o.ID, id)
 			}
 			if a := c.agents[o.Agent]; a != nil {
 				a.recount.offered = a.recount.offered.Add(o.Resources)
@@ -29,7 +29,7 @@ func (c *checker) checkOffers() error {
 		for i := range c.asks {
 			n, o := c.asks[i].Key, &c.asks[i].Value
 			if o.ID != c.wireOffer(n) || o.Framework != id {
-				return corrupt("inverse offers: %s of %s is filed under %d of %s", o.ID, o.Framework, n, id)
+				return corrupt("inverse offers: %s of %s is stored under the wrong key %d of %s", o.ID, o.Framework, n, id)
 			}
 		}
 		c.asked += len(c.asks)
@@ -56,13 +56,13 @@ func (c *checker) checkFramework(id offer.FrameworkID, f *framework) error {
 	connected := f.state == FrameworkConnected
 	switch {
 	case f.info.ID != id:
-		return corrupt("frameworks: %s is filed under %s", f.info.ID, id)
+		return corrupt("frameworks: %s is stored under the wrong key %s", f.info.ID, id)
 	case c.completed.has(id):
-		return corrupt("framework %s is completed and not", id)
+		return corrupt("framework %s is listed as both current and completed", id)
 	case connected != (f.link != nil):
 		return corrupt("framework %s is %s, with a link %t", id, f.state, f.link != nil)
 	case connected && (f.link.framework != f || c.links[f.link.id] != f.link):
-		return corrupt("link of framework %s does not carry it", id)
+		return corrupt("link of framework %s does not point back to it", id)
 	case connected != f.heartbeat.isSet():
 		return corrupt("heartbeat alarm of framework %s: %s, set %t", id, f.state, f.heartbeat.isSet())
 	case (f.state == FrameworkDisconnected) != f.failover.isSet():
@@ -88,11 +88,11 @@ func (c *checker) checkOwnTasks(id offer.FrameworkID, f *framework) error {
 		a := c.agents[t.Agent]
 		switch {
 		case t.ID != e.Key || t.Framework != id:
-			return corrupt("framework tasks: %s is filed under %s of %s", t, e.Key, id)
+			return corrupt("framework tasks: %s is stored under the wrong key %s of %s", t, e.Key, id)
 		case a == nil || a.tasks[t.agentKey()] != t:
-			return corrupt("agent tasks: %s is not among those of its agent", t)
+			return corrupt("agent tasks: %s is missing from its agent's tasks", t)
 		case f.unreachable.has(e.Key):
-			return corrupt("framework tasks: %s is live and parked", t)
+			return corrupt("framework tasks: %s is listed as both live and unreachable", t)
 		}
 	}
 	for key, t := range f.unreachable.all {

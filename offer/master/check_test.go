@@ -85,13 +85,13 @@ func TestCheckNamesWhatIsCorrupt(t *testing.T) {
 		{"address gone", func(m *Machine) { delete(m.nodes, "a") }, "nodes: 1 addresses of 2 agents"},
 		{"address of another", func(m *Machine) { m.nodes["a"] = m.nodes["b"] }, "nodes: "},
 		{"agent gone", func(m *Machine) { delete(m.agents, a(m).info.ID); delete(m.nodes, "a") }, "agents: the allocator has"},
-		{"agent id", func(m *Machine) { a(m).info.ID = "x" }, "is filed under"},
+		{"agent id", func(m *Machine) { a(m).info.ID = "x" }, "is stored under the wrong key"},
 		{"agent unreachable too", func(m *Machine) { m.unreachable.add(a(m).info.ID, unreachableAgent{}, 9) }, "is registered and unreachable"},
 		{"agent's link", func(m *Machine) { a(m).link.agent = nil }, "link of agent"},
 		{"agent's alarm", func(m *Machine) { m.alarms.set(&a(m).reregister, 9) }, "reregister alarm of agent"},
 		{"agent's pings", func(m *Machine) { m.alarms.stop(&a(m).ping) }, "ping alarm of agent"},
 		{"agent's total", func(m *Machine) { a(m).total = resource.MustParse("cpus:5") }, "total of agent"},
-		{"agent's confirmed total", func(m *Machine) { a(m).base = resource.MustParse("cpus:5") }, "0 pending operations do not make up for it"},
+		{"agent's confirmed total", func(m *Machine) { a(m).base = resource.MustParse("cpus:5") }, "0 pending operations do not explain the difference"},
 		{"agent's activity", func(m *Machine) { a(m).deactivated = true }, "deactivated true"},
 		{"task's resources", func(m *Machine) { theTask(m).edit().Resources = resource.MustParse("cpus:2") }, "allocated on agent"},
 		{"task's state", func(m *Machine) { theTask(m).edit().State = msg.TaskFailed }, "allocated on agent"},
@@ -103,8 +103,8 @@ func TestCheckNamesWhatIsCorrupt(t *testing.T) {
 			t.edit().Resources = resource.Resources{}
 		}, "allocated on agent"},
 		{"task gone at its agent", func(m *Machine) { f(m).tasks["u"] = &task{TaskReport: &TaskReport{ID: "u", Framework: f(m).info.ID}} }, "agent tasks: "},
-		{"task filed wrongly", func(m *Machine) { f(m).tasks["u"] = theTask(m) }, "is filed under u"},
-		{"task parked and live", func(m *Machine) { f(m).unreachable.add("t", theTask(m), 9) }, "is live and parked"},
+		{"task filed wrongly", func(m *Machine) { f(m).tasks["u"] = theTask(m) }, "is stored under the wrong key u"},
+		{"task parked and live", func(m *Machine) { f(m).unreachable.add("t", theTask(m), 9) }, "both live and unreachable"},
 		{"task parked at a registered agent", func(m *Machine) {
 			f(m).unreachable.add("u", &task{TaskReport: &TaskReport{ID: "u", Agent: a(m).info.ID}}, 9)
 		}, "unreachable tasks: "},
@@ -114,8 +114,8 @@ func TestCheckNamesWhatIsCorrupt(t *testing.T) {
 		{"executor's framework", func(m *Machine) {
 			a(m).executors[executorKey{"x", "y"}] = &executor{ExecutorReport{Agent: a(m).info.ID, Info: msg.ExecutorInfo{ID: "y", Framework: "x"}}}
 		}, "executors: "},
-		{"framework id", func(m *Machine) { f(m).info.ID = "x" }, "frameworks: x is filed under"},
-		{"framework completed", func(m *Machine) { m.completed.add(f(m).info.ID, &completedFramework{}, 9) }, "is completed and not"},
+		{"framework id", func(m *Machine) { f(m).info.ID = "x" }, "frameworks: x is stored under the wrong key"},
+		{"framework completed", func(m *Machine) { m.completed.add(f(m).info.ID, &completedFramework{}, 9) }, "both current and completed"},
 		{"framework's link", func(m *Machine) { f(m).link.framework = nil }, "link of framework"},
 		{"framework's state", func(m *Machine) { f(m).state = FrameworkDisconnected }, "with a link true"},
 		{"framework's heartbeat", func(m *Machine) { m.alarms.stop(&f(m).heartbeat) }, "heartbeat alarm"},
@@ -123,13 +123,13 @@ func TestCheckNamesWhatIsCorrupt(t *testing.T) {
 		{"offer gone", func(m *Machine) { clear(f(m).offers) }, "offered on agent"},
 		{"offer made up", func(m *Machine) {
 			f(m).offers[99] = msg.Offer{ID: m.wireOffer(99), Framework: f(m).info.ID}
-		}, "not by the allocator's books"},
+		}, "but unknown to the allocator"},
 		{"offer filed wrongly", func(m *Machine) { f(m).offers[99] = msg.Offer{} }, "offers: "},
 		{"role count", func(m *Machine) { m.roles["web"]++ }, "roles: counted"},
 		{"link id", func(m *Machine) { m.links[1].id = 9 }, "link"},
-		{"link of two", func(m *Machine) { m.links[1].framework = f(m) }, "links: 1 carries more than one party"},
-		{"link of a stranger's", func(m *Machine) { m.links[9] = &link{id: 9, agent: a(m)} }, "which is elsewhere"},
-		{"link of another's", func(m *Machine) { m.links[9] = &link{id: 9, framework: f(m)} }, "which is elsewhere"},
+		{"link of two", func(m *Machine) { m.links[1].framework = f(m) }, "links: 1 has both an agent and a framework"},
+		{"link of a stranger's", func(m *Machine) { m.links[9] = &link{id: 9, agent: a(m)} }, "which has another link"},
+		{"link of another's", func(m *Machine) { m.links[9] = &link{id: 9, framework: f(m)} }, "which has another link"},
 		{"alarm lost", func(m *Machine) { m.alarms.heap = append(m.alarms.heap, &alarm{slot: len(m.alarms.heap) + 1}) }, "alarms: "},
 		{"alarm misplaced", func(m *Machine) { h := m.alarms.heap; h[0], h[1] = h[1], h[0] }, "alarms: place 0"},
 		{"bound on agents", func(m *Machine) { m.cfg.Bounds.Agents = 1 }, "agents: 2, the bound is 1"},
@@ -158,17 +158,17 @@ func TestCheckNamesWhatIsCorrupt(t *testing.T) {
 		{"recovered agent filed wrongly", func(m *Machine) { m.recovered["x"] = registry.Agent{} }, "recovered agents: "},
 		{"recovered agent not awaited", func(m *Machine) {
 			m.recovered["x"] = registry.Agent{Info: msg.AgentInfo{ID: "x"}}
-		}, "nobody waits for them"},
+		}, "no timer is set to remove them"},
 		{"bound on gone agents", func(m *Machine) { m.gone.add("x", GoneRow{}, 9); m.cfg.Bounds.GoneAgents = 0 }, "gone agents: 1, the bound is 0"},
 		{"commit without alarm", func(m *Machine) { m.ledger.committing = []change{{}} }, "ledger: 1 changes"},
-		{"agent in transition", func(m *Machine) { m.moving["x"] = true }, "ledger: nothing is under way, and 1 agents"},
+		{"agent in transition", func(m *Machine) { m.moving["x"] = true }, "ledger: no commit is in progress, but 1 agents"},
 		{"address in transition", func(m *Machine) { m.arriving["x"] = true }, "1 addresses"},
 		{"call forgotten", func(m *Machine) { m.calls = make([]msg.Operate, 1) }, "1 calls wait"},
 		{"message forgotten", func(m *Machine) { m.links[1].held = []msg.Message{msg.Pong{}} }, "holds 1 messages"},
-		{"link's end forgotten", func(m *Machine) { m.links[1].gone = true }, "gone true"},
-		{"link in transition", func(m *Machine) { m.links[1].waiting = true }, "1 wait for 0 arrivals"},
+		{"link's end forgotten", func(m *Machine) { m.links[1].gone = true }, "gone (true)"},
+		{"link in transition", func(m *Machine) { m.links[1].waiting = true }, "1 wait for a registration, but 0"},
 		{"machine filed wrongly", func(m *Machine) { m.machines["x"] = registry.Machine{Mode: registry.Down} }, "machines: "},
-		{"machine up", func(m *Machine) { m.machines["/1"] = registry.Machine{ID: msg.MachineID{IP: "1"}} }, "is UP and in the books"},
+		{"machine up", func(m *Machine) { m.machines["/1"] = registry.Machine{ID: msg.MachineID{IP: "1"}} }, "is UP, so it must not be stored"},
 		{"machine's window", func(m *Machine) {
 			m.machines["/1"] = registry.Machine{ID: msg.MachineID{IP: "1"}, Mode: registry.Draining}
 			m.schedule = []msg.MaintenanceWindow{{Machines: []msg.MachineID{{IP: "1"}}, Window: offer.Window{Start: 1}}}
@@ -201,7 +201,7 @@ func TestCheckNamesWhatIsCorrupt(t *testing.T) {
 		{"inverse offer made up", func(m *Machine) {
 			f(m).asks[99] = msg.InverseOffer{ID: m.wireOffer(99), Framework: f(m).info.ID}
 		}, "inverse offers: 1 are out"},
-		{"inverse offer filed wrongly", func(m *Machine) { f(m).asks[99] = msg.InverseOffer{} }, "is filed under 99"},
+		{"inverse offer filed wrongly", func(m *Machine) { f(m).asks[99] = msg.InverseOffer{} }, "is stored under the wrong key 99"},
 		{"inverse offer not told", func(m *Machine) {
 			a(m).window = offer.Window{Start: 9}
 			x := registry.Machine{ID: msg.MachineID{Hostname: "a"}, Mode: registry.Draining, Window: a(m).window}
@@ -209,23 +209,23 @@ func TestCheckNamesWhatIsCorrupt(t *testing.T) {
 			m.noteFault(m.alloc.SetUnavailability(m.now, a(m).info.ID, a(m).window))
 			var lost offer.Batch
 			m.alloc.Poll(m.now.Add(time.Second), &lost)
-		}, "and nobody told it"},
-		{"drain of an agent that is offered", func(m *Machine) { a(m).drain = &registry.Drain{} }, "and offered"},
-		{"drain since", func(m *Machine) { a(m).drainSince = 9 }, "since 9"},
+		}, "the master did not send it"},
+		{"drain of an agent that is offered", func(m *Machine) { a(m).drain = &registry.Drain{} }, "but not deactivated"},
+		{"drain since", func(m *Machine) { a(m).drainSince = 9 }, "start time 9"},
 		{"drain that is over", func(m *Machine) {
 			b := m.onlyAgent("b")
 			m.applyOrders(b, orders{deactivated: true, drain: &registry.Drain{}})
 			m.batch.Reset()
 			m.pollAllocator()
 			clear(m.maybeDrained)
-		}, "nobody writes that down"},
-		{"drain not looked at", func(m *Machine) { m.maybeDrained["x"] = true }, "1 agents were not looked at"},
+		}, "no commit marks it as drained"},
+		{"drain not looked at", func(m *Machine) { m.maybeDrained["x"] = true }, "1 agents were not checked"},
 		{"stream without heartbeat", func(m *Machine) { m.streams[1] = &stream{} }, "streams: 1 has no heartbeat"},
 		{"stream's number", func(m *Machine) {
 			_, err := m.openStream(1)
 			m.noteFault(err)
 			m.newStreams = 0
-		}, "is the 1-th of 0"},
+		}, "has the number 1, but only 0"},
 		{"bound on streams", func(m *Machine) {
 			_, err := m.openStream(1)
 			m.noteFault(err)

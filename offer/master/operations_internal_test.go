@@ -25,15 +25,15 @@ func withOperation(t *testing.T) (*Machine, *agent, *operation) {
 // docs/failures.md §3, docs/design.md §4 Check names every wrong book of operations.
 func TestCheckNamesCorruptOperations(t *testing.T) {
 	for says, corrupt := range map[string]func(m *Machine, a *agent, o *operation){
-		"filed wrongly":               func(_ *Machine, a *agent, o *operation) { a.ops[msg.UUID{9}] = o },
-		"is filed wrongly at agent":   func(_ *Machine, _ *agent, o *operation) { o.Status.Agent = "x" },
-		"adopted: false, waits: true": func(m *Machine, _ *agent, o *operation) { m.alarms.set(&o.orphan, 9) },
-		"waits: false":                func(m *Machine, a *agent, _ *operation) { m.alarms.stop(&a.ops[msg.UUID{2}].orphan) },
-		"is not among those of":       func(m *Machine, _ *agent, _ *operation) { clear(m.onlyFramework().ops) },
-		"it has 1, agents have 0":     func(_ *Machine, _ *agent, o *operation) { o.named = false },
-		"it has 2, agents have 1":     func(m *Machine, _ *agent, o *operation) { m.onlyFramework().ops["x"] = o },
-		"orphan operations: counted":  func(m *Machine, _ *agent, _ *operation) { m.orphans["stranger"]++ },
-		"operations of agent":         func(m *Machine, _ *agent, _ *operation) { m.cfg.Bounds.PendingOperations = 1 },
+		"stored under the wrong key":             func(_ *Machine, a *agent, o *operation) { a.ops[msg.UUID{9}] = o },
+		"is stored under the wrong key at agent": func(_ *Machine, _ *agent, o *operation) { o.Status.Agent = "x" },
+		"adopted: false, waits: true":            func(m *Machine, _ *agent, o *operation) { m.alarms.set(&o.orphan, 9) },
+		"waits: false":                           func(m *Machine, a *agent, _ *operation) { m.alarms.stop(&a.ops[msg.UUID{2}].orphan) },
+		"missing from the operations":            func(m *Machine, _ *agent, _ *operation) { clear(m.onlyFramework().ops) },
+		"it has 1, agents have 0":                func(_ *Machine, _ *agent, o *operation) { o.named = false },
+		"it has 2, agents have 1":                func(m *Machine, _ *agent, o *operation) { m.onlyFramework().ops["x"] = o },
+		"orphan operations: counted":             func(m *Machine, _ *agent, _ *operation) { m.orphans["stranger"]++ },
+		"operations of agent":                    func(m *Machine, _ *agent, _ *operation) { m.cfg.Bounds.PendingOperations = 1 },
 	} {
 		m, a, o := withOperation(t)
 		corrupt(m, a, o)

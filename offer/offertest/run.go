@@ -87,7 +87,7 @@ func (s *suite) play(script Script) (trace []string, err error) {
 // do executes one call and the runs that follow, and checks the properties.
 func (r *run) do(c Call) error {
 	if !slices.Contains(calls, c.Do) {
-		return fmt.Errorf("no verb %q: %w", c.Do, ErrScript)
+		return fmt.Errorf("unknown verb %q: %w", c.Do, ErrScript)
 	}
 	if c.Do == "advance" {
 		if err := r.advance(c.For); err != nil {

@@ -250,7 +250,7 @@ func parseCall(line string) (c Call, err error) {
 	c.Do = words[0]
 	if !slices.Contains(calls, c.Do) {
 		known := slices.Compact(slices.Sorted(slices.Values(calls)))
-		return c, fmt.Errorf("no verb %q, there are %s: %w", c.Do, strings.Join(known, ", "), ErrScript)
+		return c, fmt.Errorf("unknown verb %q, use one of %s: %w", c.Do, strings.Join(known, ", "), ErrScript)
 	}
 	for _, w := range words[1:] {
 		name, v, _ := strings.Cut(w, "=")

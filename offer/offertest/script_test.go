@@ -37,7 +37,7 @@ func TestScriptsReadBack(t *testing.T) {
 // docs/policies.md §1
 func TestScriptsThatCannotBeRead(t *testing.T) {
 	for text, reason := range map[string]string{
-		"advance for=1s\nfly":                   `line 2, "fly": no verb "fly", there are accept, add-agent`,
+		"advance for=1s\nfly":                   `line 2, "fly": unknown verb "fly", use one of accept, add-agent`,
 		"advance fro=1s":                        `no key "fro"`,
 		"advance for=1":                         `key "for"`,
 		"add-agent agent=a1 resources=cpus":     `key "resources"`,
@@ -64,7 +64,7 @@ func TestScriptsThatCannotBeRead(t *testing.T) {
 	}()
 	<-done
 	require.Len(t, r.reports, 1)
-	require.Contains(t, r.reports[0], "no verb")
+	require.Contains(t, r.reports[0], "unknown verb")
 }
 
 // Calls about unknown agents, frameworks and offers change nothing.
@@ -118,7 +118,7 @@ func TestGenerators(t *testing.T) {
 // docs/allocator.md §7
 func TestScriptsUseEveryVerb(t *testing.T) {
 	_, err := offertest.ParseScript("no-such-verb")
-	_, all, ok := strings.Cut(err.Error(), "there are ")
+	_, all, ok := strings.Cut(err.Error(), "use one of ")
 	require.True(t, ok)
 	all, _, ok = strings.Cut(all, ":")
 	require.True(t, ok)

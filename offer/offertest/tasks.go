@@ -172,7 +172,7 @@ func (c *Cluster) Task(id msg.TaskID) *Task {
 	if len(found) == 0 {
 		text = c.needsLive()
 	}
-	c.t.Fatalf("offertest: %d tasks %q are played; all that are: %s%s", len(found), id, orNone(strings.Join(names, ", ")), text)
+	c.t.Fatalf("offertest: %d simulated tasks have the id %q, want 1; the simulated tasks are: %s%s", len(found), id, orNone(strings.Join(names, ", ")), text)
 	return nil
 }
 

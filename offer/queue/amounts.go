@@ -22,7 +22,7 @@ func (n *names) vec(amounts resource.Quantities) (drf.Vec, error) {
 		i, ok := n.index[name]
 		if !ok {
 			if len(n.list) >= maxNames {
-				return v, fmt.Errorf("%d names of resources: %w", len(n.list), ErrTooMany)
+				return v, fmt.Errorf("the queue already has %d resource names, which is the maximum: %w", len(n.list), ErrTooMany)
 			}
 			i = len(n.list)
 			n.index[name], n.list = i, append(n.list, name)

@@ -61,7 +61,7 @@ func (q *Queue) Check() error {
 		waiting += n
 	}
 	if waiting != q.waiting || waiting+running != len(q.jobs) {
-		return fmt.Errorf("%d jobs wait and %d run, of %d: %w", waiting, running, len(q.jobs), ErrInconsistent)
+		return fmt.Errorf("%d jobs wait and %d run, but this does not match the counters (%d jobs in total): %w", waiting, running, len(q.jobs), ErrInconsistent)
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (q *Queue) checkLines(t *tenant) (waiting int, err error) {
 		n := 0
 		for j := s.line.first; j != nil; j = j.next {
 			if len(j.on) > 0 || j.shape != s || q.jobs[j.id] != j || j.next != nil && !j.before(j.next) {
-				return 0, fmt.Errorf("job %q is not where it belongs: %w", j.id, ErrInconsistent)
+				return 0, fmt.Errorf("job %q is in the wrong waiting list, or out of order: %w", j.id, ErrInconsistent)
 			}
 			n++
 		}
@@ -81,7 +81,7 @@ func (q *Queue) checkLines(t *tenant) (waiting int, err error) {
 			in = t.stuck
 		}
 		if s.at >= 0 != (n > 0) || s.at >= 0 && in[s.at] != s {
-			return 0, fmt.Errorf("%d jobs of role %q that need %s are at %d: %w", n, t.role, s.one, s.at, ErrInconsistent)
+			return 0, fmt.Errorf("%d jobs of role %q that need %s have the wrong index %d: %w", n, t.role, s.one, s.at, ErrInconsistent)
 		}
 		waiting += n
 	}

@@ -187,7 +187,7 @@ func (q *Queue) tenant(r role.Name) (*tenant, error) {
 	if len(q.roles) >= q.cfg.MaxRoles {
 		q.dropIdle()
 		if len(q.roles) >= q.cfg.MaxRoles {
-			return nil, fmt.Errorf("%d roles have jobs: %w", len(q.roles), ErrTooMany)
+			return nil, fmt.Errorf("%d roles already have jobs, and Config.MaxRoles allows no more: %w", len(q.roles), ErrTooMany)
 		}
 	}
 	t := &tenant{role: r, framework: offer.FrameworkID(r), slot: drf.Client(slices.Index(q.bySlot, nil)), shapes: map[string]*shape{}}

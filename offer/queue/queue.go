@@ -137,7 +137,7 @@ func New(cfg Config) (*Queue, error) {
 		cfg.MaxRoles = 10_000
 	}
 	if cfg.Fill > Spread || cfg.Behind > Pass {
-		return nil, fmt.Errorf("fill %d, behind %d: %w", cfg.Fill, cfg.Behind, ErrConfig)
+		return nil, fmt.Errorf("unknown value of Config.Fill (%d) or Config.Behind (%d): %w", cfg.Fill, cfg.Behind, ErrConfig)
 	}
 	q := &Queue{
 		cfg: cfg, agentAt: map[offer.AgentID]int32{}, jobs: map[JobID]*job{}, tenants: map[role.Name]*tenant{},
@@ -217,13 +217,13 @@ func (q *Queue) Submit(now offer.Time, j Job) error {
 func (q *Queue) shapeOf(j *Job) (*shape, error) {
 	switch {
 	case j.ID == "":
-		return nil, fmt.Errorf("no id: %w", ErrJob)
+		return nil, fmt.Errorf("Job.ID is empty: %w", ErrJob)
 	case j.Role == "":
-		return nil, fmt.Errorf("no role: %w", ErrJob)
+		return nil, fmt.Errorf("the job has no role; set Job.Role: %w", ErrJob)
 	case q.jobs[j.ID] != nil:
 		return nil, ErrJobExists
 	case len(q.jobs) >= q.cfg.MaxJobs:
-		return nil, fmt.Errorf("%d jobs: %w", len(q.jobs), ErrTooMany)
+		return nil, fmt.Errorf("the queue already has %d jobs, and Config.MaxJobs allows no more: %w", len(q.jobs), ErrTooMany)
 	}
 	t, err := q.tenant(j.Role)
 	if err != nil {
@@ -329,7 +329,7 @@ func (q *Queue) stop(j *job) {
 func (q *Queue) Restore(now, since offer.Time, j Job, on ...offer.AgentID) error {
 	s, err := q.shapeOf(&j)
 	if err == nil && len(on) != 0 && len(on) != s.count {
-		err = fmt.Errorf("%d members on %d agents: %w", s.count, len(on), ErrJob)
+		err = fmt.Errorf("the job has %d members, but %d agents are named; name one agent for each member: %w", s.count, len(on), ErrJob)
 	}
 	var places []place
 	for _, id := range on {

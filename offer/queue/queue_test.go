@@ -284,7 +284,7 @@ func TestBadJobs(t *testing.T) {
 		want error
 		text string
 	}{
-		{queue.Job{Role: "a", Needs: cpu}, queue.ErrJob, "no id"},
+		{queue.Job{Role: "a", Needs: cpu}, queue.ErrJob, "Job.ID is empty"},
 		{queue.Job{ID: "x", Role: "a"}, queue.ErrJob, "needs nothing"},
 		{queue.Job{ID: "x", Needs: cpu}, queue.ErrJob, "role"},
 		{queue.Job{ID: "x", Role: "a/../b", Needs: cpu}, queue.ErrJob, "role"},

@@ -62,7 +62,7 @@ func (p *Player) To(ctx context.Context, n uint64, each func(Step) error) error 
 			if n == End {
 				return nil
 			}
-			return fmt.Errorf("%w: %d; it has %d", ErrNoStep, n, p.n)
+			return fmt.Errorf("%w: step %d was requested, but the tape has %d", ErrNoStep, n, p.n)
 		}
 		if err == nil && each != nil {
 			err = each(s)

@@ -151,7 +151,7 @@ func (r *Reader) step(b []byte) (Step, error) {
 		r.ahead = bytes.Clone(payload)
 		return s, nil
 	case len(payload) != 10 || payload[1] > 1:
-		return Step{}, r.corrupt("an outcome of %d bytes", len(payload))
+		return Step{}, r.corrupt("its outcome has the invalid length of %d bytes", len(payload))
 	}
 	s.Known, s.Taken, s.Digest = true, payload[1] == 1, binary.LittleEndian.Uint64(payload[2:])
 	return s, nil

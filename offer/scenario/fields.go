@@ -273,7 +273,7 @@ func (r *reader) uses(s *Step) error {
 		}
 		err := r.Read(to)
 		if err == nil && key == "" {
-			err = fmt.Errorf("no name: %w", ErrFormat)
+			err = fmt.Errorf("the name is missing: %w", ErrFormat)
 		}
 		if err == nil {
 			err = visible(key)

@@ -199,7 +199,7 @@ func (r *Replay) command(c offer.Command) error {
 func (r *Replay) advance(d time.Duration) error {
 	const most = offer.Time(1) << 62
 	if offer.Time(d) > most-r.now {
-		return fmt.Errorf("more than 146 years in all: %w", ErrBound)
+		return fmt.Errorf("the total simulated time exceeds 146 years: %w", ErrBound)
 	}
 	r.now = r.now.Add(d)
 	return nil

@@ -188,7 +188,7 @@ func TestExecutorsFunctionReturnsNil(t *testing.T) {
 		ex := host.Executors{"e": func(host.StartInfo) framework.Executor { return nil }}
 		got := one(t, simple(msg.ExecutorInfo{ID: "e"}), nil, ex, func(transport.Transport) []host.Option { return nil })
 		require.Len(t, got, 1)
-		require.Contains(t, got[0].Message, `"e" made none`)
+		require.Contains(t, got[0].Message, `"e" returned no executor`)
 	})
 }
 

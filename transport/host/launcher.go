@@ -192,7 +192,7 @@ func (l *FunctionLauncher) Adopt(keep []msg.ContainerID, exited func(msg.Contain
 func (l *FunctionLauncher) open(s agent.Start, f func(StartInfo) framework.Executor) (*ExecutorNode, error) {
 	e := f(StartInfo{Container: s.Container, Framework: s.Framework, Executor: s.Executor, Agent: s.Agent, Directory: s.Directory})
 	if e == nil {
-		return nil, fmt.Errorf("%w: the function registered as %q made none", ErrNoExecutor, nameOf(s.Executor))
+		return nil, fmt.Errorf("%w: the function registered as %q returned no executor", ErrNoExecutor, nameOf(s.Executor))
 	}
 	cfg := framework.ExecutorConfig{Agent: s.Agent, Framework: s.Framework.ID, Executor: s.Executor.ID, Container: s.Container,
 		Checkpoint: s.Framework.Checkpoint}
@@ -209,7 +209,7 @@ func (l *FunctionLauncher) find(s agent.Start) (func(StartInfo) framework.Execut
 		return other, nil
 	}
 	if s.Command {
-		return nil, fmt.Errorf("%w: task %q is a command, and functions run none; give the agent a Launcher that does, or the task an Executor",
+		return nil, fmt.Errorf("%w: task %q is a command, but this agent only runs Go functions; give the agent a Launcher for commands, or give the task an Executor",
 			ErrNoExecutor, s.Executor.ID)
 	}
 	name := nameOf(s.Executor)

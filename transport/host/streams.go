@@ -21,7 +21,7 @@ var (
 	// ErrSlowReader: the reader's queue was full. Subscribe again, with a longer queue or a faster reader.
 	ErrSlowReader = errors.New("host: the reader of the event stream is too slow; subscribe again, and read faster or with a longer queue")
 	// ErrStreamReplaced: there were more than master.Bounds.Streams streams, and this was the oldest. Subscribe again.
-	ErrStreamReplaced = errors.New("host: the event stream was the oldest of too many; subscribe again, or raise master.Bounds.Streams")
+	ErrStreamReplaced = errors.New("host: there are too many event streams, so the oldest was closed; subscribe again, or raise master.Bounds.Streams")
 	// ErrStreamClosed: Close was called.
 	ErrStreamClosed = errors.New("host: the event stream was closed by its reader")
 )

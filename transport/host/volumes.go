@@ -95,7 +95,7 @@ func link(path, target string) error {
 	info, err := box.Lstat(name)
 	switch {
 	case err == nil && info.Mode()&fs.ModeSymlink == 0:
-		return fmt.Errorf("%w: %q is there already and no link; choose another container path", ErrVolume, path)
+		return fmt.Errorf("%w: %q already exists and is not a symbolic link; choose another container path", ErrVolume, path)
 	case err == nil:
 		if err := box.Remove(name); err != nil {
 			return err

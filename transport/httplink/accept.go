@@ -22,7 +22,7 @@ func (t *Transport) Handler(principal func(*http.Request) string) http.Handler {
 			http.Error(w, why.Error(), status)
 		}
 		if r.ProtoMajor != 1 || !strings.EqualFold(r.Header.Get("Upgrade"), upgradeName) {
-			refuse(http.StatusUpgradeRequired, errors.New("nodes of Proffer link here, by an upgrade of HTTP/1.1 to "+upgradeName))
+			refuse(http.StatusUpgradeRequired, errors.New("this path is for links between Proffer nodes; it needs an HTTP/1.1 upgrade to "+upgradeName))
 			return
 		}
 		from, to, version, err := readRequest(r)
@@ -78,7 +78,7 @@ func upgrade(w http.ResponseWriter, version int) (net.Conn, error) {
 	_ = conn.SetDeadline(time.Now().Add(connectTime)) // an error shows at the next use
 	_, err = fmt.Fprintf(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n%s: %d\r\n\r\n", upgradeName, versionHeader, version)
 	if err == nil && buffered.Reader.Buffered() > 0 {
-		err = errors.New("the peer sent messages before its link stood")
+		err = errors.New("the peer sent messages before the link was established")
 	}
 	if err != nil {
 		conn.Close()

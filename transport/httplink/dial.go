@@ -82,7 +82,7 @@ func (t *Transport) newRequest(ctx context.Context, to msg.Node, path string, qu
 	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
-		return nil, fmt.Errorf("%q is no address, host:port: %w", to, err)
+		return nil, fmt.Errorf("%q is not an address of the form host:port: %w", to, err)
 	}
 	if t.cfg.Principal != "" {
 		r.SetBasicAuth(t.cfg.Principal, t.cfg.Secret)

@@ -45,7 +45,7 @@ func checkOwner(node msg.Node, principal string) error {
 		return errors.New("a principal is needed to link nodes; send its name and secret")
 	}
 	if strings.Contains(principal, "/") {
-		return fmt.Errorf("principal %q has a slash, so its names could be another's; choose a principal without", principal)
+		return fmt.Errorf("principal %q has a slash, so its node names could collide with another principal's; choose a principal without a slash", principal)
 	}
 	if string(node) != principal && !strings.HasPrefix(string(node), principal+"/") {
 		return fmt.Errorf("node %q does not belong to principal %q; name the node %q or %q", node, principal, principal, principal+"/…")

@@ -203,7 +203,7 @@ func TestBadRequests(t *testing.T) {
 	w := httptest.NewRecorder()
 	links.Handler(nil).ServeHTTP(w, httptest.NewRequest(http.MethodGet, httplink.Path+"?"+good.Encode(), nil))
 	require.Equal(t, http.StatusUpgradeRequired, w.Code)
-	require.Contains(t, w.Body.String(), "by an upgrade of HTTP/1.1")
+	require.Contains(t, w.Body.String(), "needs an HTTP/1.1 upgrade")
 	require.Empty(t, heard)
 }
 

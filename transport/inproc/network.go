@@ -129,7 +129,7 @@ func (n *Network) Close() error {
 // as the latest one. Poll is for networks that are moved by hand.
 func (n *Network) Poll(now offer.Time) bool {
 	if n.live {
-		panic("inproc: Poll on a live network; use New for one that is moved by hand")
+		panic("inproc: Poll on a live network; use New for a network that the caller polls")
 	}
 	n.mu.Lock()
 	n.now = max(n.now, now)

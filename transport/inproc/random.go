@@ -133,7 +133,7 @@ func (g *generator) within(d time.Duration) time.Duration {
 
 func pick[T any](g *generator, list []T) T {
 	if len(list) == 0 {
-		panic(fmt.Sprintf("inproc: RandomSchedule without any %T to hit", *new(T)))
+		panic(fmt.Sprintf("inproc: RandomSchedule needs at least one target of type %T", *new(T)))
 	}
 	return list[g.rng.IntN(len(list))]
 }

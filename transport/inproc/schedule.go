@@ -190,12 +190,12 @@ func ParseFault(line string) (f Fault, err error) {
 		return fail("write a time and a kind, such as 10s cut agent-1 master for 30s")
 	}
 	if f.At, err = time.ParseDuration(words[0]); err != nil || f.At < 0 {
-		return fail("%q is no time since the beginning", words[0])
+		return fail("%q is not a valid time; write the duration since the start, such as 10s", words[0])
 	}
 	f.Kind = Kind(words[1])
 	u, known := uses[f.Kind]
 	if !known {
-		return fail("no kind %q; there are %v", words[1], Kinds())
+		return fail("unknown kind %q; use one of %v", words[1], Kinds())
 	}
 	if words = words[2:]; len(words) < u.nodes {
 		return fail("%s needs %d nodes", f.Kind, u.nodes)
@@ -220,15 +220,15 @@ func ParseFault(line string) (f Fault, err error) {
 			return fail("%s needs %q and a value", f.Kind, p.name)
 		}
 		if err := p.set(words[1]); err != nil {
-			return fail("%s %q is not one", p.name, words[1])
+			return fail("%s %q: the value is invalid", p.name, words[1])
 		}
 		words = words[2:]
 	}
 	if len(words) > 0 {
-		return fail("%q is too much", strings.Join(words, " "))
+		return fail("unexpected %q at the end of the line", strings.Join(words, " "))
 	}
 	if f.By < 0 || f.For < 0 || f.Number < 0 {
-		return fail("less than nothing")
+		return fail("the value must not be negative")
 	}
 	return f, nil
 }

@@ -40,16 +40,16 @@ func TestSchedulesAreText(t *testing.T) {
 func TestLinesThatAreNoFaults(t *testing.T) {
 	for line, what := range map[string]string{
 		"cut":                            "write a time and a kind",
-		"soon cut a b for 1s":            `"soon" is no time`,
-		"-1s cut a b for 1s":             "is no time since the beginning",
-		"1s melt a":                      `no kind "melt"`,
+		"soon cut a b for 1s":            `"soon" is not a valid time`,
+		"-1s cut a b for 1s":             "is not a valid time",
+		"1s melt a":                      `unknown kind "melt"`,
 		"1s cut a":                       "cut needs 2 nodes",
 		"1s cut a b":                     `cut needs "for" and a value`,
-		"1s cut a b for ever":            `for "ever" is not one`,
-		"1s break a b for 1s":            `"for 1s" is too much`,
+		"1s cut a b for ever":            `for "ever": the value is invalid`,
+		"1s break a b for 1s":            `unexpected "for 1s"`,
 		"1s slow a b for 1s":             `slow needs "by"`,
-		"1s narrow a b number x for 1s":  `number "x" is not one`,
-		"1s narrow a b number -1 for 1s": "less than nothing",
+		"1s narrow a b number x for 1s":  `number "x": the value is invalid`,
+		"1s narrow a b number -1 for 1s": "must not be negative",
 	} {
 		_, err := inproc.ParseSchedule("\n" + line)
 		require.ErrorIs(t, err, inproc.ErrSchedule, line)

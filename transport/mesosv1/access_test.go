@@ -144,13 +144,13 @@ func TestReadCredentials(t *testing.T) {
 		require.Equal(t, want, got)
 	}
 	for text, cause := range map[string]string{
-		"":                                      "it names nobody",
-		`{"credentials":[]}`:                    "it names nobody",
-		`{}`:                                    "another form",
-		`[{"principal":"a","secret":"s3cret"}]`: "another form",
-		`{"credentials":[{"principal":"a","secret":12345}]}`:                                        "another form",
-		`{"credentials":[{"principal":"a","secret":"s3cret}]}`:                                      "it is no JSON from byte",
-		`{"credentials":[{"principal":"a","secret":"s3cret"}]} s3cret`:                              "it is no JSON from byte 55 on",
+		"":                                      "the file has no credentials",
+		`{"credentials":[]}`:                    "the file has no credentials",
+		`{}`:                                    "does not have the structure",
+		`[{"principal":"a","secret":"s3cret"}]`: "does not have the structure",
+		`{"credentials":[{"principal":"a","secret":12345}]}`:                                        "does not have the structure",
+		`{"credentials":[{"principal":"a","secret":"s3cret}]}`:                                      "the JSON is invalid at byte",
+		`{"credentials":[{"principal":"a","secret":"s3cret"}]} s3cret`:                              "the JSON is invalid at byte 55;",
 		`{"credentials":[{"secret":"s3cret"}]}`:                                                     `credential 1: its "principal" is missing`,
 		`{"credentials":[{"principal":"a"}]}`:                                                       `credential 1: the "secret" of principal "a" is missing`,
 		`{"credentials":[{"principal":"a","secret":"s3cret"},{"principal":"a","secret":"s3cret"}]}`: `credential 2: principal "a" is there twice`,
@@ -177,7 +177,7 @@ func TestReadCredentials(t *testing.T) {
 func TestCredentialsDoNotPrintSecrets(t *testing.T) {
 	for _, text := range []string{"ann s3cret", `{"credentials":[{"principal":"ann","secret":"s3cret"}]}`} {
 		_, err := ReadCredentials(text) // in place of the name of a file
-		require.EqualError(t, err, "bad credentials: there is no such file; name a file, not what is in it")
+		require.EqualError(t, err, "bad credentials: there is no such file; give the path of a file, not its content")
 	}
 	a := Access{Credentials: []Credential{{"ops", "s3cret"}}}
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%d"} {

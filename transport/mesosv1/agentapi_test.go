@@ -73,7 +73,7 @@ func TestAgentAPI(t *testing.T) {
 		`{"type":"READ_FILE","read_file":{` + file + `,"offset":1e40}}`:          {400, "read_file.offset: a whole number of 64 bits is expected, not 1e40"},
 		`{"type":"READ_FILE","read_file":{"path":"/frameworks/F2","offset":0}}`:  {404, `no such file: "/frameworks/F2"`},
 		`{"type":"LIST_FILES","list_files":{}}`:                                  {400, `list_files: the field "path" is missing`},
-		`{"type":"LIST_FILES","list_files":{` + file + `}}`:                      {400, "is no directory"},
+		`{"type":"LIST_FILES","list_files":{` + file + `}}`:                      {400, "is not a directory"},
 		`{"type":"` + strings.Repeat("x", 64<<10) + `"}`:                         {413, "The call has more than 65536 bytes"},
 	} {
 		status, got := ask(a, call)

@@ -28,7 +28,7 @@ func (s *Server) scheduler(w http.ResponseWriter, r *http.Request) {
 	case p == nil:
 		err = refuse(http.StatusServiceUnavailable, "This master is shutting down")
 	case c.kind == "UNKNOWN":
-		err = refuse(http.StatusNotImplemented, "A call of type UNKNOWN asks for nothing")
+		err = refuse(http.StatusNotImplemented, "The call has the type UNKNOWN: set a supported type")
 	case c.kind == "SUBSCRIBE":
 		err = s.subscribe(p, w, r, c)
 	default:
@@ -94,7 +94,7 @@ func ownPrincipal(f *msg.FrameworkInfo, principal string) error {
 		return nil
 	}
 	if f.Principal != "" && f.Principal != principal {
-		return refuse(http.StatusBadRequest, "framework_info.principal is %.80q, but %q is authenticated: leave it out, or name that one", f.Principal, principal)
+		return refuse(http.StatusBadRequest, "framework_info.principal is %.80q, but %q is authenticated: leave it out, or use the authenticated principal", f.Principal, principal)
 	}
 	f.Principal = principal
 	return nil
@@ -152,7 +152,7 @@ func streamOf(p *port, r *http.Request, c schedulerCall) (*stream, error) {
 	id := r.Header.Get("Mesos-Stream-Id")
 	switch {
 	case c.framework == "":
-		return nil, refuse(http.StatusBadRequest, "The field framework_id is missing: say what SUBSCRIBED told")
+		return nil, refuse(http.StatusBadRequest, "The field framework_id is missing: send the id from the SUBSCRIBED event")
 	case !known:
 		return nil, refuse(http.StatusBadRequest, "Framework %.80q is not known here: SUBSCRIBE first", c.framework)
 	case f.principal != Principal(r.Context()):
@@ -160,9 +160,9 @@ func streamOf(p *port, r *http.Request, c schedulerCall) (*stream, error) {
 	case f.stream == nil:
 		return nil, errNoStream
 	case id == "":
-		return nil, refuse(http.StatusBadRequest, "The header Mesos-Stream-Id is missing: send the one that SUBSCRIBE was answered with")
+		return nil, refuse(http.StatusBadRequest, "The header Mesos-Stream-Id is missing: copy it from the response to SUBSCRIBE")
 	case id != f.stream.id:
-		return nil, refuse(http.StatusBadRequest, "Mesos-Stream-Id is not that of the present subscription: another instance of the framework has subscribed since")
+		return nil, refuse(http.StatusBadRequest, "Mesos-Stream-Id does not match the current subscription: another instance of the framework has subscribed since")
 	}
 	return f.stream, nil
 }

@@ -293,7 +293,7 @@ func TestRefusesToRead(t *testing.T) {
 		`[]`:                                     "an object is expected",
 		`{}`:                                     `"type" is missing`,
 		`{"type":1}`:                             "type: a string is expected, not 1",
-		`{"type":"teardown"}`:                    "is none of ACCEPT",
+		`{"type":"teardown"}`:                    "is not one of ACCEPT",
 		`{"type":"ACCEPT"}`:                      `"accept" is missing`,
 		`{"type":"KILL","kill":{}}`:              `kill: the field "task_id" is missing`,
 		`{"type":"KILL","kill":{"task_id":"t"}}`: "kill.task_id: an object is expected",

@@ -36,7 +36,7 @@ func ReadCredentials(file string) ([]Credential, error) {
 	f, err := os.Open(file)
 	switch {
 	case err != nil && strings.ContainsAny(file, "{\n "):
-		return nil, fmt.Errorf("%w: there is no such file; name a file, not what is in it", ErrCredentials) // the error does not show the name, because it may be a secret
+		return nil, fmt.Errorf("%w: there is no such file; give the path of a file, not its content", ErrCredentials) // the error does not show the name, because it may be a secret
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrCredentials, err)
 	}
@@ -71,7 +71,7 @@ func ParseCredentials(data []byte) ([]Credential, error) {
 		return nil, err
 	}
 	if len(list) == 0 {
-		return nil, fmt.Errorf("it names nobody; %s", credentialsForm)
+		return nil, fmt.Errorf("the file has no credentials; %s", credentialsForm)
 	}
 	seen := map[string]bool{}
 	for i, c := range list {
@@ -95,9 +95,9 @@ func credentialsFromJSON(data []byte) ([]Credential, error) {
 	var syntax *json.SyntaxError
 	switch {
 	case errors.As(err, &syntax):
-		return nil, fmt.Errorf("it is no JSON from byte %d on; %s", syntax.Offset, credentialsForm)
+		return nil, fmt.Errorf("the JSON is invalid at byte %d; %s", syntax.Offset, credentialsForm)
 	case err != nil || file.Credentials == nil:
-		return nil, fmt.Errorf("its JSON has another form; %s", credentialsForm)
+		return nil, fmt.Errorf("the JSON does not have the structure of a credentials file; %s", credentialsForm)
 	}
 	return file.Credentials, nil
 }

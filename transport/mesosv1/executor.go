@@ -80,9 +80,9 @@ func (a *ExecutorAPI) serve(w http.ResponseWriter, r *http.Request, secured bool
 	case err != nil:
 		return err
 	case secured && (who.framework != c.framework || who.executor != c.executor):
-		return refuse(http.StatusForbidden, "The token is that of executor %q of framework %s", who.executor, who.framework)
+		return refuse(http.StatusForbidden, "The token belongs to executor %q of framework %s", who.executor, who.framework)
 	case c.kind == "UNKNOWN":
-		return refuse(http.StatusNotImplemented, "A call of type UNKNOWN asks for nothing")
+		return refuse(http.StatusNotImplemented, "The call has the type UNKNOWN: set a supported type")
 	}
 	if first, ok := c.body.(msg.SubscribeExecutor); ok {
 		first.Container = who.container

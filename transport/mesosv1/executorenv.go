@@ -63,7 +63,7 @@ func parseDuration(text string) (time.Duration, error) {
 			return time.Duration(d), nil
 		}
 	}
-	return 0, fmt.Errorf("%q is no duration such as 15mins", text)
+	return 0, fmt.Errorf("%q is not a duration such as 15mins", text)
 }
 
 // claims identifies the owner of a token.

@@ -33,7 +33,7 @@ func quoted(b []byte) (string, error) {
 // command. A master replaces it, because it passes on texts of tasks.
 func (o *object) quote(name, s string) {
 	if o.form.master == nil && !utf8.ValidString(s) {
-		o.at(name, -1, func() { o.fail("%.80q is not UTF-8, which no message can hold", s) })
+		o.at(name, -1, func() { o.fail("%.80q is not UTF-8; all strings in a message must be UTF-8", s) })
 		return
 	}
 	o.out = appendString(o.out, s)
@@ -60,7 +60,7 @@ func enum(o *object, name string, v *string, known []string, n need) {
 		}
 	}
 	if *v == "" && n == must {
-		o.at(name, -1, func() { o.fail("%.40q is none of %s", read, strings.Join(known, ", ")) })
+		o.at(name, -1, func() { o.fail("%.40q is not one of %s", read, strings.Join(known, ", ")) })
 	}
 }
 

@@ -76,7 +76,7 @@ func (s Sandboxes) ReadFile(name string, offset, length int64) (data []byte, siz
 
 var (
 	errDirectory = errors.New("it is a directory; LIST_FILES lists it")
-	errSpecial   = errors.New("it is no regular file")
+	errSpecial   = errors.New("it is not a regular file")
 )
 
 // openRegular opens a regular file. It never opens a device, and it does not block if a pipe replaces the file.
@@ -121,7 +121,7 @@ func (s Sandboxes) ListFiles(name string) ([]FileInfo, error) {
 		return nil, fileError(name, err)
 	}
 	if !info.IsDir() {
-		return nil, fmt.Errorf("%w: %q is no directory", ErrPath, name)
+		return nil, fmt.Errorf("%w: %q is not a directory", ErrPath, name)
 	}
 	dir, err := root.OpenFile(rest, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -151,7 +151,7 @@ func (s Sandboxes) open(name string) (*os.Root, string, error) {
 	other := len(parts) == 0
 	for i, part := range parts {
 		if part == "." || part == ".." {
-			return nil, "", fmt.Errorf("%w: %q: neither . nor .. may be in it", ErrPath, name)
+			return nil, "", fmt.Errorf("%w: %q: the path must not have . or .. as a component", ErrPath, name)
 		}
 		other = other || i < len(sandboxLayout) && sandboxLayout[i] != "" && sandboxLayout[i] != part
 	}

@@ -53,7 +53,7 @@ func wholeNumber(text string, otherwise int) (int, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil {
-		return 0, refuse(http.StatusBadRequest, "%.40q is no whole number", text)
+		return 0, refuse(http.StatusBadRequest, "%.40q is not a whole number", text)
 	}
 	return n, nil
 }

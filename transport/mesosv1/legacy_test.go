@@ -59,7 +59,7 @@ func TestLegacyReads(t *testing.T) {
 		})
 	}
 	require.Contains(t, document(t, "POST", c.URL+"/tasks/?task_id=t1", ""), `"id":"t1"`) // as mesos-compose does
-	requireStatus(t, 400, "no whole number", request(t, "GET", c.URL+"/tasks?limit=x", ""))
+	requireStatus(t, 400, "not a whole number", request(t, "GET", c.URL+"/tasks?limit=x", ""))
 	answer := request(t, "PUT", c.URL+"/state", "")
 	requireStatus(t, 405, "not possible", answer)
 	require.Equal(t, "GET", answer.Header.Get("Allow"))

@@ -134,7 +134,7 @@ func decodeOperatorCall(content string, b []byte) (c operatorCall, err error) {
 		if c.operatorKind, known = operatorCalls[c.kind]; known {
 			c.call = c.operatorKind.call(o, strings.ToLower(c.kind), nil)
 		} else if !slices.Contains(unservedCalls, c.kind) {
-			o.fail("the type %.40q is none of %s", c.kind, strings.Join(slices.Sorted(maps.Keys(operatorCalls)), ", "))
+			o.fail("the type %.40q is not one of %s", c.kind, strings.Join(slices.Sorted(maps.Keys(operatorCalls)), ", "))
 		}
 	})
 	if err == nil && c.call == nil {
@@ -220,7 +220,7 @@ func drainAgent(o *object, c *msg.DrainAgent) {
 				}
 			}
 			if seconds < 0 || nanos < 0 || nanos >= 1e9 {
-				o.fail("%d seconds and %d nanoseconds are no grace period", seconds, nanos)
+				o.fail("%d seconds and %d nanoseconds are not a valid grace period", seconds, nanos)
 			}
 			c.MaxGrace = max(min(seconds, 1e9)*time.Second+nanos, 1) // 0 means no limit
 		})

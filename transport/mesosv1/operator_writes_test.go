@@ -167,7 +167,7 @@ func TestRefusedWritesChangeNothing(t *testing.T) {
 		{"STOP_MAINTENANCE", `{}`, 400, "no machines named"},
 		{"DRAIN_AGENT", nobody, 400, "no such agent"},
 		{"DRAIN_AGENT", `{"agent_id":{"value":"M-S0"},"max_grace_period":"10mins"}`, 400, "drain_agent.max_grace_period: an object is expected"},
-		{"DRAIN_AGENT", `{"agent_id":{"value":"M-S0"},"max_grace_period":{"seconds":-1}}`, 400, "no grace period"},
+		{"DRAIN_AGENT", `{"agent_id":{"value":"M-S0"},"max_grace_period":{"seconds":-1}}`, 400, "not a valid grace period"},
 		{"DRAIN_AGENT", `{"agent_id":{"value":"M-S0"},"max_grace_period":{"nanoseconds":60000000000}}`, 400, `like {"seconds": 60}`},
 		{"DEACTIVATE_AGENT", nobody, 400, "no such agent"},
 		{"REACTIVATE_AGENT", nobody, 400, "no such agent"},

@@ -162,7 +162,7 @@ func TestDepthOfProtobuf(t *testing.T) {
 		return err
 	}
 	require.NoError(t, translate(id))
-	require.ErrorContains(t, translate(field(1, "c")+field(2, id)), "more than 100 messages within one another")
+	require.ErrorContains(t, translate(field(1, "c")+field(2, id)), "nested more than 100 levels deep")
 }
 
 // The numbers of a list may come one by one, and many in one field.

@@ -121,7 +121,7 @@ func (s *Server) readError(err error) error {
 		return s.tooLarge()
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return refuse(http.StatusRequestTimeout, "The call did not come in whole within %v", s.o.ReadTimeout)
+		return refuse(http.StatusRequestTimeout, "The call was not received completely within %v", s.o.ReadTimeout)
 	}
 	return refuse(http.StatusBadRequest, "The call cannot be read: %v", err)
 }

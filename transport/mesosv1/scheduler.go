@@ -121,7 +121,7 @@ func encodeEvent(how form, m msg.Message) ([]byte, error) {
 func (o *object) tagged(kinds map[string]kind, m msg.Message) (string, msg.Message) {
 	name := kindOf(kinds, m)
 	if !o.reading && name == "" {
-		o.fail("a %T has no form here", m)
+		o.fail("a %T cannot be encoded in this API", m)
 		return "", nil
 	}
 	text(o, "type", &name, must)
@@ -130,7 +130,7 @@ func (o *object) tagged(kinds map[string]kind, m msg.Message) (string, msg.Messa
 	case o.err != nil:
 		return name, nil
 	case !known && name != "UNKNOWN":
-		o.fail("the type %.40q is none of %s", name, strings.Join(slices.Sorted(maps.Keys(kinds)), ", "))
+		o.fail("the type %.40q is not one of %s", name, strings.Join(slices.Sorted(maps.Keys(kinds)), ", "))
 		return name, nil
 	case k.carry == nil:
 		return name, nil

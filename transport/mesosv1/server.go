@@ -149,5 +149,5 @@ func (s *Server) sendToLeader(w http.ResponseWriter, place string) {
 		return
 	}
 	w.Header().Set("Retry-After", "1")
-	http.Error(w, "This master does not lead yet, and no other one is known to. Try again soon.", http.StatusServiceUnavailable)
+	http.Error(w, "This master does not lead yet, and knows no other leader. Try again soon.", http.StatusServiceUnavailable)
 }

@@ -123,7 +123,7 @@ func uuid(o *object, name string, v *msg.UUID, n need) {
 	if !v.IsZero() {
 		b = v[:]
 	} else if !o.reading && n == must {
-		o.fail("%s is zero: what has no uuid is not acknowledged", name)
+		o.fail("%s is zero: only acknowledge a status that has a uuid", name)
 	}
 	blob(o, name, &b, n)
 	if !o.reading || o.err != nil || len(b) == 0 && n == may {

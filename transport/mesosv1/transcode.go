@@ -80,7 +80,7 @@ func appendValue(out []byte, f protoreflect.FieldDescriptor, b []byte, depth int
 
 func appendObject(out []byte, t protoreflect.MessageDescriptor, b []byte, depth int) ([]byte, error) {
 	if depth > maxDepth {
-		return nil, fmt.Errorf("more than %d messages within one another", maxDepth)
+		return nil, fmt.Errorf("messages are nested more than %d levels deep", maxDepth)
 	}
 	fields, err := split(make([]wireField, 0, 8), t, b)
 	if err != nil {

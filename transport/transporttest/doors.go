@@ -15,18 +15,18 @@ func nobody(t TB, h Harness) {
 	tr := h.Open()
 	p, err := tr.Open(context.Background(), "", newParty(t, h, "nobody"))
 	if !errors.Is(err, transport.ErrNobody) {
-		t.Errorf("open of the zero node answered %v, want ErrNobody", err)
+		t.Errorf("open of the zero node returned %v, want ErrNobody", err)
 	}
 	if p != nil && err == nil {
 		p.Close()
 	}
 	a := open(t, h, tr, "a")
 	if _, err := a.port.Dial(""); !errors.Is(err, transport.ErrNobody) {
-		t.Errorf("dial of the zero node answered %v, want ErrNobody", err)
+		t.Errorf("dial of the zero node returned %v, want ErrNobody", err)
 	}
 	quiet(h, a)
 	if got := a.heard(); len(got) != 0 {
-		t.Errorf("a refused dial was heard of: %v", got)
+		t.Errorf("the Inbox was called for a refused dial: %v", got)
 	}
 }
 
@@ -36,7 +36,7 @@ func inUse(t TB, h Harness) {
 	a := open(t, h, tr, "a")
 	again, err := tr.Open(context.Background(), "a", newParty(t, h, "a"))
 	if !errors.Is(err, transport.ErrInUse) {
-		t.Errorf("second open answered %v, want ErrInUse", err)
+		t.Errorf("second open returned %v, want ErrInUse", err)
 	}
 	if err == nil {
 		again.Close()
@@ -56,15 +56,15 @@ func noLink(t TB, h Harness) {
 	a, b := open(t, h, tr, "a"), open(t, h, tr, "b")
 	l, _ := a.join(b)
 	if err := a.sendOne(l+1_000_000, 0); !errors.Is(err, transport.ErrNoLink) {
-		t.Errorf("send on a link that never was answered %v, want ErrNoLink", err)
+		t.Errorf("send on an unknown link returned %v, want ErrNoLink", err)
 	}
 	if err := a.sendOne(0, 0); !errors.Is(err, transport.ErrNoLink) {
-		t.Errorf("send on link 0 answered %v, want ErrNoLink", err)
+		t.Errorf("send on link 0 returned %v, want ErrNoLink", err)
 	}
 	a.port.Hang(l)
 	a.await("down", l, 1)
 	if err := a.sendOne(l, 0); !errors.Is(err, transport.ErrNoLink) {
-		t.Errorf("send on an ended link answered %v, want ErrNoLink", err)
+		t.Errorf("send on an ended link returned %v, want ErrNoLink", err)
 	}
 	a.port.Hang(l + 1_000_000) // an unknown link: no effect
 	quiet(h, a, b)
@@ -141,10 +141,10 @@ func closeErrors(t TB, h Harness) {
 		}
 	}
 	if err := a.sendOne(l, 0); !errors.Is(err, transport.ErrClosed) {
-		t.Errorf("send after Close answered %v, want ErrClosed", err)
+		t.Errorf("send after Close returned %v, want ErrClosed", err)
 	}
 	if _, err := a.port.Dial("b"); !errors.Is(err, transport.ErrClosed) {
-		t.Errorf("dial after Close answered %v, want ErrClosed", err)
+		t.Errorf("dial after Close returned %v, want ErrClosed", err)
 	}
 	a.port.Hang(l) // no effect, no panic
 	quiet(h, b)

@@ -99,7 +99,7 @@ func oneLeads(p *poll) {
 	p.until("one of three is elected", func() bool { return a.leads() || b.leads() || c.leads() })
 	p.silence()
 	if n := count(a.leads(), b.leads(), c.leads()); n != 1 {
-		p.Errorf("%d of three lead", n)
+		p.Errorf("%d of three candidates lead, want 1", n)
 	}
 }
 
@@ -117,7 +117,7 @@ func deposed(p *poll) {
 	first := p.leader(all...)
 	first.slowLost = p.Quiet / 2
 	if !p.e.Depose() {
-		p.Errorf("Depose says that nobody leads, and %s does", first.name)
+		p.Errorf("Depose says that there is no leader, but %s leads", first.name)
 	}
 	p.until(string(first.name)+" hears that it was deposed", first.isLost)
 	if first.cause() == nil {

@@ -116,7 +116,7 @@ func stopFromFound(p *poll) {
 	p.leader(p.stand("b"))
 	p.silence()
 	if q.knows("b") {
-		p.Errorf("q stopped while it was told that nobody leads, and is told of b")
+		p.Errorf("detector q was stopped during the report that there is no leader, but was still told that b leads")
 	}
 }
 

@@ -24,7 +24,7 @@ func dialUp(t TB, h Harness) {
 		t.Errorf("b heard %d Ups of 3 links", n)
 	}
 	if n := a.count("down", 0) + b.count("down", 0); n != 0 {
-		t.Errorf("%d Downs of links that stand", n)
+		t.Errorf("got %d Downs for links that are still open", n)
 	}
 	if n := b.count("up", three); n != 1 {
 		t.Errorf("the link that b dialed came up %d times under its number %d", n, three)
@@ -142,7 +142,7 @@ func lossOnlyWithLink(t TB, h Harness) {
 	ns := b.numbers(lb)
 	prefix(t, ns)
 	if len(ns) < 101 {
-		t.Errorf("%d messages arrived though the link stood until message 100", len(ns))
+		t.Errorf("%d messages arrived although the link was open until message 100", len(ns))
 	}
 }
 
@@ -204,6 +204,6 @@ func sendFromInbox(t TB, h Harness) {
 	c.await("up", 0, 1)
 	a.await("up", 0, 2)
 	if got := fmt.Sprint(b.numbers(lb)); got != "[1 3 5 7 9 11 13 15 17 19]" {
-		t.Errorf("b heard %s of a game of catch up to 20", got)
+		t.Errorf("b received %s in a ping-pong exchange that counts to 20", got)
 	}
 }

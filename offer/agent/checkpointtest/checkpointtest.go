@@ -106,7 +106,7 @@ func (p *probe) save(records ...agent.Record) {
 func (p *probe) refused(records ...agent.Record) {
 	p.Helper()
 	if err := p.Save(context.Background(), records); !errors.Is(err, agent.ErrStoreRecord) {
-		p.Errorf("a save of %d records, one not well formed, answered %v", len(records), err)
+		p.Errorf("Save of %d records with an invalid record returned %v, want ErrStoreRecord", len(records), err)
 	}
 }
 
@@ -187,7 +187,7 @@ func ended(p *probe) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	if err := p.Save(ctx, []agent.Record{put("a", "1")}); err == nil {
-		p.Errorf("a save with a context that had ended was answered")
+		p.Errorf("Save with a canceled context returned no error")
 	}
 	p.crash()
 	p.holds()
@@ -198,7 +198,7 @@ func eachError(p *probe) {
 	enough, n := errors.New("enough"), 0
 	err := p.Load(context.Background(), func(string, []byte) error { n++; return enough })
 	if !errors.Is(err, enough) || n != 1 {
-		p.Errorf("a load whose each fails answered %v after %d calls", err, n)
+		p.Errorf("Load returned %v after %d calls of its callback; it must stop at the callback's first error and return it", err, n)
 	}
 }
 

@@ -24,7 +24,7 @@ const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
 // launch prepares a task's sandbox and starts its command.
 func (x *executor) launch(t *task) (*reaper.Process, error) {
 	if t.info.Command == nil {
-		return nil, fmt.Errorf("%w: task %q has none", ErrCommand, t.info.ID)
+		return nil, fmt.Errorf("%w: task %q has no command", ErrCommand, t.info.ID)
 	}
 	if err := contained(t.info.Container, x.start.Executor.Container); err != nil {
 		return nil, err
@@ -97,7 +97,7 @@ func contained(asked ...msg.Opaque) error {
 			switch value := string(i[field]); {
 			case field == "type" && value == `"MESOS"`, value == "{}", value == "[]", value == "null":
 			default:
-				return fmt.Errorf("%w: it asks for a container with %s %s, and runs as a plain process here; leave container out", ErrCommand, field, value)
+				return fmt.Errorf("%w: it asks for a container with %s %s, but this agent only runs plain processes; remove the field container", ErrCommand, field, value)
 			}
 		}
 	}
@@ -192,7 +192,7 @@ func (l *Launcher) command(s agent.Start, name, dir string, i msg.CommandInfo, e
 	for _, v := range slices.Concat(env, l.opts.Env, i.Env) {
 		switch {
 		case v.Secret != "":
-			return c, fmt.Errorf("%w: its variable %s is a secret, and there is nobody here to ask for secrets; give its value", ErrCommand, v.Name)
+			return c, fmt.Errorf("%w: its variable %s is a secret, but this agent does not support secrets; set a plain value", ErrCommand, v.Name)
 		case v.Name == "" || strings.Contains(v.Name, "="):
 			return c, fmt.Errorf("%w: a variable of its environment cannot be named %q", ErrCommand, v.Name)
 		}
@@ -203,7 +203,7 @@ func (l *Launcher) command(s agent.Start, name, dir string, i msg.CommandInfo, e
 	}
 	for _, text := range slices.Concat(c.Args, c.Env, []string{c.Program}) {
 		if strings.Contains(text, "\x00") {
-			return c, fmt.Errorf("%w: %q holds a zero byte, which cannot be passed on", ErrCommand, text)
+			return c, fmt.Errorf("%w: %q contains a zero byte, which cannot be passed to a process", ErrCommand, text)
 		}
 	}
 	return c, nil

@@ -37,7 +37,7 @@ type fetcher struct {
 
 // fetch downloads or copies the files of uris into the sandbox of a command.
 func (l *Launcher) fetch(ctx context.Context, c reaper.Command, uris []msg.URI) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, fetchTime, fmt.Errorf("its files did not come within %v", fetchTime))
+	ctx, cancel := context.WithTimeoutCause(ctx, fetchTime, fmt.Errorf("the command's files were not fetched within %v", fetchTime))
 	defer cancel()
 	box, err := os.OpenRoot(c.Dir) // a Root, so that no link leads out of the sandbox
 	if err != nil {
@@ -64,7 +64,7 @@ func (f *fetcher) fetch(u msg.URI) error {
 		name = path.Base(name)
 	}
 	if name = path.Clean(name); name == "." || name == "/" {
-		return errors.New("it has no name; give it one by output_file")
+		return errors.New("the URI has no file name; set output_file")
 	}
 	from, err := f.open(u.Value)
 	if err != nil {
@@ -95,7 +95,7 @@ func (f *fetcher) open(value string) (io.ReadCloser, error) {
 	case strings.EqualFold(scheme, "http"), strings.EqualFold(scheme, "https"):
 		return f.download(value)
 	}
-	return nil, fmt.Errorf("%s is not supported; serve the file by http, or name one of this host", scheme)
+	return nil, fmt.Errorf("%s is not supported; use an HTTP URL, or the path of a file on the agent", scheme)
 }
 
 func (f *fetcher) local(name string) (io.ReadCloser, error) {
@@ -171,7 +171,7 @@ func (f *fetcher) write(name string, mode os.FileMode, from io.Reader) error {
 	n, err := io.Copy(to, io.LimitReader(contextReader{f.ctx, from}, f.left+1))
 	f.left -= n
 	if f.left < 0 {
-		err = errors.New("there is more than a command may fetch")
+		err = errors.New("the files exceed the size limit for one command")
 	}
 	return errors.Join(err, to.Chmod(mode), to.Close())
 }

@@ -98,7 +98,7 @@ func TestFetch(t *testing.T) {
 		"only a link": {msg.URI{Value: put("only.tgz", tarball(t, entry{name: "l", link: "/etc"})), Extract: true}, "escapes"},
 		"links that lead out together": {msg.URI{Value: put("together.tgz",
 			tarball(t, entry{name: "a/b/l", link: "../../here/../x"}, entry{name: "here", link: "."})), Extract: true}, "escapes"},
-		"bomb":    {msg.URI{Value: put("bomb.tgz", tarball(t, entry{name: "x", text: string(make([]byte, 2<<20))})), Extract: true}, "more than"},
+		"bomb":    {msg.URI{Value: put("bomb.tgz", tarball(t, entry{name: "x", text: string(make([]byte, 2<<20))})), Extract: true}, "exceed the size limit"},
 		"broken":  {msg.URI{Value: put("broken.zip", []byte("no")), Extract: true}, "zip"},
 		"foreign": {msg.URI{Value: put("x.tar.xz", []byte("no")), Extract: true}, "xz"},
 	} {

@@ -54,7 +54,7 @@ func NewLasting(tr transport.Transport, lasting Lasting, o Options, opts ...host
 		err = os.MkdirAll(lasting.Dir, 0o700)
 	}
 	if err == nil && o.ExecutorEnv == nil {
-		err = errors.New("set Options.ExecutorEnv: they reach the agent by it")
+		err = errors.New("set Options.ExecutorEnv, which tells executors how to reach the agent")
 	}
 	if err != nil {
 		return l, fmt.Errorf("process: lasting executors: %w", err)

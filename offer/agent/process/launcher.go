@@ -87,7 +87,7 @@ func (l *Launcher) Start(s agent.Start, exited func(host.Exit)) error {
 		case !errors.Is(err, host.ErrNoExecutor):
 			return err
 		case s.Executor.Command == nil:
-			return fmt.Errorf("%w: executor %q has none; give it one, or launch tasks with a command: %w", ErrCommand, s.Executor.ID, err)
+			return fmt.Errorf("%w: executor %q has no command; set its command, or launch tasks with a command: %w", ErrCommand, s.Executor.ID, err)
 		case l.opts.ExecutorEnv == nil:
 			return fmt.Errorf("%w: executor %q is a program, and this agent serves no API for programs; launch tasks with a command, "+
 				"or a task group with the default executor: %w", ErrCommand, s.Executor.ID, err)
@@ -121,7 +121,7 @@ func (l *Launcher) startBuiltin(s agent.Start, exited func(host.Exit)) error {
 	}
 	l.mu.Unlock()
 	if ending {
-		return fmt.Errorf("%w: the agent ends", ErrCommand)
+		return fmt.Errorf("%w: the agent is shutting down", ErrCommand)
 	}
 	err = l.builtin.Start(s, func(e host.Exit) {
 		l.live.Go(func() { // the commands end with the executor, whatever the cause
@@ -143,7 +143,7 @@ func sandbox(s agent.Start) (string, error) {
 		return "", fmt.Errorf("%w: %w", ErrCommand, err)
 	}
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return "", fmt.Errorf("%w: its sandbox %q is not there; give the agent a WorkDir", ErrCommand, dir)
+		return "", fmt.Errorf("%w: its sandbox %q does not exist; give the agent a WorkDir", ErrCommand, dir)
 	}
 	return dir, nil
 }

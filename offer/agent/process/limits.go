@@ -50,7 +50,7 @@ func (l *Limits) add(s agent.Start) error {
 		return nil
 	}
 	if err := l.groups.Add(string(s.Container), limitsOf(s.Allowance)); err != nil {
-		return fmt.Errorf("%w: what it may use cannot be limited: %w", ErrCommand, err)
+		return fmt.Errorf("%w: its resource limits cannot be set: %w", ErrCommand, err)
 	}
 	return nil
 }

@@ -42,9 +42,9 @@ func TestEnds(t *testing.T) {
 		"no shell":  {argv("echo hello"), msg.TaskFailed, `cannot run the command: program "echo hello": executable file not found in $PATH; run a shell line with sh -c "LINE", or set shell`},
 		"no rights": {argv("/etc/passwd"), msg.TaskFailed, `cannot run the command: program "/etc/passwd": permission denied; make it executable`},
 		"empty":     {argv(""), msg.TaskFailed, "cannot run the command: its value is empty; name a program, or a shell line"},
-		"zero":      {argv("true", "a\x00"), msg.TaskFailed, `cannot run the command: "a\x00" holds a zero byte, which cannot be passed on`},
+		"zero":      {argv("true", "a\x00"), msg.TaskFailed, `cannot run the command: "a\x00" contains a zero byte, which cannot be passed to a process`},
 		"secret": {&msg.CommandInfo{Value: "true", Env: []msg.EnvVar{{Name: "KEY", Secret: `{"type":"REFERENCE"}`}}}, msg.TaskFailed,
-			"cannot run the command: its variable KEY is a secret, and there is nobody here to ask for secrets; give its value"},
+			"cannot run the command: its variable KEY is a secret, but this agent does not support secrets; set a plain value"},
 		"user": {&msg.CommandInfo{Value: "true", User: "nobody-knows"}, msg.TaskFailed,
 			`cannot run the command: its user "nobody-knows" is not known here; create that user on the agent's machine, or name another one`},
 	} {

@@ -108,7 +108,7 @@ func (l *Launcher) watch(c msg.ContainerID, lasting bool, exited func(host.Exit)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.ending && !l.stays(p) {
-		return fmt.Errorf("%w: the agent ends", ErrCommand)
+		return fmt.Errorf("%w: the agent is shutting down", ErrCommand)
 	}
 	l.programs[c] = p
 	l.live.Go(func() {

@@ -40,7 +40,7 @@ func TestProgramEndsGently(t *testing.T) {
 	require.Equal(t, host.Exit{Status: 3 << 8, Message: "it exited with status 3"}, <-exit)
 	require.FileExists(t, filepath.Join(dir, "clean"))
 	err := l.Start(agent.Start{Container: "d", Directory: dir, Executor: msg.ExecutorInfo{ID: "e", Command: &msg.CommandInfo{Value: "true"}}}, nil)
-	require.ErrorContains(t, err, "the agent ends")
+	require.ErrorContains(t, err, "the agent is shutting down")
 }
 
 // One that does not listen is killed.

@@ -41,7 +41,7 @@ var _ framework.GroupHandler = Executor{}
 func NewExecutor() (Executor, error) {
 	var s settings
 	if err := json.Unmarshal([]byte(os.Getenv(settingsVariable)), &s); err != nil {
-		return Executor{}, fmt.Errorf("process: %s, which the agent's launcher sets: %w", settingsVariable, err)
+		return Executor{}, fmt.Errorf("process: cannot read the environment variable %s, which the agent's launcher sets: %w", settingsVariable, err)
 	}
 	l := &Launcher{opts: Options{Env: s.Env, MaxFetch: s.MaxFetch, SwitchUser: s.SwitchUser, MaxOutput: s.MaxOutput}}
 	f := msg.FrameworkInfo{Capabilities: msg.Capabilities{TaskKillingState: s.Killing}}

@@ -29,7 +29,7 @@ func (f *fetcher) unpack(name string) error {
 		return false
 	}
 	if is(".xz", ".txz") {
-		return errors.New("archives of xz are not unpacked; set extract to false and let the command do it")
+		return errors.New("xz archives are not supported; set extract to false and unpack the file in the command")
 	}
 	if !is(".tar", ".gz", ".tgz", ".bz2", ".tbz2", ".zip") {
 		return nil
@@ -61,7 +61,7 @@ func (f *fetcher) unpack(name string) error {
 func (f *fetcher) checkLinks() error {
 	for _, name := range f.links {
 		if _, err := f.box.Stat(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("link %q in it: %w; let the command make links that lead out of its sandbox", name, err)
+			return fmt.Errorf("link %q in the archive: %w; if a link must point outside the sandbox, create it in the command", name, err)
 		}
 	}
 	return nil
@@ -122,7 +122,7 @@ func inside(name string) string { return path.Clean(strings.TrimLeft(name, "/"))
 // of the sandbox, also through earlier links.
 func (f *fetcher) put(name string, mode fs.FileMode, from io.Reader, link func(name string) error) error {
 	if f.left -= entryCost; f.left < 0 {
-		return errors.New("there is more than a command may fetch")
+		return errors.New("the files exceed the size limit for one command")
 	}
 	name = inside(name)
 	switch {
@@ -140,5 +140,5 @@ func (f *fetcher) put(name string, mode fs.FileMode, from io.Reader, link func(n
 	case mode.IsRegular():
 		return f.write(name, mode.Perm(), from)
 	}
-	return fmt.Errorf("%q in it is neither a file, nor a directory, nor a link", name)
+	return fmt.Errorf("%q in the archive is neither a file, nor a directory, nor a link", name)
 }

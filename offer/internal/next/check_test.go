@@ -35,13 +35,13 @@ func (c *cluster) checkBusy() error {
 func TestCheckNamesWhatIsWrong(t *testing.T) {
 	require.NoError(t, newBusy().checkBusy())
 	for named, corrupt := range map[string]func(c *cluster, f int32){
-		`framework "F" in role "r" holds`:   func(c *cluster, f int32) { c.Hold(f, cpus(1), cpus(0), 1) },
-		`role "r" holds`:                    func(c *cluster, f int32) { c.Hold(f, cpus(0), cpus(1), 1) },
-		"in 2 offers":                       func(c *cluster, f int32) { c.Offer(f, cpus(0), 1) },
-		`order of role "r"`:                 func(c *cluster, f int32) { c.Grant(f, cpus(1), cpus(0)) },
-		"order of roles":                    func(c *cluster, f int32) { c.Grant(f, cpus(0), cpus(1)) },
-		`framework "F" in role "r": listed`: func(c *cluster, f int32) { c.List(f, false) },
-		"0 sated":                           func(c *cluster, _ int32) { c.Sated++ },
+		`framework "F" in role "r" holds`:            func(c *cluster, f int32) { c.Hold(f, cpus(1), cpus(0), 1) },
+		`role "r" holds`:                             func(c *cluster, f int32) { c.Hold(f, cpus(0), cpus(1), 1) },
+		"in 2 offers":                                func(c *cluster, f int32) { c.Offer(f, cpus(0), 1) },
+		`order of role "r"`:                          func(c *cluster, f int32) { c.Grant(f, cpus(1), cpus(0)) },
+		"order of roles":                             func(c *cluster, f int32) { c.Grant(f, cpus(0), cpus(1)) },
+		`framework "F" in role "r": the flag listed`: func(c *cluster, f int32) { c.List(f, false) },
+		"0 sated":                                    func(c *cluster, _ int32) { c.Sated++ },
 	} {
 		c := newBusy()
 		corrupt(c, c.client("F@r"))

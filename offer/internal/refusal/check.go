@@ -18,7 +18,7 @@ func (k *Book) Check(clients []int32, free func(g int32) *amount.Bundle) error {
 		for _, r := range x.refusals {
 			first = min(first, r.until)
 			if !x.who.Has(r.client) {
-				return fmt.Errorf("agent %d: client %d refuses it and is not noted", x.number, r.client)
+				return fmt.Errorf("agent %d: client %d has a refusal, but is missing from the agent's set of refusing clients", x.number, r.client)
 			}
 			if r.gen == k.clients[r.client].gen {
 				inForce[r.client]++
@@ -33,13 +33,13 @@ func (k *Book) Check(clients []int32, free func(g int32) *amount.Bundle) error {
 		if b := free(x.number); x.all.of == b {
 			for c := range x.all.who.All() {
 				if k.RefusedAll(x.number, c, b) && !k.Refuses(x.number, c, b) {
-					return fmt.Errorf("agent %d: client %d is marked, and does not refuse all of it", x.number, c)
+					return fmt.Errorf("agent %d: client %d is marked as refusing all free resources, but does not refuse them all", x.number, c)
 				}
 			}
 		}
 	}
 	if ending != k.ends.Len() {
-		return fmt.Errorf("%d agents have refusals, %d have an end", ending, k.ends.Len())
+		return fmt.Errorf("%d agents have refusals, but %d have an expiry time", ending, k.ends.Len())
 	}
 	for _, c := range clients {
 		if got := k.clients[c].inForce; got != inForce[c] {

@@ -182,7 +182,7 @@ func TestInvalidFiles(t *testing.T) {
 		``:                                `an object expected`,
 		`{} {}`:                           `the end expected`,
 		`{"permissive":"no"}`:             `permissive: byte 14: true or false expected`,
-		`{"run_task":[]}`:                 `byte 1: "run_task" is no kind of request that a master checks: remove it, or correct its name`,
+		`{"run_task":[]}`:                 `byte 1: "run_task" is not a kind of request that a master checks: remove it, or correct its name`,
 		`{"run_tasks":[],"run_tasks":[]}`: `there twice`,
 		`{"run_tasks":[{"principals":{"type":"ANY"},"roles":{"type":"ANY"}}]}`:                     `use one of principals, users`,
 		`{"run_tasks":[{"principals":{"type":"ANY"}}]}`:                                            `run_tasks[0].users: it is missing or empty: write {"type":"ANY"}`,

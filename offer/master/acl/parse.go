@@ -31,7 +31,7 @@ func Parse(file []byte) (*Rules, error) {
 		}
 		i := slices.IndexFunc(kinds, func(k kind) bool { return k.list == name })
 		if i < 0 {
-			return &strictjson.Error{At: at, Err: fmt.Errorf("%.80q is no kind of request that a master checks: remove it, or correct its name; %s", name, known())}
+			return &strictjson.Error{At: at, Err: fmt.Errorf("%.80q is not a kind of request that a master checks: remove it, or correct its name; %s", name, known())}
 		}
 		rules.lists[name], err = readList(d, kinds[i].objects)
 		return strictjson.Within(name, err)

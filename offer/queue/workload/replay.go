@@ -14,7 +14,7 @@ import (
 )
 
 // ErrProcessors is returned if the trace does not say how many processors there are, or if it has fewer than agents.
-var ErrProcessors = errors.New("the trace does not say what each agent has: set it")
+var ErrProcessors = errors.New("the resources of an agent cannot be derived from the trace: set them")
 
 // Options describes the agents for a replay. The zero value is one agent with the processors of the trace.
 type Options struct {

@@ -93,7 +93,7 @@ func Read(r io.Reader) (*Trace, error) {
 		return nil, fmt.Errorf("%w: %w", ErrTrace, err)
 	}
 	if len(t.Jobs) == 0 {
-		return nil, fmt.Errorf("no job that ran: %w", ErrTrace)
+		return nil, fmt.Errorf("the file has no job that ran: %w", ErrTrace)
 	}
 	slices.SortStableFunc(t.Jobs, func(a, b Job) int { return cmp.Compare(a.Submitted, b.Submitted) })
 	return t, nil
@@ -114,13 +114,13 @@ func (t *Trace) header(text string) {
 func (t *Trace) job(text string) error {
 	words := strings.Fields(text)
 	if len(words) < fields {
-		return fmt.Errorf("%d numbers, but a job has %d", len(words), fields)
+		return fmt.Errorf("the line has %d numbers, but a job needs %d", len(words), fields)
 	}
 	var v [fields]int64
 	for i := range v {
 		f, err := strconv.ParseFloat(words[i], 64)
 		if err != nil || !(f >= -1 && f < 1<<53) {
-			return fmt.Errorf("field %d is %.20q, but must be a number from -1", i+1, words[i])
+			return fmt.Errorf("field %d is %.20q, but must be a number of at least -1 and below 2^53", i+1, words[i])
 		}
 		v[i] = int64(f)
 	}

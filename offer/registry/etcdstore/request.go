@@ -76,7 +76,7 @@ type refused struct {
 	unclear bool // an earlier attempt may have been carried out
 }
 
-func (refused) Error() string { return "something else was written meanwhile" }
+func (refused) Error() string { return "another write changed the registry first" }
 
 // transact carries out ops if all of cmps hold, and returns the revision. done reports whether the keys show that an earlier attempt was
 // carried out, and at which revision; nil: ops may be repeated. The error is a refused if cmps did not hold.

@@ -351,7 +351,7 @@ func readSnapshot(b []byte, kind string) (registry.Revision, map[string][]byte, 
 		registry.Apply(data, []registry.Op{o})
 	}
 	if r.bad || len(r.b) > 0 || off != len(b) {
-		return 0, nil, bad(off, "something follows the %d keys", n)
+		return 0, nil, bad(off, "there is unexpected data after the %d keys", n)
 	}
 	return at, data, nil
 }

@@ -197,13 +197,13 @@ func values(p *probe) {
 func emptyCommit(p *probe) {
 	at := p.commit(0)
 	if at == 0 {
-		p.Errorf("a commit of nothing leaves the store at revision 0")
+		p.Errorf("an empty commit leaves the store at revision 0")
 	}
 	p.holds(at)
 	at = p.commit(at, put("a", "1"))
 	next := p.commit(at)
 	if next <= at {
-		p.Errorf("a commit of nothing brings the store from revision %d to %d", at, next)
+		p.Errorf("an empty commit brings the store from revision %d to %d", at, next)
 	}
 	p.holds(next, "a=1")
 	p.refused(registry.ErrStale, at)
@@ -290,10 +290,10 @@ func ended(p *probe) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	if _, err := p.Commit(ctx, at, []registry.Op{put("a", "2")}); !errors.Is(err, context.Canceled) {
-		p.Errorf("a commit under a context that has ended answered %v", err)
+		p.Errorf("a commit with a canceled context returned %v", err)
 	}
 	if _, err := p.Load(ctx, func(registry.Op) error { return nil }); !errors.Is(err, context.Canceled) {
-		p.Errorf("a load under a context that has ended answered %v", err)
+		p.Errorf("a load with a canceled context returned %v", err)
 	}
 	p.holds(at, "a=1")
 }
@@ -308,7 +308,7 @@ func eachError(p *probe) {
 		return nil
 	})
 	if !errors.Is(err, stop) || n != 2 {
-		p.Errorf("a load whose second key is refused answered %v after %d keys", err, n)
+		p.Errorf("a load whose callback fails at the second key returned %v after %d keys", err, n)
 	}
 }
 

@@ -106,7 +106,7 @@ func (x *feedback) update(n msg.Node, operation msg.UUID, s msg.OperationStatus)
 	}
 	said := saidOf{s.UUID, operation, s.State}
 	if x.uuids.has(s.UUID) && !x.stands.has(said) {
-		return fmt.Errorf("uuid %v, now %s of %v, had another meaning before", s.UUID, s.State, operation)
+		return fmt.Errorf("uuid %v, now %s of %v, was already used for another status", s.UUID, s.State, operation)
 	}
 	x.uuids.add(s.UUID, x.w.c.Now())
 	x.stands.add(said, x.w.c.Now())

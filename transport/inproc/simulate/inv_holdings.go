@@ -63,7 +63,7 @@ func (x *holdings) tells(n msg.Node, r resource.Resources) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s says that it has %s; operations made %s of it", n, r, known[len(known)-1].r)
+	return fmt.Errorf("%s says that it has %s; after its operations it should have %s", n, r, known[len(known)-1].r)
 }
 
 // passed: an operation that was answered must not be undone.
@@ -95,7 +95,7 @@ func (x *holdings) quiet() error {
 			continue
 		}
 		if has := x.w.c.Agent(node).Total(); !has.Equal(a.Total) {
-			return fmt.Errorf("%s has %s, and for its master %s", node, has, a.Total)
+			return fmt.Errorf("%s has %s, but its master has recorded %s", node, has, a.Total)
 		}
 	}
 	return nil

@@ -58,10 +58,10 @@ func (x *idle) died(n msg.Node) { delete(x.drains, n) }
 func (x *idle) offered(o msg.Offer) error {
 	said := x.w.orders
 	if off, _ := said.is(factOff, string(o.Agent)); off != "" {
-		return fmt.Errorf("offer %s is of agent %s, which is deactivated or drains", o.ID, o.Agent)
+		return fmt.Errorf("offer %s is for agent %s, which is deactivated or drains", o.ID, o.Agent)
 	}
 	if down, _ := said.is(factDown, o.Hostname); down != "" {
-		return fmt.Errorf("offer %s is of agent %s, and machine %s is down", o.ID, o.Agent, o.Hostname)
+		return fmt.Errorf("offer %s is for agent %s, and machine %s is down", o.ID, o.Agent, o.Hostname)
 	}
 	if window, sure := said.is(factWindow, o.Hostname); sure && window != shownWindow(o.Window) {
 		return fmt.Errorf("offer %s of agent %s says window %q; for machine %s it is %q", o.ID, o.Agent, shownWindow(o.Window), o.Hostname, window)
@@ -89,7 +89,7 @@ func (x *idle) quiet() error {
 	}
 	for _, o := range s.InverseOffers {
 		if o.Window.IsZero() {
-			return fmt.Errorf("inverse offer %s about agent %s is out, and nothing is planned", o.ID, o.Agent)
+			return fmt.Errorf("inverse offer %s about agent %s is outstanding, but no maintenance is scheduled", o.ID, o.Agent)
 		}
 	}
 	return nil

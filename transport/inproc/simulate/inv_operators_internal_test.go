@@ -177,7 +177,7 @@ func TestFeedbackBroken(t *testing.T) {
 		"did not apply it":       {update(1, 9, msg.OperationFinished)},
 		"which was acknowledged": {applied(1), update(1, 9, msg.OperationFinished), ack(1, 9), update(1, 9, msg.OperationFinished)},
 		"is not acknowledged":    {applied(1), update(1, 9, msg.OperationFinished), ack(1, 8), update(1, 7, msg.OperationFinished)},
-		"had another meaning":    {update(1, 9, msg.OperationFailed), update(2, 9, msg.OperationFailed)},
+		"was already used":       {update(1, 9, msg.OperationFailed), update(2, 9, msg.OperationFailed)},
 		"again that o is OPERATION_FAILED": {update(1, 9, msg.OperationFailed), ack(1, 9),
 			host.Sent{Body: msg.ReregisterAgent{Operations: []msg.OperationReport{{UUID: id(1), Status: msg.OperationStatus{Operation: "o", State: msg.OperationFailed, UUID: id(9)}}}}}},
 		"": {applied(1), update(1, 9, msg.OperationFinished), update(1, 9, msg.OperationFinished), ack(1, 9), applied(2), update(2, 8, msg.OperationFinished)},
@@ -251,7 +251,7 @@ func TestHoldingsBroken(t *testing.T) {
 		})
 	})
 	require.Equal(t, "reservation lost", v.Invariant)
-	require.Contains(t, v.Text, "operations made cpus:1 of it")
+	require.Contains(t, v.Text, "it should have cpus:1")
 	w := still(t)
 	x := find[*holdings](w)
 	require.NoError(t, x.quiet())

@@ -50,7 +50,7 @@ func (s *space) began(p *player, t msg.TaskInfo) error {
 	}
 	sum := s.used(a)
 	if total := m.Total(); !total.Contains(sum) {
-		return fmt.Errorf("with task %s, what runs on %s uses %s; the agent has %s: %v", t.ID, a, sum, total, s.uses[a])
+		return fmt.Errorf("with task %s, the tasks and executors on %s use %s; the agent has %s: %v", t.ID, a, sum, total, s.uses[a])
 	}
 	return nil
 }

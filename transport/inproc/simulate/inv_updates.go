@@ -126,7 +126,7 @@ func (u *updates) report(n msg.Node, s msg.TaskStatus) error {
 func (u *updates) named(s msg.TaskStatus) error {
 	x := update{s.UUID, s.Task, undrained(s.State)}
 	if u.uuids.has(s.UUID) && !u.used.has(x) {
-		return fmt.Errorf("uuid %v, now %s of %s, had another meaning before", s.UUID, s.State, s.Task)
+		return fmt.Errorf("uuid %v, now %s of %s, was already used for another status", s.UUID, s.State, s.Task)
 	}
 	u.uuids.add(s.UUID, u.w.c.Now())
 	u.used.add(x, u.w.c.Now())
@@ -233,11 +233,11 @@ func (u *updates) forwarded(n msg.Node, b msg.StatusUpdate) error {
 	case u.w.isShaky(n): // it was delayed by a slow write
 		return nil
 	case len(s.queue) == 0:
-		return fmt.Errorf("%s sends %s of %s, and nothing of it is pending", n, b.Status.State, b.Status.Task)
+		return fmt.Errorf("%s sends %s of %s, but the task has no pending update", n, b.Status.State, b.Status.Task)
 	}
 	first := s.queue[0]
 	if first.uuid != id {
-		return fmt.Errorf("%s sends %s of %s (%v) before the %s that is first (%v)", n, b.Status.State, b.Status.Task, id, first.state, first.uuid)
+		return fmt.Errorf("%s sends %s of %s (%v) before the earlier update %s (%v)", n, b.Status.State, b.Status.Task, id, first.state, first.uuid)
 	}
 	return nil
 }
@@ -276,7 +276,7 @@ func (u *updates) callback(n msg.Node, c host.Callback) error {
 	case i < 0 && !u.acked.has(ackedAt{at, on.UUID}):
 		return fmt.Errorf("%s is told %s of %s (%v), which its agent does not hold", n, on.State, on.Task, on.UUID)
 	case i > 0:
-		return fmt.Errorf("%s is told %s of %s before the %s that is first", n, on.State, on.Task, s.queue[0].state)
+		return fmt.Errorf("%s is told %s of %s before the earlier update %s", n, on.State, on.Task, s.queue[0].state)
 	case i == 0:
 		s.queue[0].delivered = true
 	}

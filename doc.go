@@ -13,18 +13,18 @@
 //     reservation).
 //   - framework: a tenant. Its scheduler subscribes to roles, is made offers and launches tasks; its executors run them on
 //     agents (package offer/framework).
-//   - dominant share: the largest part, over all names, of the cluster that someone holds. Whoever has the lowest, divided
-//     by their weight, is next (package drf).
+//   - dominant share: the largest fraction of any resource of the cluster that a client holds. The client with the lowest share, divided
+//     by its weight, is next (package drf).
 //   - offer: resources of one agent put before one framework for one role, until it accepts, declines or they are taken
-//     back. Held resources are nobody else's meanwhile (package offer).
-//   - filter: what a framework refused, and for how long it is not shown it again.
-//   - guarantee and limit: what is kept for a role while it needs it, and what it can never pass.
+//     back. No other framework gets these resources meanwhile (package offer).
+//   - filter: resources that a framework refused, and how long they are not offered to it again.
+//   - guarantee and limit: the amount that is kept for a role while it needs it, and the most that the role may get.
 //   - master: keeps the books of the cluster and decides, through the allocator, who is offered what (package
 //     offer/master).
 //
 // # The map
 //
-// An arrow reads "may import"; what stands in one row does not see its neighbours. A test in internal/guard holds this.
+// An arrow reads "may import"; packages in one row do not import each other. A test in internal/guard checks this.
 //
 //	cmd/proffer   offer/offertest              the command, thin; a cluster for tests, properties for policies
 //	   ↓
@@ -56,7 +56,7 @@
 //
 //  1. An agent registers with its resources; the master adds them to the allocator.
 //  2. A scheduler subscribes; its roles enter the tree.
-//  3. The allocator runs: what is free, who is next, what do gates, quota and filters leave. Free becomes offered.
+//  3. The allocator runs: it picks a client for the free resources, and applies gates, quota and filters. Free becomes offered.
 //  4. The master sends the offers.
 //  5. The scheduler accepts with a list of operations, in order (reserve, create a volume, launch), or declines. What it
 //     does not use returns under a filter.

@@ -8,7 +8,7 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// Gate is a reason why an agent is not offered to a client, numbered as in docs/allocator.md §1; 0 means that it is offered.
+// Gate is a reason why an agent is not offered to a client; 0 means that it is offered. The constants below list all reasons.
 type Gate uint8
 
 // The gates.
@@ -263,7 +263,7 @@ func (a *Allocator) isEnough(g *agent, b *amount.Bundle) bool {
 
 // tooLittle reports whether the free part of g is below the minimum of every client, so that gate 4 would refuse them all. On a busy
 // cluster most agents keep such a rest, so this saves a look for each client (docs/allocator.md §9). With the rules of Mesos the
-// orders are read all the same.
+// orders are read anyway.
 func (a *Allocator) tooLittle(g *agent) bool {
 	return a.sched.ownMinimums == 0 && !a.rules.LateWeightLost && !a.isEnough(g, g.free)
 }

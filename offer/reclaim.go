@@ -8,36 +8,36 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// Reclaim is what to take back so that others get what is theirs: pure data, which the embedder turns into inverse offers
-// or kills (docs/allocator.md §6).
+// Reclaim lists the resources to take back so that other roles get their guarantees or fair shares. It is only data: the caller turns it
+// into inverse offers or kills (docs/allocator.md §6).
 type Reclaim struct {
-	// Give lists what to give back, sorted by framework, role and agent.
+	// Give lists the resources to give back, sorted by framework, role and agent.
 	Give []GiveBack
-	// Short is what would still be missing then: nobody else is above what it is entitled to.
+	// Short is the amount that is still missing after that, because no other role has more than it is entitled to.
 	Short resource.Quantities
 }
 
-// GiveBack is a part of what a framework uses on an agent: unreserved scalars that are not revocable.
+// GiveBack is a part of the resources that a framework uses on an agent. It has only unreserved, non-revocable scalars.
 type GiveBack struct {
 	Allocation
 	Resources resource.Quantities
 }
 
-// ReclaimGuarantees computes what must be given back so that every guarantee that is not met finds enough that is free, and
-// room under every limit on its way up. No other guarantee needs more than before then. Offers that are out are left alone: they
-// come back by themselves.
+// ReclaimGuarantees lists the resources to give back so that all guarantees can be met. An unmet guarantee needs free resources, and
+// room under the limits of its role and the roles above. The result never increases the unmet part of another guarantee. It does not
+// include outstanding offers, because they return without help.
 //
-// It lists exactly what is missing, names of Rules.Integral in whole units: from the roles with the largest weighted share
-// first, there from the framework with the largest share, and from its largest uses first, so that few are asked. Quantities
-// are compared over the cluster: where they come free may not suit a framework's constraints or tasks.
+// It lists exactly the missing amounts, in whole units for Rules.Integral. It starts with the role with the largest weighted share, that
+// role's framework with the largest share, and that framework's largest uses, so that few are affected. It compares sums over the whole
+// cluster, so the freed resources may be on agents that do not suit a framework's constraints or tasks.
 func (a *Allocator) ReclaimGuarantees() Reclaim {
 	p := a.newPlan()
 	f := p.a
 	var short amount.Vec
 	for i := range f.sizes.Len() {
-		for _, n := range slices.Backward(f.sortedRoles()) { // from below upwards
+		for _, n := range slices.Backward(f.sortedRoles()) { // children before their parents
 			x := f.quota.Account(n.index, i)
-			if missing := x.Need - x.Room; missing > 0 && x.Need > 0 { // it stands between needs and the limit
+			if missing := x.Need - x.Room; missing > 0 && x.Need > 0 { // the limit leaves too little room for the guarantees
 				short.Set(i, short.Get(i)+p.take(n, i, missing))
 			}
 		}
@@ -48,16 +48,16 @@ func (a *Allocator) ReclaimGuarantees() Reclaim {
 	return p.result(&short)
 }
 
-// reclaiming is a Reclaim in the making, on a fork whose quota follows it.
+// reclaiming builds a Reclaim. It applies each step to the quota of a fork of the allocator.
 type reclaiming struct {
 	a     *Allocator
 	uses  []*use // in the order in which they are asked
 	taken map[*use]amount.Vec
-	own   map[*node]*amount.Vec // what a role holds by itself
-	all   map[*node]*amount.Vec // what it counts for with the roles below it
+	own   map[*node]*amount.Vec // holdings of the role itself
+	all   map[*node]*amount.Vec // holdings of the role and the roles below it
 }
 
-// newPlan lists the uses that something may be taken from, those who have most first.
+// newPlan lists the uses that can give resources back, the largest holders first.
 func (a *Allocator) newPlan() *reclaiming {
 	p := &reclaiming{a: a.Fork(), taken: make(map[*use]amount.Vec), own: make(map[*node]*amount.Vec), all: make(map[*node]*amount.Vec)}
 	f := p.a
@@ -91,13 +91,13 @@ func (a *Allocator) newPlan() *reclaiming {
 	return p
 }
 
-// shareOf is the weighted dominant share of n with all below it.
+// shareOf returns the weighted dominant share of n, including the roles below it.
 func (p *reclaiming) shareOf(n *node) float64 {
 	return p.a.order.Dominant(p.all[n]) / p.a.set.weights.Of(n.name)
 }
 
-// take takes q of name i from uses below top, nil being the root, as far as no role below it would need more; it returns what
-// it did not get.
+// take takes q of name i from the uses below top (nil is the root). It does not increase the unmet guarantees of roles below top. It
+// returns the amount that it could not take.
 func (p *reclaiming) take(top *node, i int, q int64) int64 {
 	for _, u := range p.uses {
 		if q <= 0 {
@@ -115,7 +115,7 @@ func (p *reclaiming) take(top *node, i int, q int64) int64 {
 	return max(q, 0)
 }
 
-// spare is how much of name i a use can give back without a role between it and top needing more.
+// spare returns how much of name i a use can give back without harming a guarantee between its role and top.
 func (p *reclaiming) spare(u *use, top *node, i int) int64 {
 	taken := p.taken[u]
 	spare := u.b.Unres.Get(i) - taken.Get(i)
@@ -126,7 +126,7 @@ func (p *reclaiming) spare(u *use, top *node, i int) int64 {
 	return max(spare, 0)
 }
 
-// whole rounds q of an integral name up to a unit, or down where there is no more.
+// whole rounds q of an integral name up to a whole unit, or down if not enough is available.
 func (p *reclaiming) whole(i int, q, most int64) int64 {
 	if rest := q % 1000; rest > 0 && slices.Contains(p.a.rules.Integral, p.a.sizes.Name(i)) {
 		if q += 1000 - rest; q > most {
@@ -136,7 +136,7 @@ func (p *reclaiming) whole(i int, q, most int64) int64 {
 	return q
 }
 
-// give books q of name i as given back.
+// give records q of name i as given back.
 func (p *reclaiming) give(u *use, i int, q int64) {
 	taken := p.taken[u]
 	taken.Set(i, taken.Get(i)+q)
@@ -144,7 +144,7 @@ func (p *reclaiming) give(u *use, i int, q int64) {
 	p.move(u.client.role, i, -q)
 }
 
-// move lets role r hold q of name i more.
+// move adds q of name i to the holdings of role r.
 func (p *reclaiming) move(r *node, i int, q int64) {
 	sign, v := 1, amount.Vec{}
 	if q < 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Wish asks for Count times Unit more for a role, such as Count tasks.
+// Wish asks for Count more units of size Unit for a role, for example for Count tasks.
 type Wish struct {
 	Role  role.Name
 	Unit  resource.Quantities
@@ -25,7 +25,7 @@ const mostWished = 10_000
 // resources beyond the guarantees, then from the role with the largest share. A giver's weighted share never falls below a receiver's,
 // and a giver keeps its guarantees.
 //
-// Short lists the wishes that cannot be met. It looks at every use for every unit: call it for operators. It returns ErrSpec if a role
+// Short lists the wishes that cannot be met. The call is slow: it checks every use for every unit. It returns ErrSpec if a role
 // is not known or named twice, a unit is empty or a count negative, and ErrTooMany for more than 10,000 units.
 func (a *Allocator) ReclaimShares(wishes ...Wish) (Reclaim, error) {
 	p := a.newPlan()

@@ -45,7 +45,7 @@ const (
 	OrderByName
 )
 
-// Rules selects how offers are decided; docs/allocator.md §8 has a row for each choice. Start from DefaultRules or StrictDRF and
+// Rules selects how offers are decided. Each field is one choice (docs/allocator.md §8). Start from DefaultRules or StrictDRF and
 // change fields. The zero value stands for DefaultRules(V1).
 type Rules struct {
 	made bool // by DefaultRules or StrictDRF

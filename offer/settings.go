@@ -11,8 +11,8 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// SetWeights sets the weights of roles, all or none; a role that is not named keeps its weight, 1 takes it back. What is
-// offered already stays, unless the rules rescind it.
+// SetWeights sets the weights of roles atomically. Other roles keep their weights, and a weight of 1 restores the default. Outstanding
+// offers stay, unless the rules rescind them.
 func (a *Allocator) SetWeights(now Time, ws []role.Weight) error {
 	next, err := a.weightsAfter(ws)
 	if err != nil {
@@ -36,7 +36,7 @@ func (a *Allocator) SetWeights(now Time, ws []role.Weight) error {
 	return nil
 }
 
-// weightsAfter checks an update and returns what it makes of the weights.
+// weightsAfter checks an update and returns the resulting weights.
 func (a *Allocator) weightsAfter(ws []role.Weight) (role.Weights, error) {
 	next, err := a.set.weights.Update(ws)
 	var roles []role.Name
@@ -104,7 +104,7 @@ func (a *Allocator) CheckQuota(cs []quota.Config, force bool) error {
 	return err
 }
 
-// quotaAfter checks an update and returns what it makes of the quota.
+// quotaAfter checks an update and returns the resulting quota.
 func (a *Allocator) quotaAfter(cs []quota.Config, force bool) (next quota.Tree, err error) {
 	var roles []role.Name
 	var names []amounts
@@ -130,7 +130,7 @@ func (a *Allocator) quotaAfter(cs []quota.Config, force bool) (next quota.Tree, 
 	return next, nil
 }
 
-// consumedBy is what an operator's new limit is measured against: reservations and unreserved use, offers left out.
+// consumedBy returns the amount that a new limit is compared with: reservations and unreserved use, without offers.
 func (a *Allocator) consumedBy(r role.Name) resource.Quantities {
 	n := a.roles.get(r)
 	if n == nil {
@@ -141,7 +141,7 @@ func (a *Allocator) consumedBy(r role.Name) resource.Quantities {
 	return a.sizes.Quantities(&v)
 }
 
-// usedBelow is what n and the roles below it use, neither reserved nor revocable.
+// usedBelow returns the unreserved, non-revocable resources that n and the roles below it use.
 func (a *Allocator) usedBelow(n *node) (sum amount.Vec) {
 	for c := range a.clientsBelow(n) {
 		for u := range c.eachUse() {
@@ -205,7 +205,7 @@ func (a *Allocator) makeRoom(n *node) {
 	}
 }
 
-// fillsGuarantee reports whether name i of what n holds fills a guarantee, so that taking it back would raise a need as much.
+// fillsGuarantee reports whether n's holdings of name i fill a guarantee. Taking them back would leave that much of it unmet.
 func (a *Allocator) fillsGuarantee(n *node, i int) bool {
 	for ; n != nil; n = n.parent {
 		if x := a.quota.Account(n.index, i); x.Guarantee > 0 && x.Consumed <= x.Guarantee {

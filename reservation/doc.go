@@ -7,7 +7,7 @@
 //   - Saved and Restore keep reservations and volumes when an agent restarts.
 //   - UseTracker and Available count the users of shared volumes.
 //
-// The package knows no offers and no tasks; the rules are docs/reservations.md §2, §4.
+// The package knows no offers and no tasks (docs/reservations.md §2, §4).
 //
 // A Pool and a UseTracker belong to one goroutine. Everything else may be used by any number of goroutines at once, because
 // operations, contexts and resources are never changed.

@@ -8,62 +8,62 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// The errors of this package, with the sections of docs/reservations.md. Returned errors wrap them, and name the operation and the
-// resources. If a resource is invalid by itself, the error is one of package resource.
+// The errors of this package (docs/reservations.md). Returned errors wrap them, and name the operation and the
+// resources. If a resource is invalid by itself, the error comes from package resource.
 var (
-	// ErrNotContained: the operation needs more resources than there are (§2). It is resource.ErrNotContained.
+	// ErrNotContained means that the operation needs more resources than there are (§2). It is resource.ErrNotContained.
 	ErrNotContained = resource.ErrNotContained
-	// ErrNotConserved: the operation would change the amount of a resource (§2).
+	// ErrNotConserved means that the operation would change the amount of a resource (§2).
 	ErrNotConserved = errors.New("operation would change the totals")
-	// ErrEmpty: the operation names no resources (§2).
+	// ErrEmpty means that the operation names no resources (§2).
 	ErrEmpty = errors.New("operation names no resources")
-	// ErrUnknownOp: the operation is nil or not a type of this package.
+	// ErrUnknownOp means that the operation is nil or not a type of this package.
 	ErrUnknownOp = errors.New("unknown operation")
-	// ErrProvider: the resources are of several providers, or the operation allows none (§2, §3).
+	// ErrProvider means that the resources are of several providers, or the operation allows none (§2, §3).
 	ErrProvider = errors.New("resources of different providers")
-	// ErrAllocation: allocation roles are missing or differ, or an operator's resources have them (§2).
+	// ErrAllocation means that allocation roles are missing or differ, or an operator's resources have them (§2).
 	ErrAllocation = errors.New("wrong allocation role")
-	// ErrRole: the framework does not have this role, or the resources are reserved to another one (§2).
+	// ErrRole means that the framework does not have this role, or the resources are reserved to another one (§2).
 	ErrRole = errors.New("wrong role")
-	// ErrNotDynamic: operations can only make and remove DYNAMIC reservations (§2).
+	// ErrNotDynamic means that operations can only make and remove DYNAMIC reservations (§2).
 	ErrNotDynamic = errors.New("reservation is not dynamic")
-	// ErrNotReserved: the resources must be reserved (§2, §3). It is resource.ErrNotReserved.
+	// ErrNotReserved means that the resources must be reserved (§2, §3). It is resource.ErrNotReserved.
 	ErrNotReserved = resource.ErrNotReserved
-	// ErrPrincipal: the reservation or volume does not name the caller's principal (§2, §3).
+	// ErrPrincipal means that the reservation or volume does not name the caller's principal (§2, §3).
 	ErrPrincipal = errors.New("principal is not the caller's")
-	// ErrRevocable: revocable resources cannot be reserved, and volumes cannot be made from them (§2, §3).
+	// ErrRevocable means that revocable resources cannot be reserved, and volumes cannot be made from them (§2, §3).
 	ErrRevocable = errors.New("resources are revocable")
-	// ErrVolume: the operation does not work on a persistent volume; destroy the volume first (§2).
+	// ErrVolume means that the operation does not work on a persistent volume; destroy the volume first (§2).
 	ErrVolume = errors.New("resource is a persistent volume")
-	// ErrNotVolume: the resource is not a persistent volume, or its mount information is wrong (§3).
+	// ErrNotVolume means that the resource is not a persistent volume, or its mount information is wrong (§3).
 	ErrNotVolume = errors.New("not a usable persistent volume")
-	// ErrSource: the source of a RESERVE does not match its resources (§2).
+	// ErrSource means that the source of a RESERVE does not match its resources (§2).
 	ErrSource = errors.New("source does not match what is reserved")
-	// ErrDuplicateID: the owner role already has a volume with this id (§3, §5).
+	// ErrDuplicateID means that the owner role already has a volume with this id (§3, §5).
 	ErrDuplicateID = errors.New("volume id is taken")
-	// ErrShared: the framework or the operation does not support shared volumes (§3, §5).
+	// ErrShared means that the framework or the operation does not support shared volumes (§3, §5).
 	ErrShared = errors.New("shared volume not allowed")
-	// ErrInUse: a task or executor uses the volume (§3).
+	// ErrInUse means that a task or executor uses the volume (§3).
 	ErrInUse = errors.New("volume is in use")
-	// ErrAdditionalCopies: after the DESTROY another copy of the shared volume would remain (§3).
+	// ErrAdditionalCopies means that after the DESTROY another copy of the shared volume would remain (§3).
 	ErrAdditionalCopies = errors.New("more copies of the shared volume remain")
-	// ErrAmount: a volume cannot grow or shrink by this amount (§3).
+	// ErrAmount means that a volume cannot grow or shrink by this amount (§3).
 	ErrAmount = errors.New("impossible amount")
-	// ErrIndivisible: this kind of disk cannot be divided or merged (§3).
+	// ErrIndivisible means that this kind of disk cannot be divided or merged (§3).
 	ErrIndivisible = errors.New("disk cannot be resized")
-	// ErrIncompatible: the agent no longer has the resources that its saved reservations and volumes need (§6).
+	// ErrIncompatible means that the agent no longer has the resources that its saved reservations and volumes need (§6).
 	ErrIncompatible = errors.New("incompatible agent resources")
-	// ErrMixedRevocable: a launch has both revocable and non-revocable resources of one name (§5).
+	// ErrMixedRevocable means that a launch has both revocable and non-revocable resources of one name (§5).
 	ErrMixedRevocable = errors.New("both revocable and non-revocable")
-	// ErrOverlap: two members of one launch need the same port or the same item of a set (§5).
+	// ErrOverlap means that two members of one launch need the same port or the same item of a set (§5).
 	ErrOverlap = errors.New("ranges or sets overlap")
-	// ErrExecutor: the executor of a group is too small (§5).
+	// ErrExecutor means that the executor of a group is too small (§5).
 	ErrExecutor = errors.New("executor too small")
-	// ErrLimit: a launch has a limit that is not allowed, or a limit below its request (§5).
+	// ErrLimit means that a launch has a limit that is not allowed, or a limit below its request (§5).
 	ErrLimit = errors.New("illegal limit")
-	// ErrNotInUse: the user does not use the volume (§4).
+	// ErrNotInUse means that the user does not use the volume (§4).
 	ErrNotInUse = errors.New("volume is not in use")
-	// ErrMalformed: the JSON text is not an operation.
+	// ErrMalformed means that the JSON text is not an operation.
 	ErrMalformed = errors.New("malformed operation")
 )
 

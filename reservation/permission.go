@@ -7,7 +7,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Action is what somebody may be permitted to do.
+// Action is a kind of operation that needs permission.
 type Action uint8
 
 // The actions of Permission.

@@ -1,7 +1,6 @@
 // Package resource parses resources from text and JSON into immutable collections, and computes with them.
 //
-// Equal inputs give equal outputs, byte for byte: the package has no clock, lock, goroutine or global state. The rules
-// are in docs/resources.md.
+// Equal inputs give equal outputs, byte for byte: the package has no clock, lock, goroutine or global state (docs/resources.md).
 //
 // # Memory
 //

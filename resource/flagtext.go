@@ -7,7 +7,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// FlagText writes r in the text form of docs/resources.md §1, so that Parse reads an equal value. The error wraps
+// FlagText writes r as text such as "cpus:4;mem:1024", so that Parse reads an equal value. The error wraps
 // ErrNotFlagText if the text form cannot hold an entry: it only has a name, a value and at most one STATIC reservation
 // without principal and labels. If r was built with ForeignNames, parse it with ForeignNames, too.
 func (r Resources) FlagText() (string, error) {

@@ -9,7 +9,7 @@ import (
 )
 
 // UnmarshalJSON reads a JSON array of resources in any of the wire forms. It ignores unknown keys, and the last of
-// duplicate keys counts. The rules for operators in docs/resources.md §1 do not apply. Errors are *ParseError, and
+// duplicate keys counts. The stricter rules of Parse (docs/resources.md §1) do not apply. Errors are *ParseError, and
 // leave r unchanged.
 func (r *Resources) UnmarshalJSON(b []byte) error { return r.unmarshal(b, options{}) }
 

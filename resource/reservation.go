@@ -12,7 +12,7 @@ import (
 // ReservationType says who made a reservation: an operator in the agent's flags, or an operation at run time.
 type ReservationType uint8
 
-// The types of docs/resources.md §4. Zero is invalid.
+// The types of reservations (docs/resources.md §4). Zero is invalid.
 const (
 	Static  ReservationType = 1
 	Dynamic ReservationType = 2

@@ -42,8 +42,8 @@ func (r Resources) IsEmpty() bool { return len(r.e) == 0 }
 // Len returns the number of entries. A shared entry counts once.
 func (r Resources) Len() int { return len(r.e) }
 
-// All yields each entry and its shared count (1 if it is not shared), in the order of docs/resources.md §7. The entries
-// share memory with r: only read them.
+// All yields each entry and its shared count (1 if it is not shared). The order is fixed, and does not depend on how r was built
+// (docs/resources.md §7). The entries share memory with r: only read them.
 func (r Resources) All() iter.Seq2[Resource, int] {
 	return func(yield func(Resource, int) bool) {
 		for i := range r.e {

@@ -2,7 +2,7 @@ package resource
 
 import "github.com/proffer-go/proffer/role"
 
-// Wire is one resource in any of the three wire forms of docs/resources.md §4, exactly as its JSON says. The forms
+// Wire is one resource in any of the three wire forms (see Form), exactly as its JSON says. The forms
 // differ in how they express reservations. The library itself only uses the post-refinement form, where Role and
 // Reservation are nil. The other forms are for the HTTP layer.
 type Wire struct {
@@ -20,7 +20,7 @@ type OldReservation struct {
 	Labels    []Label
 }
 
-// Form is one of the wire forms of docs/resources.md §4.
+// Form selects the JSON fields that express the reservations of a resource (docs/resources.md §4).
 type Form uint8
 
 // The forms.

@@ -6,7 +6,7 @@ import (
 	"github.com/proffer-go/proffer/internal/usertext"
 )
 
-// The bounds of docs/design.md §4.
+// The default bounds (docs/design.md §4).
 const (
 	DefaultMaxRoles  = 256  // roles per framework
 	DefaultMaxDepth  = 16   // components of a name

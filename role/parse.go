@@ -12,20 +12,20 @@ import (
 
 // The errors of this package. Returned errors wrap them and repeat the text.
 var (
-	// ErrInvalid: the text breaks a rule for names (docs/roles.md §1).
+	// ErrInvalid means that the text breaks a rule for names (docs/roles.md §1).
 	ErrInvalid = errors.New("invalid role")
-	// ErrInvisible: the name has an invisible character. The error is also ErrInvalid. This is checked last: a name with this error is
-	// valid otherwise, and an older release may have stored it (docs/resources.md §3).
+	// ErrInvisible means that the name has an invisible character. The error is also ErrInvalid. This is checked last: a name with this
+	// error is valid otherwise, and an older release may have stored it (docs/resources.md §3).
 	ErrInvisible = usertext.ErrInvisible
-	// ErrDuplicate: a list has a role twice (docs/roles.md §1, §2).
+	// ErrDuplicate means that a list has a role twice (docs/roles.md §1, §2).
 	ErrDuplicate = errors.New("role listed twice")
-	// ErrTooLong: the name has more bytes than the Bounds allow (docs/design.md §4).
+	// ErrTooLong means that the name has more bytes than the Bounds allow (docs/design.md §4).
 	ErrTooLong = errors.New("role name too long")
-	// ErrTooDeep: the name has more components than the Bounds allow (docs/design.md §4).
+	// ErrTooDeep means that the name has more components than the Bounds allow (docs/design.md §4).
 	ErrTooDeep = errors.New("role too deep")
-	// ErrTooMany: the list has more roles than the Bounds allow (docs/design.md §4).
+	// ErrTooMany means that the list has more roles than the Bounds allow (docs/design.md §4).
 	ErrTooMany = errors.New("too many roles")
-	// ErrWeight: the weight is not a positive finite number (docs/roles.md §2).
+	// ErrWeight means that the weight is not a positive finite number (docs/roles.md §2).
 	ErrWeight = errors.New("invalid weight")
 )
 

@@ -23,15 +23,15 @@ import (
 
 // Errors of a Port.
 var (
-	// ErrFull: the link's queue is full; end the link with Hang.
+	// ErrFull means that the link's queue is full; end the link with Hang.
 	ErrFull = errors.New("transport: link queue is full")
-	// ErrNoLink: the link does not exist, or has ended.
+	// ErrNoLink means that the link does not exist, or has ended.
 	ErrNoLink = errors.New("transport: no such link")
-	// ErrClosed: the port or the transport was closed.
+	// ErrClosed means that the port or the transport was closed.
 	ErrClosed = errors.New("transport: closed")
-	// ErrNobody: the node's name is empty.
+	// ErrNobody means that the node's name is empty.
 	ErrNobody = errors.New("transport: the node's name is empty")
-	// ErrInUse: another port is open under this node's name.
+	// ErrInUse means that another port is open under this node's name.
 	ErrInUse = errors.New("transport: node is in use")
 )
 

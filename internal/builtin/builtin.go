@@ -13,7 +13,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// The defaults of docs/design.md §4.
+// Default settings (docs/design.md §4).
 const (
 	killGrace     = 3 * time.Second
 	shutdownGrace = 5 * time.Second

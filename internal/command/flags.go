@@ -13,7 +13,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// flags are those of one command. They are written --flag; -flag works as well.
+// flags holds the flags of one command. They are written --flag; -flag works as well.
 type flags struct{ *flag.FlagSet }
 
 func newFlags(command string) flags {

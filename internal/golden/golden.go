@@ -1,5 +1,5 @@
-// Package golden takes the name of a recorded file and a comparison, and gives a test that runs the comparison over the
-// copy in testdata and over the file of that name in the folder that PROFFER_CASES names.
+// Package golden compares results with a recorded file. It uses the copy in testdata, and also the file with the same name in the folder
+// that PROFFER_CASES names.
 //
 // Only tests import it.
 package golden
@@ -21,9 +21,9 @@ import (
 
 // Run compares the copy dir/name.gz and, where PROFFER_CASES is set and its folder has one, the file of that name there.
 //
-// compare returns how many cases it really compared, and how often each rule applied by which we answer otherwise than
-// the recording; it fails t where an answer is wrong. Run logs both. It fails where a file held no case, where a rule takes
-// more than a tenth of the copy, and where the rules did not apply to the copy as often as pinned says (nil: never).
+// compare fails t for each wrong answer. It returns the number of compared cases, and how often it applied each rule for an intended
+// difference from the recording. Run logs both. Run fails if a file has no case, if one rule applies to more than a tenth of the copy,
+// or if the counts for the copy differ from pinned (nil: no rule may apply).
 func Run(t testing.TB, dir, name string, pinned map[string]int, compare func(path string, data []byte) (cases int, diverged map[string]int)) {
 	t.Helper()
 	one := func(path string) (cases int, diverged map[string]int) {

@@ -1,6 +1,6 @@
-// Package long keeps the tests short that everybody runs. `go test ./...` tries every rule, and every property with some
-// cases. PROFFER_TESTS=long adds what takes long: more cases of each property, faults built into the code, large clusters.
-// .ci/run sets it. PROFFER_TESTS=long-and-more adds what would take too long there, too. Only tests import this package.
+// Package long keeps the default test run short. `go test ./...` tests every rule, and every property with a few cases.
+// PROFFER_TESTS=long adds the slow tests: more cases of each property, faults built into the code, and large clusters. .ci/run sets it.
+// PROFFER_TESTS=long-and-more adds tests that are too slow even for .ci/run. Only tests import this package.
 package long
 
 import (
@@ -11,8 +11,8 @@ import (
 	_ "pgregory.net/rapid" // its flags are set here
 )
 
-// In packages whose tests import this one a property is tried with 20 cases, where rapid tries 100. Its own flag
-// -rapid.checks and RAPID_CHECKS stand above that.
+// Tests that import this package check each property with 20 cases instead of rapid's 100. The flag -rapid.checks and the variable
+// RAPID_CHECKS override this.
 func init() {
 	if os.Getenv("PROFFER_TESTS") != "" || os.Getenv("RAPID_CHECKS") != "" {
 		return
@@ -22,7 +22,7 @@ func init() {
 	}
 }
 
-// Only skips a test that takes long, unless long tests are asked for. why says what in it takes so long.
+// Only skips a slow test, unless long tests are enabled. why explains what makes the test slow.
 func Only(t testing.TB, why string) {
 	t.Helper()
 	if !asked(t) {
@@ -30,7 +30,7 @@ func Only(t testing.TB, why string) {
 	}
 }
 
-// Or gives how many cases to try: all where long tests are asked for, else some.
+// Or returns the number of cases to try: all if long tests are enabled, and some otherwise.
 func Or(t testing.TB, all, some int) int {
 	t.Helper()
 	if asked(t) {
@@ -39,7 +39,7 @@ func Or(t testing.TB, all, some int) int {
 	return some
 }
 
-// OrMore is Or for what takes too long even for .ci/run: all are tried only with PROFFER_TESTS=long-and-more.
+// OrMore is like Or, for tests that are too slow even for .ci/run. It returns all only with PROFFER_TESTS=long-and-more.
 func OrMore(t testing.TB, all, some int) int {
 	t.Helper()
 	if asked(t) && os.Getenv("PROFFER_TESTS") == more {

@@ -1,5 +1,4 @@
-// Package mutant takes the text of a fault and gives the files that have it: what tests of tests are built from. Only tests
-// import it.
+// Package mutant applies a deliberate fault to source files, to check that tests find it. Only tests import it.
 package mutant
 
 import (
@@ -15,7 +14,7 @@ import (
 //	text in its place
 //	>>>>
 //
-// and returns the files as they are with it. read gives a file as it is. A change that does not apply is an error.
+// It returns the changed files. read returns the original of a file. A change that does not apply is an error.
 func Apply(text string, read func(string) ([]byte, error)) (map[string]string, error) {
 	changed := make(map[string]string)
 	file, before, after, part := "", "", "", &strings.Builder{}

@@ -1,8 +1,8 @@
-// Package scratch takes maps and lengths, and gives lists in the memory of earlier lists: for checks that go through
-// everything a machine has after every one of its steps, and should not leave anything to collect.
+// Package scratch builds lists in the memory of earlier lists. It is for checks that read the whole state of a machine after every step,
+// and should produce no garbage.
 //
-// Nothing in it is safe for concurrent use. What a list held before is overwritten, so only one list lives in a memory at a
-// time; what it pointed at is kept alive until then.
+// It is not safe for concurrent use. A new list overwrites the earlier list in the same memory. Until then, the earlier list keeps its
+// values alive.
 package scratch
 
 import (
@@ -10,14 +10,14 @@ import (
 	"slices"
 )
 
-// Entry is what a map has under a key.
+// Entry is a key of a map with its value.
 type Entry[K comparable, V any] struct {
 	Key   K
 	Value V
 }
 
-// Entries lists what is in m, in the memory of list: in the order of the keys by compare, or, if not ordered, in any order,
-// which differs from call to call. What is found out in any order must be the same in every order.
+// Entries lists the entries of m, reusing the memory of list. If ordered is set, it sorts them by key with compare. Otherwise the order
+// differs from call to call, and the caller's result must not depend on it.
 func Entries[K comparable, V any](list []Entry[K, V], m map[K]V, ordered bool, compare func(a, b K) int) []Entry[K, V] {
 	before := list
 	list = list[:0]

@@ -10,35 +10,34 @@ import (
 	"strings"
 )
 
-// Unmarshal reads text into v, a pointer to a new value, like json.Unmarshal. But it refuses unknown fields, fields that are there
-// twice, text after the value, and text that is not UTF-8. Decoder.Decode explains skip.
+// Unmarshal reads text into v, a pointer to a new value, like json.Unmarshal. But it rejects unknown fields, duplicate fields, text
+// after the value, and invalid UTF-8. Decoder.Decode explains skip.
 func Unmarshal(text []byte, v any, skip ...string) error { return New(text).Decode(v, skip...) }
 
-// New is a decoder of text without options.
+// New returns a Decoder for text, with no options set.
 func New(text []byte) *Decoder { return &Decoder{Scanner: Scanner{Text: string(text)}} }
 
 // Decoder is Unmarshal with options.
 type Decoder struct {
 	Scanner
-	// Exact wants fields in just their spelling, and no null in place of an object. json.Unmarshal takes names in any letter case.
+	// Exact makes field names case-sensitive, unlike json.Unmarshal. It also rejects null in place of an object.
 	Exact bool
 	// Lenient ignores fields that are not known.
 	Lenient bool
-	// LastWins allows a field to be there twice: the last one counts, even if it is null.
+	// LastWins allows duplicate fields. The last value is used, even if it is null.
 	LastWins bool
-	// Own reads v if its type has a form of its own, and reports whether it has. nil: types that implement json.Unmarshaler do.
+	// Own decodes v if its type has a custom format, and reports whether it has. If Own is nil, json.Unmarshaler is used.
 	Own func(v reflect.Value) (bool, error)
-	// Count is called with the length that a list or map will have, before it has memory for one member more; an error ends the
-	// reading.
+	// Count is called with the new length before a list or map grows by one member. An error stops the decoding.
 	Count func(n int) error
-	// Fields name the fields of structs in another way than encoding/json does.
+	// Fields overrides the names that encoding/json gives to the fields of structs.
 	Fields map[reflect.Type][]Field
 
 	found map[reflect.Type][]Field // by jsonFields
 }
 
-// Decode reads all of the text into v, a pointer to a new value. Where v is a struct that does not read itself, members named in
-// skip are passed over.
+// Decode reads the whole text into v, a pointer to a new value. If v is a struct without a custom format, members named in skip are
+// ignored.
 func (d *Decoder) Decode(v any, skip ...string) error {
 	value := reflect.ValueOf(v).Elem()
 	read := d.Value
@@ -54,7 +53,7 @@ func (d *Decoder) Decode(v any, skip ...string) error {
 // Read reads the next value into v, a pointer to a new value.
 func (d *Decoder) Read(v any) error { return d.Value(reflect.ValueOf(v).Elem()) }
 
-// Find reads the member called name of the object that is next into v, if there is one, and stays where it is.
+// Find reads the member name of the next object into v, if that member exists. It does not advance the decoder.
 func (d *Decoder) Find(name string, v any) error {
 	begin := d.Scanner
 	err := d.Object(func(n string, _ int) error {
@@ -104,7 +103,7 @@ func (d *Decoder) Value(v reflect.Value) error {
 	return d.plain(v)
 }
 
-// unmarshaler lets a value read itself.
+// unmarshaler decodes a value with its own UnmarshalJSON method.
 func (d *Decoder) unmarshaler(v json.Unmarshaler) error {
 	text, err := d.Raw()
 	if err != nil {
@@ -117,14 +116,14 @@ func (d *Decoder) unmarshaler(v json.Unmarshaler) error {
 	return err
 }
 
-// Raw reads any value and returns its text. It refuses objects with a field that is there twice, unless LastWins.
+// Raw reads any value and returns its text. It rejects duplicate fields, unless LastWins is set.
 func (d *Decoder) Raw() (string, error) {
 	start := d.Next()
 	err := d.skip(!d.LastWins)
 	return d.Text[start:d.At], err
 }
 
-// plain reads a text, a number or a truth value.
+// plain reads a string, a number or a boolean.
 func (d *Decoder) plain(v reflect.Value) error {
 	switch v.Kind() {
 	case reflect.Bool:
@@ -216,7 +215,7 @@ func (d *Decoder) bytes(v reflect.Value) error {
 	return nil
 }
 
-// table reads a map with text as keys.
+// table reads a map with string keys.
 func (d *Decoder) table(v reflect.Value) error {
 	t := v.Type()
 	v.Set(reflect.MakeMap(t))
@@ -237,7 +236,7 @@ func (d *Decoder) table(v reflect.Value) error {
 	})
 }
 
-// Struct reads an object into the fields of v. Members named in skip are passed over.
+// Struct reads an object into the fields of v. Members named in skip are ignored.
 func (d *Decoder) Struct(v reflect.Value, skip ...string) error {
 	known := d.fieldsOf(v.Type())
 	seen := make([]bool, len(known)+len(skip))
@@ -281,7 +280,7 @@ func (d *Decoder) find(known []Field, name string) int {
 
 const mostListed = 12
 
-// instead says what to do about a field that is not known.
+// instead returns the advice for an unknown field.
 func instead(known []Field) string {
 	if len(known) == 0 || len(known) > mostListed {
 		return "remove it"

@@ -1,6 +1,5 @@
-// Package strictjson reads JSON that people and programs write: it refuses what encoding/json passes over, and its errors say
-// where, what and what to do, without types of Go. Package resource uses only the Scanner, because its errors give the byte of each
-// wrong value.
+// Package strictjson reads JSON and rejects mistakes that encoding/json ignores. Its errors give the position, the cause and the cure,
+// and do not mention Go types. Package resource uses only the Scanner, because its errors give the byte offset of each invalid value.
 package strictjson
 
 import "fmt"
@@ -8,11 +7,11 @@ import "fmt"
 // Error says what is wrong in a text, and where.
 type Error struct {
 	Path string // of the value, such as agents[2].id; "": the whole text
-	At   int    // the byte that is wrong, from 0; -1: Err says it itself
+	At   int    // offset of the invalid byte; -1 if Err already has the position
 	Err  error
 }
 
-// Error is one line.
+// Error returns the error as one line.
 func (e *Error) Error() string {
 	switch {
 	case e.Path == "":
@@ -23,7 +22,7 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("%s: byte %d: %v", e.Path, e.At, e.Err)
 }
 
-// Unwrap returns the error without its place.
+// Unwrap returns the error without its position.
 func (e *Error) Unwrap() error { return e.Err }
 
 // Within puts the name or number of a part before the path of err, which becomes an *Error.

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Field is a field of a struct by its name in JSON.
+// Field maps a JSON name to a field of a struct.
 type Field struct {
 	Name  string
 	Index []int // for reflect.Value.FieldByIndex
@@ -48,7 +48,7 @@ func jsonFields(t reflect.Type) []Field {
 	return list
 }
 
-// addField adds f to list. Of two fields with one name the one counts that is less deep in embedded structs.
+// addField adds f to list. If two fields have the same name, the less deeply embedded field wins.
 func addField(list []Field, f Field) []Field {
 	i := slices.IndexFunc(list, func(other Field) bool { return other.Name == f.Name })
 	if i < 0 {

@@ -15,7 +15,7 @@ var ErrDeep = errors.New("simplify the text")
 
 const maxDepth = 128
 
-// Scanner reads JSON from left to right and builds no tree. So every error knows its byte, and an input needs no more memory than
+// Scanner reads JSON from left to right and builds no tree. So every error has an offset, and an input needs no more memory than
 // its result. The zero value with a Text is ready.
 type Scanner struct {
 	Text string
@@ -33,7 +33,7 @@ func (s *Scanner) fail(at int, format string, args ...any) error {
 	return &Error{At: at, Err: err}
 }
 
-// Peek passes over white space and returns the byte behind it, 0 at the end of the text.
+// Peek skips white space and returns the next byte, or 0 at the end of the text.
 func (s *Scanner) Peek() byte {
 	for s.At < len(s.Text) {
 		switch c := s.Text[s.At]; c {
@@ -46,13 +46,13 @@ func (s *Scanner) Peek() byte {
 	return 0
 }
 
-// Next passes over white space and returns the place of the byte behind it.
+// Next skips white space and returns the offset of the next byte.
 func (s *Scanner) Next() int {
 	s.Peek()
 	return s.At
 }
 
-// Expected returns the error for a text that goes on with something else.
+// Expected returns an error that says what was expected and what was found.
 func (s *Scanner) Expected(what string) error {
 	s.Peek()
 	if s.At == len(s.Text) {
@@ -61,7 +61,7 @@ func (s *Scanner) Expected(what string) error {
 	return s.fail(s.At, "%s expected, not %s", what, excerpt(s.Text[s.At:]))
 }
 
-// excerpt says what s begins with.
+// excerpt describes the start of s, for an error.
 func excerpt(s string) string {
 	switch s[0] {
 	case '{':
@@ -85,7 +85,7 @@ func excerpt(s string) string {
 	return s
 }
 
-// End refuses anything but white space.
+// End returns an error if the rest of the text is not white space.
 func (s *Scanner) End() error {
 	s.Peek()
 	if s.At < len(s.Text) {
@@ -106,7 +106,7 @@ func (s *Scanner) word(w string) bool {
 	return true
 }
 
-// Object calls member for each member of an object, with its name and the place of the name; member must read the value. The
+// Object calls member for each member of an object, with its name and the offset of the name; member must read the value. The
 // name may share memory with the text.
 func (s *Scanner) Object(member func(name string, at int) error) error {
 	return s.each('{', '}', "an object", func(int) error {
@@ -123,7 +123,7 @@ func (s *Scanner) Object(member func(name string, at int) error) error {
 	})
 }
 
-// Members is Object for names that may be there once. A member that is null counts as absent.
+// Members is like Object, but rejects duplicate names. A member that is null counts as absent.
 func (s *Scanner) Members(member func(name string, at int) error) error {
 	seen := map[string]bool{}
 	return s.Object(func(name string, at int) error {
@@ -138,14 +138,14 @@ func (s *Scanner) Members(member func(name string, at int) error) error {
 	})
 }
 
-// Array calls item for each item of an array, with its number and place; item must read it.
+// Array calls item for each item of an array, with its index and offset; item must read it.
 func (s *Scanner) Array(item func(i, at int) error) error {
 	return s.each('[', ']', "an array", func(i int) error {
 		return item(i, s.Next())
 	})
 }
 
-// each reads what stands between begin and end, separated by commas.
+// each reads the comma-separated items between begin and end.
 func (s *Scanner) each(begin, end byte, what string, part func(i int) error) error {
 	if s.Peek() != begin {
 		return s.Expected(what)
@@ -241,10 +241,10 @@ func (s *Scanner) ReadBool() (bool, error) {
 	return false, s.Expected("true or false")
 }
 
-// Skip passes over any value.
+// Skip skips the next value.
 func (s *Scanner) Skip() error { return s.skip(false) }
 
-// skip passes over any value; once refuses names that an object has twice.
+// skip skips the next value. If once is set, it rejects duplicate names in objects.
 func (s *Scanner) skip(once bool) error {
 	switch c := s.Peek(); {
 	case c == '{' && once:

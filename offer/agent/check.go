@@ -12,7 +12,7 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// ErrBroken: the machine's state contradicts itself. This is a bug in this package.
+// ErrBroken means that the machine's state contradicts itself. This is a bug in this package.
 var ErrBroken = errors.New("agent: broken invariant")
 
 func broken(format string, args ...any) error {

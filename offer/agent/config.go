@@ -32,7 +32,7 @@ type Config struct {
 	Bounds   Bounds
 }
 
-// Timeouts are the times of docs/design.md §4. A zero field means its default, named here.
+// Timeouts configures how long an agent waits (docs/design.md §4). A zero field means its default, named here.
 type Timeouts struct {
 	RegistrationBackoff    time.Duration // limit of the first random delay between attempts: 1 s; doubles up to the cap
 	RegistrationBackoffCap time.Duration // 1 min
@@ -49,7 +49,7 @@ type Timeouts struct {
 // maxReregistration is the largest ExecutorReregistration.
 const maxReregistration = 15 * time.Second
 
-// DefaultTimeouts returns the defaults of docs/design.md §4.
+// DefaultTimeouts returns the default of each field of Timeouts.
 func DefaultTimeouts() Timeouts {
 	return Timeouts{
 		RegistrationBackoff:    1 * time.Second,
@@ -80,7 +80,7 @@ type Bounds struct {
 	Held           int // messages and other effects that wait for the checkpoint: 1,000,000; with more the agent ends
 }
 
-// DefaultBounds returns the defaults of docs/design.md §4.
+// DefaultBounds returns the default of each field of Bounds.
 func DefaultBounds() Bounds {
 	status := msg.DefaultStatusBounds()
 	return Bounds{
@@ -110,23 +110,23 @@ var commandExtra = resource.MustParse("cpus:0.1;mem:32")
 
 // Errors of New and Step. Returned errors wrap them and say what is wrong and where.
 var (
-	// ErrConfig: the configuration is invalid.
+	// ErrConfig means that the configuration is invalid.
 	ErrConfig = errors.New("agent: bad configuration")
-	// ErrInput: the input is not for this agent, or comes from the wrong party.
+	// ErrInput means that the input is not for this agent, or comes from the wrong party.
 	ErrInput = errors.New("agent: unexpected input")
-	// ErrMalformed: a message lacks a required part or has an invalid one.
+	// ErrMalformed means that a message lacks a required part or has an invalid one.
 	ErrMalformed = errors.New("agent: malformed message")
-	// ErrBound: the input would exceed a bound of the configuration.
+	// ErrBound means that the input would exceed a bound of the configuration.
 	ErrBound = errors.New("agent: over a bound")
-	// ErrTaskExists: the agent still has a task of this framework with this id.
+	// ErrTaskExists means that the agent still has a task of this framework with this id.
 	ErrTaskExists = errors.New("agent: task exists")
-	// ErrNoTask: the executor has no such task.
+	// ErrNoTask means that the executor has no such task.
 	ErrNoTask = errors.New("agent: no such task")
-	// ErrStopped: the agent has ended.
+	// ErrStopped means that the agent has ended.
 	ErrStopped = errors.New("agent: stopped")
-	// ErrAgentID: the master assigned another id than the agent has. The agent ends, because it can use neither.
+	// ErrAgentID means that the master assigned another id than the agent has. The agent ends, because it can use neither.
 	ErrAgentID = errors.New("agent: master gave another agent id")
-	// ErrShutdown: the master told the agent to end permanently.
+	// ErrShutdown means that the master told the agent to end permanently.
 	ErrShutdown = errors.New("agent: told to shut down")
 )
 

@@ -43,7 +43,7 @@ const (
 	EventOperationFailed
 	// EventFrameworkRemoved: the agent has nothing of a framework any more.
 	EventFrameworkRemoved
-	// EventRecovered: the agent continues from its checkpoint; Text says with what.
+	// EventRecovered: the agent continues from its checkpoint; Text describes the recovered state.
 	EventRecovered
 	// EventStopped: the agent ended; Text says why.
 	EventStopped

@@ -10,11 +10,11 @@ import (
 
 // Errors of an agent with a checkpoint. The agent ends with them.
 var (
-	// ErrCheckpoint: the checkpoint could not be read or written. Nothing was announced that is not stored. Executors of
+	// ErrCheckpoint means that the checkpoint could not be read or written. Nothing was announced that is not stored. Executors of
 	// checkpointing frameworks keep running: start the agent again when its store works.
 	ErrCheckpoint = errors.New("agent: checkpoint failed")
-	// ErrIncompatible: the agent's description no longer fits its reservations or its running tasks. The checkpoint is unchanged,
-	// and the text says how to change the description.
+	// ErrIncompatible means that the agent's description no longer fits its reservations or its running tasks. The checkpoint is
+	// unchanged, and the text says how to change the description.
 	ErrIncompatible = errors.New("agent: incompatible with its checkpoint")
 )
 

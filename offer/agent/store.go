@@ -24,11 +24,11 @@ const (
 
 // Errors of stores.
 var (
-	// ErrStoreCorrupt: the contents of a store cannot be read.
+	// ErrStoreCorrupt means that the contents of a store cannot be read.
 	ErrStoreCorrupt = errors.New("agent: checkpoint corrupt")
-	// ErrStoreClosed: the store was closed.
+	// ErrStoreClosed means that the store was closed.
 	ErrStoreClosed = errors.New("agent: checkpoint closed")
-	// ErrStoreRecord: a record has no key, is too large, or has both a value and Delete. Nothing of the call was written.
+	// ErrStoreRecord means that a record has no key, is too large, or has both a value and Delete. Nothing of the call was written.
 	ErrStoreRecord = errors.New("agent: invalid record")
 )
 

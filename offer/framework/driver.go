@@ -112,18 +112,18 @@ func statusText(s msg.DriverStatus) string {
 
 // Errors of driver calls and of Step.
 var (
-	// ErrNoUUID: the status has no uuid, so it needs no acknowledgement.
+	// ErrNoUUID means that the status has no uuid, so it needs no acknowledgement.
 	ErrNoUUID = errors.New("framework: status has no uuid; only acknowledge a status with a uuid")
-	// ErrState: executors must not report this state.
+	// ErrState means that executors must not report this state.
 	ErrState = errors.New("framework: an executor may not report this state")
-	// ErrCall: the arguments of the call are invalid.
+	// ErrCall means that the arguments of the call are invalid.
 	ErrCall = errors.New("framework: malformed call")
-	// ErrTooLarge: data, text or labels exceed their limit in docs/design.md §4.
+	// ErrTooLarge means that data, text or labels exceed their size limit (docs/design.md §4).
 	ErrTooLarge = errors.New("framework: too large")
-	// ErrConfig: the configuration is invalid.
+	// ErrConfig means that the configuration is invalid.
 	ErrConfig = errors.New("framework: bad configuration")
-	// ErrInput: the input does not belong to this session, or comes from the wrong sender.
+	// ErrInput means that the input does not belong to this session, or comes from the wrong sender.
 	ErrInput = errors.New("framework: unexpected input")
-	// ErrFull: the executor has too many updates that the agent has not acknowledged.
+	// ErrFull means that the executor has too many updates that the agent has not acknowledged.
 	ErrFull = errors.New("framework: too many unacknowledged updates")
 )

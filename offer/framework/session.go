@@ -11,7 +11,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Defaults of docs/design.md §4.
+// Default settings of sessions (docs/design.md §4).
 const (
 	defaultBackoff    = 2 * time.Second
 	defaultBackoffCap = 1 * time.Minute

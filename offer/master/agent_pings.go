@@ -41,7 +41,7 @@ type Rate struct {
 	Per time.Duration
 }
 
-// String returns the rate in the form of docs/design.md §4, "" for no limit.
+// String returns the rate as count/duration, such as "1/10s", or "" for no limit.
 func (r Rate) String() string {
 	if r == (Rate{}) {
 		return ""

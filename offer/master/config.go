@@ -12,7 +12,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Config configures a Machine. Except for Entropy, zero fields take the defaults of docs/design.md §4.
+// Config configures a Machine. Entropy is required. Other zero fields take the defaults named below (docs/design.md §4).
 type Config struct {
 	// Entropy makes the ids of this master unique: 16 bytes from crypto/rand, or in simulations from the seed. Zero is refused.
 	// Every run of a master needs new entropy (docs/design.md §4).

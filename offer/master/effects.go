@@ -14,7 +14,7 @@ type Ready struct {
 	Sends []msg.Envelope
 	// Closes are links to close after the Sends on them. Then Step gets a LinkDown for each, as usual.
 	Closes []msg.Link
-	// Answers are the results of operators' calls. Seq is that of the msg.Operate.
+	// Answers are the results of operators' calls. Seq is copied from the msg.Operate.
 	Answers []Answer
 	// Commits are for the registry. Step gets a msg.Committed with the same Seq for each. There is only one at a time.
 	Commits []registry.Commit

@@ -6,43 +6,43 @@ import "errors"
 // has changed nothing, except that a refused Subscribe ends its stream, and that a refused agent is told why. Work that was due is
 // done in any case.
 var (
-	// ErrConfig: the configuration is invalid.
+	// ErrConfig means that the configuration is invalid.
 	ErrConfig = errors.New("master: bad configuration")
-	// ErrInput: a master does not accept this type of input or message.
+	// ErrInput means that a master does not accept this type of input or message.
 	ErrInput = errors.New("master: unknown input")
-	// ErrLink: the link of the input is not open, or is open already.
+	// ErrLink means that the link of the input is not open, or is open already.
 	ErrLink = errors.New("master: no such link")
-	// ErrNotSubscribed: a scheduler's call came on a link without a framework.
+	// ErrNotSubscribed means that a scheduler's call came on a link without a framework.
 	ErrNotSubscribed = errors.New("master: not subscribed")
-	// ErrNotRegistered: an agent's message came on a link without an agent.
+	// ErrNotRegistered means that an agent's message came on a link without an agent.
 	ErrNotRegistered = errors.New("master: not registered")
-	// ErrTaken: the link belongs to another agent or framework.
+	// ErrTaken means that the link belongs to another agent or framework.
 	ErrTaken = errors.New("master: link is taken")
-	// ErrInvalid: the content of a message breaks a rule of docs/failures.md.
+	// ErrInvalid means that the content of a message is invalid. The error names the broken rule.
 	ErrInvalid = errors.New("master: invalid message")
-	// ErrUnauthorized: Config.Authorize, or RefuseRoot, does not allow it. Over HTTP it is 403.
+	// ErrUnauthorized means that Config.Authorize, or RefuseRoot, does not allow it. Over HTTP it is 403.
 	ErrUnauthorized = errors.New("master: not authorized")
-	// ErrBound: the input would exceed a bound of docs/design.md §4. It is always ErrTooLarge or ErrFull.
+	// ErrBound means that the input would exceed a bound (see Bounds). It is always ErrTooLarge or ErrFull.
 	ErrBound = errors.New("master: bound reached")
-	// ErrTooLarge: the input itself is too large. Send less. It wraps ErrBound. Over HTTP it is 400.
+	// ErrTooLarge means that the input itself is too large. Send less. It wraps ErrBound. Over HTTP it is 400.
 	ErrTooLarge error = boundError("master: too large")
-	// ErrFull: the master has reached a bound. Try again later, or raise the bound. It wraps ErrBound. Over HTTP it is 503.
+	// ErrFull means that the master has reached a bound. Try again later, or raise the bound. It wraps ErrBound. Over HTTP it is 503.
 	ErrFull error = boundError("master: full")
-	// ErrNoFramework: there is no such framework.
+	// ErrNoFramework means that there is no such framework.
 	ErrNoFramework = errors.New("master: no such framework")
-	// ErrNoAgent: there is no such agent, or it is unreachable.
+	// ErrNoAgent means that there is no such agent, or it is unreachable.
 	ErrNoAgent = errors.New("master: no such agent")
-	// ErrNotLeading: the master has not yet read its registry and written its name to it. Try again soon.
+	// ErrNotLeading means that the master has not yet read its registry and written its name to it. Try again soon.
 	ErrNotLeading = errors.New("master: not leading yet")
-	// ErrResigned: the master no longer leads. The error also wraps the reason. Look for the new leader.
+	// ErrResigned means that the master no longer leads. The error also wraps the reason. Look for the new leader.
 	ErrResigned = errors.New("master: leads no longer")
-	// ErrDeposed: an election ended the lead. Errors that wrap ErrResigned wrap it too then.
+	// ErrDeposed means that an election ended the lead. Errors that wrap ErrResigned wrap it too then.
 	ErrDeposed = errors.New("master: deposed")
-	// ErrBusy: another change of the same object is being stored. Try again soon.
+	// ErrBusy means that another change of the same object is being stored. Try again soon.
 	ErrBusy = errors.New("master: a change is under way")
-	// ErrMaintenance: the maintenance schedule, or the mode of a machine, does not allow this.
+	// ErrMaintenance means that the maintenance schedule, or the mode of a machine, does not allow this.
 	ErrMaintenance = errors.New("master: not in this state of maintenance")
-	// ErrCorrupt: Check found a contradiction in the books. This is a bug.
+	// ErrCorrupt means that Check found a contradiction in the books. This is a bug.
 	ErrCorrupt = errors.New("master: books disagree")
 )
 

@@ -40,7 +40,7 @@ type HealthCheckInfo struct {
 	Grace    time.Duration // time after the start in which failures do not count; 0: 10 s
 }
 
-// The defaults of docs/design.md §4.
+// Default settings of checks (docs/design.md §4).
 const (
 	checkDelay    = 15 * time.Second
 	checkInterval = 10 * time.Second
@@ -105,7 +105,7 @@ type CheckStatus struct {
 	Connected  *bool // CheckTCP
 }
 
-// ErrCheckStatus: a CheckStatus has no kind, or a result of another kind.
+// ErrCheckStatus means that a CheckStatus has no kind, or a result of another kind.
 var ErrCheckStatus = errors.New("malformed result of a check")
 
 // Validate returns an error that wraps ErrCheckStatus if s has no kind or a result of another kind. nil is valid.

@@ -14,13 +14,13 @@ const CodecVersion = 1
 
 // The errors of the codec. Returned errors wrap them and say where in the message the error is.
 var (
-	// ErrVersion: the text has no version, or one that this code does not know. Both sides must use the same version.
+	// ErrVersion means that the text has no version, or one that this code does not know. Both sides must use the same version.
 	ErrVersion = errors.New("unknown version of messages")
-	// ErrType: the value is nil, a pointer, or of a type that is not allowed there.
+	// ErrType means that the value is nil, a pointer, or of a type that is not allowed there.
 	ErrType = errors.New("unknown type of message")
-	// ErrMessage: the text is not a valid message, or a value cannot be written as text.
+	// ErrMessage means that the text is not a valid message, or a value cannot be written as text.
 	ErrMessage = errors.New("malformed message")
-	// ErrMessageBound: the message exceeds the CodecBounds.
+	// ErrMessageBound means that the message exceeds the CodecBounds.
 	ErrMessageBound = errors.New("message over its bound")
 )
 

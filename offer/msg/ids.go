@@ -8,7 +8,7 @@ import (
 	"github.com/proffer-go/proffer/offer"
 )
 
-// Ids of docs/design.md §4. Ids of frameworks and agents are offer.FrameworkID and offer.AgentID.
+// The types of ids (docs/design.md §4). Ids of frameworks and agents are offer.FrameworkID and offer.AgentID.
 type (
 	// MasterID identifies one run of a master process. It is never reused.
 	MasterID string
@@ -36,11 +36,11 @@ func (u UUID) String() string {
 	return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
 }
 
-// ErrID: an id breaks the rules of docs/design.md §4.
+// ErrID means that an id breaks the rules of ValidateID.
 var ErrID = errors.New("illegal id")
 
 // ValidateID checks an id of a framework, agent, executor, task or persistent volume: 1 to 255 bytes, not "." or "..", no control
-// character, no "/" or "\". The error wraps ErrID and begins with what.
+// character, no "/" or "\". The error wraps ErrID and begins with the argument what.
 func ValidateID(what, id string) error {
 	switch {
 	case id == "":

@@ -12,7 +12,7 @@ import (
 // are comparable.
 type Opaque string
 
-// ErrOpaque: an Opaque is not a JSON object in compact form.
+// ErrOpaque means that an Opaque is not a JSON object in compact form.
 var ErrOpaque = errors.New("not a compact JSON object")
 
 // NewOpaque makes an Opaque from a JSON object. null and empty text give "". The error wraps ErrOpaque.

@@ -19,7 +19,7 @@ type Operate struct {
 
 func (Operate) isInput() {}
 
-// An OperatorCall is one of the calls below: every write and every read of docs/http.md §1, except logging and files. All types are
+// An OperatorCall is one of the calls below: every write and every read of the operator API, except logging and files. All types are
 // in this package. The results of reads are in package master; their types are named after the calls.
 type OperatorCall interface{ isOperatorCall() }
 
@@ -27,7 +27,8 @@ type OperatorCall interface{ isOperatorCall() }
 type (
 	// UpdateWeights sets the weights of roles.
 	UpdateWeights struct{ Weights []role.Weight }
-	// UpdateQuota sets the quota of roles. Force skips the checks that docs/roles.md §4 marks.
+	// UpdateQuota sets the quota of roles. Force allows limits below current use, and guarantees above the cluster's capacity
+	// (docs/roles.md §4).
 	UpdateQuota struct {
 		Configs []quota.Config
 		Force   bool

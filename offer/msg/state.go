@@ -93,7 +93,7 @@ func (s Source) String() string {
 // Reason is the cause of a status: the wire name without REASON_ (docs/failures.md §2); "" means none.
 type Reason string
 
-// The reasons that masters, agents and drivers of Proffer use. The table in docs/failures.md §2 has the state for each.
+// The reasons that masters, agents and drivers of Proffer give for a task's state (docs/failures.md §2).
 const (
 	ReasonTaskInvalid                   Reason = "TASK_INVALID"
 	ReasonTaskGroupInvalid              Reason = "TASK_GROUP_INVALID"

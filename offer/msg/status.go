@@ -10,7 +10,7 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// ErrTooLarge: a status exceeds the StatusBounds.
+// ErrTooLarge means that a status exceeds the StatusBounds.
 var ErrTooLarge = errors.New("status too large")
 
 // StatusBounds limit the contents of one status, in bytes except for Labels (docs/design.md §4). Executors and agents refuse a
@@ -23,7 +23,7 @@ type StatusBounds struct {
 	Data       int
 }
 
-// DefaultStatusBounds returns the defaults of docs/design.md §4.
+// DefaultStatusBounds returns the default size limits of a status (docs/design.md §4).
 func DefaultStatusBounds() StatusBounds {
 	return StatusBounds{Text: 64 << 10, Labels: 256, LabelBytes: 4 << 10, Data: 1 << 20}
 }

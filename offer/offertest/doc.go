@@ -1,6 +1,6 @@
 // Package offertest tests schedulers and allocation policies. For a scheduler it runs a cluster in the test's process:
 // a master, agents and tasks. Methods cause faults, and only the test moves the time. Equal seeds and equal calls give
-// equal runs. For an allocation policy it checks the properties of docs/policies.md §1 with random and fixed sequences
+// equal runs. For an allocation policy it checks each Property (docs/policies.md §1) with random and fixed sequences
 // of calls.
 //
 // # Test your scheduler
@@ -58,7 +58,7 @@
 //
 // To run a master by Mesos's rules, set Allocator.Rules of its master.Config to offer.StrictDRF().
 //
-// Schedulers notice these differences; docs/allocator.md §8 has the whole list:
+// Schedulers mainly notice these differences (docs/allocator.md §8):
 //
 //	                             Mesos's rules                     Proffer's own
 //	free resources are offered   when a framework or an agent      10 ms after any change

@@ -100,7 +100,7 @@ func Agents() *rapid.Generator[offer.AgentSpec] {
 	return rapid.Custom(func(t *rapid.T) offer.AgentSpec { return agentCall(t).agentSpec() })
 }
 
-// Frameworks generates one of 6 frameworks with some of the roles, of which some may be suppressed. It may have any
+// Frameworks generates one of 6 frameworks with some of the roles. Some roles may be suppressed. It may have any
 // capabilities that matter in one region, and sometimes a minimum offer or a constraint.
 func Frameworks() *rapid.Generator[offer.FrameworkSpec] {
 	return rapid.Custom(func(t *rapid.T) offer.FrameworkSpec { return frameworkCall(t).frameworkSpec() })

@@ -22,7 +22,7 @@ import (
 // failed, it logs its state.
 //
 // Frameworks are named by FrameworkInfo.Name, or by their id if the name is not unique. Agents are named by their node,
-// and resources are written as in docs/resources.md §1.
+// and resources are written like "cpus:4;mem:1024" (see resource.Parse).
 type Cluster struct {
 	t       TB
 	cfg     config

@@ -54,8 +54,8 @@ func collect(opts []Option) config {
 // runs, byte for byte.
 func WithSeed(seed uint64) Option { return func(c *config) { c.seed = seed } }
 
-// WithAgents adds n agents with these resources, written as in docs/resources.md §1. They are named agent-1, agent-2,
-// …, and the numbers continue those of earlier options.
+// WithAgents adds n agents with these resources, such as "cpus:4;mem:1024" (see resource.Parse). They are named agent-1, agent-2, and so
+// on. The numbering continues from earlier options.
 func WithAgents(n int, resources string) Option {
 	return func(c *config) {
 		if n < 0 {

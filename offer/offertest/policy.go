@@ -10,7 +10,7 @@ import (
 	"github.com/proffer-go/proffer/offer"
 )
 
-// CheckPolicy tests a policy against the properties of docs/policies.md §1, except those in except. It runs random and
+// CheckPolicy tests a policy against every Property that is not listed in except. It runs random and
 // fixed scripts, first with the rules DefaultRules(V1) without delay, then with StrictDRF and quota over the tree of
 // roles, which policies need. It reports every broken property once, with the shortest script that it found.
 //

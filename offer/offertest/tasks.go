@@ -142,7 +142,7 @@ func (c *Cluster) playedTasks() []*Task {
 	})
 }
 
-// forget removes the tasks for which which returns true, with their executors, because they were killed or lost.
+// forget removes the tasks that the predicate selects, with their executors, because they were killed or lost.
 func (c *Cluster) forget(which func(*Task) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

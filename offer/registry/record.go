@@ -113,7 +113,7 @@ func (d *Drain) String() string {
 const (
 	// CapabilityDraining means that an agent is deactivated or draining.
 	CapabilityDraining = "AGENT_DRAINING"
-	// CapabilityQuota means that there is a quota of any form of docs/roles.md §1.
+	// CapabilityQuota means that at least one role has a guarantee or a limit.
 	CapabilityQuota = "QUOTA_V2"
 )
 

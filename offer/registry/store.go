@@ -10,20 +10,19 @@ import (
 
 // Errors of stores, and of Put and Read.
 var (
-	// ErrStale: the store is not at the revision that the commit names, because another master leads. Nothing was
-	// written.
+	// ErrStale means that the store is not at the revision that the commit names, because another master leads. Nothing was written.
 	ErrStale = errors.New("registry: another leader has written")
-	// ErrCorrupt: stored data cannot be read.
+	// ErrCorrupt means that stored data cannot be read.
 	ErrCorrupt = errors.New("registry: corrupt")
-	// ErrCapability: the store has data that only a newer master supports.
+	// ErrCapability means that the store has data that only a newer master supports.
 	ErrCapability = errors.New("registry: unknown capability")
-	// ErrOps: the operations of a commit are invalid. Nothing was written.
+	// ErrOps means that the operations of a commit are invalid. Nothing was written.
 	ErrOps = errors.New("registry: invalid operations")
-	// ErrBound: a key, a value or a commit is too large. Nothing was written.
+	// ErrBound means that a key, a value or a commit is too large. Nothing was written.
 	ErrBound = errors.New("registry: limit exceeded")
-	// ErrRecord: the record is invalid and cannot be stored.
+	// ErrRecord means that the record is invalid and cannot be stored.
 	ErrRecord = errors.New("registry: invalid record")
-	// ErrClosed: the store was closed.
+	// ErrClosed means that the store was closed.
 	ErrClosed = errors.New("registry: closed")
 )
 

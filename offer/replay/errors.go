@@ -9,23 +9,23 @@ import (
 
 // Errors about tapes. They are wrapped with the details and the place.
 var (
-	// ErrTape: the file is not a tape, or its header is incomplete.
+	// ErrTape means that the file is not a tape, or its header is incomplete.
 	ErrTape = errors.New("replay: not a tape")
-	// ErrVersion: the tape has an unknown version.
+	// ErrVersion means that the tape has an unknown version.
 	ErrVersion = errors.New("replay: unknown tape version")
-	// ErrCorrupt: a record is damaged, or in the wrong place.
+	// ErrCorrupt means that a record is damaged, or in the wrong place.
 	ErrCorrupt = errors.New("replay: damaged tape")
-	// ErrBound: a record exceeds Bounds.
+	// ErrBound means that a record exceeds Bounds.
 	ErrBound = errors.New("replay: limit exceeded")
-	// ErrNoStep: the tape ends before the requested step.
+	// ErrNoStep means that the tape ends before the requested step.
 	ErrNoStep = errors.New("replay: the tape has no such step")
-	// ErrUnrecordable: a configuration or an input cannot be written to a tape.
+	// ErrUnrecordable means that a configuration or an input cannot be written to a tape.
 	ErrUnrecordable = errors.New("replay: cannot be recorded")
-	// ErrUnnamed: a policy, an order or an authorizer of the program has no name, or its name is unknown.
+	// ErrUnnamed means that a policy, an order or an authorizer of the program has no name, or its name is unknown.
 	ErrUnnamed = errors.New("replay: unknown policy or order")
-	// ErrPanic: the machine panicked. This is a defect of the machine.
+	// ErrPanic means that the machine panicked. This is a defect of the machine.
 	ErrPanic = errors.New("replay: the machine panicked")
-	// ErrDiffers: the effects of a step differ from the record; see Difference.
+	// ErrDiffers means that the effects of a step differ from the record; see Difference.
 	ErrDiffers = errors.New("replay: the machine's effects differ from the record")
 )
 

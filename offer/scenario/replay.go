@@ -299,7 +299,7 @@ func (r *Replay) addFramework(s *Step) error {
 // Reason has the resources that one role of a framework would get of an agent now, or the reason why it gets none.
 type Reason struct {
 	Role   role.Name  `json:"role"`
-	Gate   offer.Gate `json:"gate"` // the first gate that refused, by its number in docs/allocator.md §1; 0: no gate refuses
+	Gate   offer.Gate `json:"gate"` // the first gate that refused, as a number; 0: no gate refuses
 	Reason string     `json:"reason"`
 }
 

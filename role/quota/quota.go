@@ -21,23 +21,23 @@ import (
 
 // The errors of this package. Returned errors wrap them and name the role and the amounts. For an invalid role it is role.ErrInvalid.
 var (
-	// ErrCeiling: an amount is too large for quota (docs/roles.md §4).
+	// ErrCeiling means that an amount is too large for quota (docs/roles.md §4).
 	ErrCeiling = errors.New("quota above the ceiling")
-	// ErrNotScalar: only scalar resources can have quota (docs/roles.md §4).
+	// ErrNotScalar means that only scalar resources can have quota (docs/roles.md §4).
 	ErrNotScalar = errors.New("quota is for scalars only")
-	// ErrLimitBelowGuarantee: the limit of a resource is less than its guarantee (docs/roles.md §4).
+	// ErrLimitBelowGuarantee means that the limit of a resource is less than its guarantee (docs/roles.md §4).
 	ErrLimitBelowGuarantee = errors.New("limit below guarantee")
-	// ErrDuplicate: an update has a role twice (docs/roles.md §4).
+	// ErrDuplicate means that an update has a role twice (docs/roles.md §4).
 	ErrDuplicate = errors.New("role given two quotas")
-	// ErrLimitBelowUse: the role already uses more than the new limit; force sets it anyway (docs/roles.md §4).
+	// ErrLimitBelowUse means that the role already uses more than the new limit; force sets it anyway (docs/roles.md §4).
 	ErrLimitBelowUse = errors.New("limit below present consumption")
-	// ErrTree: the children of a role are guaranteed more than the role itself (docs/roles.md §4).
+	// ErrTree means that the children of a role are guaranteed more than the role itself (docs/roles.md §4).
 	ErrTree = errors.New("guarantee above the parent's")
-	// ErrOvercommit: all guarantees together exceed the capacity of the cluster; force sets them anyway (docs/roles.md §4).
+	// ErrOvercommit means that all guarantees together exceed the capacity of the cluster; force sets them anyway (docs/roles.md §4).
 	ErrOvercommit = errors.New("guarantees above the capacity of the cluster")
-	// ErrInvisible: the name of a role or resource has an invisible character. This is checked last (docs/resources.md §3).
+	// ErrInvisible means that the name of a role or resource has an invisible character. This is checked last (docs/resources.md §3).
 	ErrInvisible = usertext.ErrInvisible
-	// ErrMalformed: the JSON text is not a quota configuration.
+	// ErrMalformed means that the JSON text is not a quota configuration.
 	ErrMalformed = errors.New("malformed quota")
 )
 

@@ -30,13 +30,13 @@ import (
 
 // Errors of nodes.
 var (
-	// ErrEnded: the node has ended and accepts nothing more.
+	// ErrEnded means that the node has ended and accepts nothing more.
 	ErrEnded = errors.New("host: the node has ended")
-	// ErrAborted: the program or the peer aborted the session.
+	// ErrAborted means that the program or the peer aborted the session.
 	ErrAborted = errors.New("host: aborted")
-	// ErrNoExecutor: no function is registered for an executor.
+	// ErrNoExecutor means that no function is registered for an executor.
 	ErrNoExecutor = errors.New("host: no such executor is registered")
-	// ErrStuck: a machine asks for ticks without end. This is a bug of the machine.
+	// ErrStuck means that a machine asks for ticks without end. This is a bug of the machine.
 	ErrStuck = errors.New("host: the machine asks for ticks without end")
 )
 

@@ -24,7 +24,7 @@ type ExecutorNode struct {
 	exit     atomic.Int32
 }
 
-// OpenExecutor makes a session for e and opens its node. The node's name is the one of the option As, or <agent>/<container>.
+// OpenExecutor makes a session for e and opens its node. The node's name comes from the option As, or is <agent>/<container>.
 // cfg.Entropy may be zero. The other fields of cfg come from the agent's start.
 func OpenExecutor(ctx context.Context, tr transport.Transport, cfg framework.ExecutorConfig, e framework.Executor, opts ...Option) (*ExecutorNode, error) {
 	o := collect(opts)

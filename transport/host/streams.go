@@ -18,11 +18,11 @@ const DefaultStreamQueue = 1_000
 // Reasons for the end of a stream, in addition to the end of its context. If the node ends, the error wraps ErrEnded and the
 // reason, for example master.ErrResigned or master.ErrDeposed. Then subscribe at the new leader, which sends a new snapshot.
 var (
-	// ErrSlowReader: the reader's queue was full. Subscribe again, with a longer queue or a faster reader.
+	// ErrSlowReader means that the reader's queue was full. Subscribe again, with a longer queue or a faster reader.
 	ErrSlowReader = errors.New("host: the reader of the event stream is too slow; subscribe again, and read faster or with a longer queue")
-	// ErrStreamReplaced: there were more than master.Bounds.Streams streams, and this was the oldest. Subscribe again.
+	// ErrStreamReplaced means that there were more than master.Bounds.Streams streams, and this was the oldest. Subscribe again.
 	ErrStreamReplaced = errors.New("host: there are too many event streams, so the oldest was closed; subscribe again, or raise master.Bounds.Streams")
-	// ErrStreamClosed: Close was called.
+	// ErrStreamClosed means that Close was called.
 	ErrStreamClosed = errors.New("host: the event stream was closed by its reader")
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/proffer-go/proffer/offer/agent"
 )
 
-// ErrVolume: a volume's path is in use by something else, or leads out of the sandbox.
+// ErrVolume means that a volume's path is in use by something else, or leads out of the sandbox.
 var ErrVolume = errors.New("host: volume")
 
 // Volumes does an agent's work on volumes and sandboxes (docs/design.md §9). For a live node, Do is called from several goroutines,

@@ -13,8 +13,9 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// Handler accepts links to the nodes that are open. It stands behind whatever authenticates, such as mesosv1.Access; principal
-// tells who that found, and "" is refused. If principal is nil, nobody is authenticated, and everybody may use every name.
+// Handler accepts links to the open nodes. Put it behind an authenticating handler, such as mesosv1.Access. principal returns the
+// authenticated principal of a request; if it returns "", the request is refused. If principal is nil, there is no authentication, and
+// any peer may use any name.
 func (t *Transport) Handler(principal func(*http.Request) string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		refuse := func(status int, why error) {
@@ -52,7 +53,7 @@ func (t *Transport) Handler(principal func(*http.Request) string) http.Handler {
 	})
 }
 
-// readRequest reads who wants a link with whom, and agrees on a version.
+// readRequest reads the names of both nodes, and negotiates the protocol version.
 func readRequest(r *http.Request) (from, to msg.Node, version int, err error) {
 	query := r.URL.Query()
 	from, to = msg.Node(query.Get("from")), msg.Node(query.Get("to"))

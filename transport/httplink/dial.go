@@ -13,7 +13,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// maxRefusal bounds what is passed on of a peer's error, in bytes.
+// maxRefusal is the maximum number of bytes that are reported of a peer's error text.
 const maxRefusal = 1024
 
 // connect reaches a node, on this Transport or by HTTP.
@@ -46,11 +46,11 @@ func (t *Transport) connect(ctx context.Context, from, to msg.Node) (io.ReadWrit
 	if ok {
 		return nil, fmt.Errorf("%w: it chose version %d of the link protocol, which was not offered", ErrRefused, version)
 	}
-	why, _ := io.ReadAll(io.LimitReader(answer.Body, maxRefusal)) // an error: what came is told
+	why, _ := io.ReadAll(io.LimitReader(answer.Body, maxRefusal)) // after an error, report the part that was read
 	return nil, refusal(answer, why)
 }
 
-// refusal is the error of an answer that is none of the expected ones.
+// refusal returns the error for an unexpected HTTP response.
 func refusal(answer *http.Response, why []byte) error {
 	return fmt.Errorf("%w: %s: %s", ErrRefused, answer.Status, strings.TrimSpace(strings.ToValidUTF8(string(why), "")))
 }

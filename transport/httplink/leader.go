@@ -10,7 +10,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// LeaderPath is where masters say who leads: each serves a Leader there, and Masters asks them.
+// LeaderPath is the HTTP path where a master reports the leader. Leader serves it, and Masters requests it.
 const LeaderPath = "/api/proffer/leader"
 
 // How long a request waits for news if the client knows the leader already.
@@ -25,11 +25,11 @@ const (
 type Leader struct {
 	mu      sync.Mutex
 	node    msg.Node
-	changed chan struct{} // closed at the next change; nil: nobody waits
-	agents  int           // that were told of node
+	changed chan struct{} // closed at the next change; nil: no request waits
+	agents  int           // number of agents that were told about node
 }
 
-// Set says that node leads; "": nobody does. It fits a Detector's found.
+// Set records node as the leader; "" means no leader. It can be used as the callback of a Detector.
 func (l *Leader) Set(node msg.Node) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -43,7 +43,7 @@ func (l *Leader) Set(node msg.Node) {
 	}
 }
 
-// Node returns who leads; "" if nobody is known to.
+// Node returns the leader, or "" if no leader is known.
 func (l *Leader) Node() msg.Node {
 	node, _ := l.now()
 	return node
@@ -58,8 +58,9 @@ func (l *Leader) now() (node msg.Node, changed <-chan struct{}) {
 	return l.node, l.changed
 }
 
-// ServeHTTP answers who leads, as plain text. A client that names who led before, with ?known=, is answered when another one leads, 1 s
-// after nobody does any more, or after 30 s. Clients that say ?agent=true hear of a new leader one after the other, 2 ms apart.
+// ServeHTTP responds with the leader, as plain text. If the client names the leader that it knows with ?known=, the response waits for a
+// change. It is sent when another master leads, after 1 s without a leader, or after 30 s. Clients that send ?agent=true are told about
+// a new leader one after the other, 2 ms apart.
 func (l *Leader) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	node := l.Node()
 	if query := r.URL.Query(); query.Has("known") {
@@ -92,7 +93,7 @@ func (l *Leader) turn() time.Duration {
 	return min(time.Duration(l.agents-1)*betweenAgents, waitForChange)
 }
 
-// other waits until another node than this one leads, and returns who leads then.
+// other waits until the leader differs from the given node, and returns the current leader.
 func (l *Leader) other(ctx context.Context, than msg.Node, limit time.Duration) msg.Node {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

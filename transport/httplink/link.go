@@ -15,10 +15,10 @@ import (
 	"github.com/proffer-go/proffer/transport"
 )
 
-// A frame is the length of a message in four bytes, the highest first, and the message as msg.Marshal writes it. Two lengths
-// mean something else.
+// A frame is the length of a message (four bytes, big-endian), followed by the message as msg.Marshal writes it. Two lengths have a
+// special meaning.
 const (
-	framePing = 0         // nothing follows: the sender is there
+	framePing = 0         // nothing follows: the sender is alive
 	frameEnd  = 1<<32 - 1 // the sender hung up. It reads on until the peer closes the connection: nothing on the way is lost.
 )
 
@@ -29,12 +29,12 @@ type link struct {
 	peer      msg.Node
 	principal string
 	dialed    bool
-	wake      chan struct{}           // something new for write
+	wake      chan struct{}           // signals new work to write
 	ctx       context.Context         // done when the connection is to be closed
 	end       context.CancelCauseFunc // the first cause counts
 
-	up   bool // the Inbox heard of it; written under port.hearing and port.mu, read under either
-	over bool // the Inbox hears no more of it; under port.hearing
+	up   bool // the Inbox got its Up; written under port.hearing and port.mu, read under either
+	over bool // the Inbox gets no more calls for it; under port.hearing
 
 	// Under port.mu:
 	hung  bool // ends when queue is empty
@@ -70,7 +70,7 @@ func (l *link) serve(conn io.ReadWriteCloser) error {
 	})
 	var writing sync.WaitGroup
 	defer writing.Wait()
-	writing.Go(func() { _ = l.write(conn) }) // an error: read finds what the peer sent before, then the same end
+	writing.Go(func() { _ = l.write(conn) }) // after an error, read delivers the remaining messages and then fails too
 	err := l.read(conn)
 	l.end(err)
 	return err
@@ -105,7 +105,7 @@ func (l *link) read(conn io.Reader) error {
 		case int64(size) > int64(msg.DefaultCodecBounds().Bytes):
 			return fmt.Errorf("httplink: the peer announced a message of %d bytes; %d are allowed", size, msg.DefaultCodecBounds().Bytes)
 		}
-		var text bytes.Buffer // grows with what comes, not with what was announced
+		var text bytes.Buffer // grows with the received bytes, not with the announced length
 		if _, err := io.CopyN(&text, r, int64(size)); err != nil {
 			return fmt.Errorf("httplink: the connection broke within a message: %w", err)
 		}
@@ -121,7 +121,7 @@ func (l *link) read(conn io.Reader) error {
 	}
 }
 
-// watched lets a timer run while a Read waits, and only then: the Inbox may take its time.
+// watched runs a timer only while a Read waits, so a slow Inbox causes no timeout.
 type watched struct {
 	io.Reader
 	silence *time.Timer
@@ -133,7 +133,7 @@ func (w watched) Read(b []byte) (int, error) {
 	return w.Reader.Read(b)
 }
 
-// write sends what is queued, and pings while nothing is.
+// write sends the queued messages, and sends pings while the queue is empty.
 func (l *link) write(conn io.Writer) error {
 	w := bufio.NewWriter(conn)
 	ping := time.NewTicker(pingInterval)

@@ -17,21 +17,21 @@ import (
 // askAgain bounds the random pause after no master answered.
 const askAgain = time.Second
 
-// Masters finds the leader by asking masters, each of which serves a Leader. It asks one of them, and another one if that does not know.
-// The answer to the next question comes when the leader has changed. The leader itself is only asked if no other master answers: it could
-// not tell of its own end.
+// Masters finds the leader by asking masters. Each master must serve a Leader. If one master knows no leader, the next is asked. Later
+// requests wait until the leader changes. The leader itself is asked only if no other master answers, because it cannot report its own
+// failure.
 type Masters struct {
 	Transport *Transport // whose TLS and credential are used
 	Addresses []msg.Node // host:port of each master
 	// Agent says that an agent asks. There may be thousands, so the masters tell them of a new leader one after the other.
 	Agent bool
-	// Failed, if not nil, hears why a master did not answer, one call at a time.
+	// Failed, if not nil, is called with the error when a master does not answer. Calls do not overlap.
 	Failed func(master msg.Node, cause error)
 }
 
 var _ transport.Detector = Masters{}
 
-// Detect asks the masters until stop is called. While none of them answers, found hears nothing.
+// Detect asks the masters until stop is called. found is not called while no master answers.
 func (m Masters) Detect(ctx context.Context, self msg.Node, found func(leader msg.Node)) (stop func(), err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("httplink: detect as %q: %w", self, err)
@@ -48,14 +48,14 @@ func (m Masters) ask(ctx context.Context, found func(msg.Node)) {
 	wire := m.Transport.dialer.Clone()
 	wire.DisableKeepAlives = false
 	defer wire.CloseIdleConnections()
-	var known *msg.Node // who found heard of last; nil: it heard nothing yet
+	var known *msg.Node // the leader last reported to found; nil before the first report
 	tell := func(leader msg.Node) {
 		if known == nil || *known != leader {
 			known = &leader
 			found(leader)
 		}
 	}
-	unknowing, answered := 0, false // masters in a row that named nobody, and whether one of them answered at all
+	unknowing, answered := 0, false // masters in a row that named no leader, and whether one of them answered at all
 	for i := rand.IntN(len(m.Addresses)); ; {
 		master := m.Addresses[i]
 		leader, err := m.askOne(ctx, wire, master, known)
@@ -96,7 +96,7 @@ func rest(ctx context.Context, d time.Duration) {
 	<-ctx.Done()
 }
 
-// askOne asks a master who leads. If somebody is known to, the answer comes when that has changed.
+// askOne asks one master for the leader. If a leader is already known, the answer waits for a change.
 func (m Masters) askOne(ctx context.Context, wire http.RoundTripper, master msg.Node, known *msg.Node) (leader msg.Node, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*waitForChange+connectTime)
 	defer cancel()

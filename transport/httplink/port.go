@@ -11,11 +11,11 @@ import (
 	"github.com/proffer-go/proffer/transport"
 )
 
-// port is a node's door.
+// port implements transport.Port for one node.
 type port struct {
 	transport *Transport
 	self      msg.Node
-	running   sync.WaitGroup // links, and calls of the Inbox beside them
+	running   sync.WaitGroup // goroutines of links and of other Inbox calls
 
 	hearing sync.Mutex // held while in is called; taken before mu
 	in      transport.Inbox
@@ -23,7 +23,7 @@ type port struct {
 
 	mu     sync.Mutex
 	last   msg.Link
-	links  map[msg.Link]*link // that nobody hung up and that have not ended
+	links  map[msg.Link]*link // open links that were not hung up
 	closed bool
 }
 
@@ -82,7 +82,7 @@ func (p *port) Send(e msg.Envelope) error {
 	return nil
 }
 
-// Hang ends a link after what was sent on it before.
+// Hang ends a link after its queued messages are sent.
 func (p *port) Hang(id msg.Link) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -92,7 +92,7 @@ func (p *port) Hang(id msg.Link) {
 	}
 }
 
-// hang lets l send what waits, and end; the lock is held.
+// hang makes l send its queued messages and then end. The caller holds the lock.
 func (p *port) hang(l *link) {
 	delete(p.links, l.id)
 	l.hung = true

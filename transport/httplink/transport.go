@@ -1,13 +1,13 @@
-// Package httplink links nodes on different machines: a transport.Transport over HTTP/1.1 connections that are upgraded, on the
-// port of the HTTP API, with its TLS and its authentication.
+// Package httplink links nodes on different machines. It implements transport.Transport over upgraded HTTP/1.1 connections. They share
+// the port, TLS and authentication of the HTTP API.
 //
-//   - A node is dialed by its name, host:port. A master needs such a name; agents and schedulers only dial, so theirs is free.
+//   - A node is dialed by its name, host:port. A master needs such a name; agents and schedulers only dial, so any name works.
 //   - Nodes that are open on the same Transport, such as an agent and its in-process executors, reach each other without a
 //     network, and without authentication.
-//   - An authenticated principal owns its own name and all that begin with it and a slash: agent-1 may be the nodes agent-1 and
-//     agent-1/blue, and nobody else may. Without authentication names are not protected.
-//   - Peers agree on a version of the protocol when they link. If they have none in common, the Down says what to update.
-//   - A link whose peer is silent for 30 s ends. One whose peer does not read ends when 10,000 messages or 64 MiB wait.
+//   - An authenticated principal owns its own name and all names that begin with it and a slash: agent-1 may be the nodes agent-1 and
+//     agent-1/blue, and no other principal may. Without authentication names are not protected.
+//   - Peers agree on a version of the protocol when they link. Without a common version, the Down says what to update.
+//   - A link ends if its peer is silent for 30 s. It also ends if the peer does not read and 10,000 messages or 64 MiB wait.
 package httplink
 
 import (
@@ -29,8 +29,8 @@ import (
 const Path = "/api/proffer/link"
 
 const (
-	maxMessages = 10_000   // that wait on a link (docs/design.md §4)
-	maxBytes    = 64 << 20 // of them
+	maxMessages = 10_000   // queued on one link (docs/design.md §4)
+	maxBytes    = 64 << 20 // total size of the queued messages
 
 	connectTime  = 10 * time.Second // for a dial, from the name's look-up to the peer's answer
 	pingInterval = 10 * time.Second
@@ -40,19 +40,19 @@ const (
 
 // Causes of a Down.
 var (
-	// ErrHung: this side or the peer hung up, or closed its port.
+	// ErrHung means that this side or the peer hung up, or closed its port.
 	ErrHung = errors.New("httplink: hung up")
-	// ErrSilent: nothing came from the peer for too long.
+	// ErrSilent means that nothing came from the peer for too long.
 	ErrSilent = fmt.Errorf("httplink: the peer was silent for %v", maxSilence)
-	// ErrRefused: the peer answered a dial with an error.
+	// ErrRefused means that the peer answered a dial with an error.
 	ErrRefused = errors.New("httplink: the peer refused the link")
 )
 
-// Config is a Transport's. The zero value dials without TLS and credentials.
+// Config configures a Transport. The zero value dials without TLS and credentials.
 type Config struct {
 	// TLS turns on TLS for dialing; nil: none. For accepting, the HTTP server has its own.
 	TLS *tls.Config
-	// Principal and Secret are sent with every dial (basic authentication). "": none are.
+	// Principal and Secret are sent with every dial (basic authentication). Leave them empty to send no credential.
 	Principal, Secret string
 	// Links bounds the links that a node has at a time; 0: 100,000.
 	Links int
@@ -60,7 +60,7 @@ type Config struct {
 	DialContext func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Transport opens nodes that reach those of other machines.
+// Transport opens nodes that can link with nodes on other machines.
 type Transport struct {
 	cfg    Config
 	dialer *http.Transport
@@ -71,7 +71,7 @@ type Transport struct {
 
 var _ transport.Transport = (*Transport)(nil)
 
-// New makes a Transport. It has nothing to close but the ports that it opens.
+// New returns a Transport. Only its ports need to be closed.
 func New(cfg Config) *Transport {
 	cfg.Links = cmp.Or(max(cfg.Links, 0), 100_000)
 	dialer := &http.Transport{DialContext: cfg.DialContext, DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10}
@@ -100,7 +100,7 @@ func (t *Transport) Open(ctx context.Context, self msg.Node, in transport.Inbox)
 	return p, nil
 }
 
-// portOf returns the port that is open as a node; nil: there is none.
+// portOf returns the open port of a node, or nil.
 func (t *Transport) portOf(node msg.Node) *port {
 	t.mu.Lock()
 	defer t.mu.Unlock()

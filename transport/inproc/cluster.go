@@ -26,11 +26,11 @@ const Begin = offer.Time(time.Second)
 
 // Errors of a cluster.
 var (
-	// ErrUnsettled: the nodes keep sending messages to each other without end, while time stands still.
+	// ErrUnsettled means that the nodes keep sending messages to each other without end, while time stands still.
 	ErrUnsettled = errors.New("inproc: the cluster does not settle")
-	// ErrNoAgent: the cluster never had an agent of this name.
+	// ErrNoAgent means that the cluster never had an agent of this name.
 	ErrNoAgent = errors.New("inproc: the cluster had no agent")
-	// ErrNoMaster: there is no master, or it has ended.
+	// ErrNoMaster means that there is no master, or it has ended.
 	ErrNoMaster = errors.New("inproc: the cluster has no master; use AddMaster")
 )
 

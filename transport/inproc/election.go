@@ -11,7 +11,7 @@ import (
 	"github.com/proffer-go/proffer/transport"
 )
 
-// ErrStands: this node is a candidate already.
+// ErrStands means that this node is a candidate already.
 var ErrStands = errors.New("inproc: the node is a candidate already")
 
 // Election elects masters within one process: the candidate that has waited longest leads. It is both a Contender and a Detector.

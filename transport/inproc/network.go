@@ -28,13 +28,13 @@ const DefaultQueue = 10_000
 
 // Causes of a Down.
 var (
-	// ErrHung: this side or the peer ended the link.
+	// ErrHung means that this side or the peer ended the link.
 	ErrHung = errors.New("inproc: link ended")
-	// ErrGone: the peer closed its port.
+	// ErrGone means that the peer closed its port.
 	ErrGone = errors.New("inproc: peer closed its port")
-	// ErrCut: a fault ended the link; see Network.Cut and Network.Break.
+	// ErrCut means that a fault ended the link; see Network.Cut and Network.Break.
 	ErrCut = errors.New("inproc: link cut")
-	// ErrNoPeer: no port is open under the dialed name.
+	// ErrNoPeer means that no port is open under the dialed name.
 	ErrNoPeer = errors.New("inproc: no port is open under this name")
 )
 

@@ -19,7 +19,7 @@ type Targets struct {
 }
 
 // RandomSchedule draws n faults. Equal seeds and targets give equal schedules. Most faults are short; some last longer than the
-// pings (75 s), and some longer than an agent's time to return (10 min): docs/design.md §4. A master is down, or a clock ahead, for
+// pings (75 s), and some longer than an agent's time to return (10 min). A master is down, or a clock ahead, for
 // a few minutes at most.
 func RandomSchedule(seed uint64, n int, t Targets) Schedule {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 0xfa017)), Targets: t}

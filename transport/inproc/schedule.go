@@ -82,7 +82,7 @@ type Fault struct {
 // Cluster.Play.
 type Schedule []Fault
 
-// ErrSchedule: a line of a schedule is not a valid fault.
+// ErrSchedule means that a line of a schedule is not a valid fault.
 var ErrSchedule = errors.New("inproc: invalid fault")
 
 // use says which fields a kind uses.

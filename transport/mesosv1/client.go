@@ -20,11 +20,11 @@ import (
 
 // Errors of a Client.
 var (
-	// ErrRefused: the master answered a call with an error status. The error has the master's text.
+	// ErrRefused means that the master answered a call with an error status. The error has the master's text.
 	ErrRefused = errors.New("mesosv1: refused")
-	// ErrSubscription: the master ended the subscription with an error. The error has the master's text.
+	// ErrSubscription means that the master ended the subscription with an error. The error has the master's text.
 	ErrSubscription = errors.New("mesosv1: subscription ended by the master")
-	// ErrSilent: several heartbeats in a row did not arrive.
+	// ErrSilent means that several heartbeats in a row did not arrive.
 	ErrSilent = errors.New("mesosv1: the master is silent")
 )
 

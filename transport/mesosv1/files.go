@@ -15,9 +15,9 @@ import (
 
 // Errors of Sandboxes.
 var (
-	// ErrPath: a path is invalid, names the wrong kind of file, or leads out of the sandbox.
+	// ErrPath means that a path is invalid, names the wrong kind of file, or leads out of the sandbox.
 	ErrPath = errors.New("mesosv1: bad path")
-	// ErrNoFile: the file or directory does not exist.
+	// ErrNoFile means that the file or directory does not exist.
 	ErrNoFile = errors.New("mesosv1: no such file")
 )
 

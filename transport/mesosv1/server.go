@@ -16,7 +16,7 @@ import (
 // apiVersion is the version of Mesos that the API follows.
 const apiVersion = "1.12.0"
 
-// Options are those of a Server. The zero value serves a master that always leads.
+// Options configures a Server. The zero value serves a master that always leads.
 type Options struct {
 	// Leading reports whether the master accepts calls. Otherwise the answer is 503. nil: it always does.
 	Leading func() bool

@@ -7,13 +7,14 @@ import (
 	"github.com/proffer-go/proffer/offer"
 )
 
-// WriteAllocator writes the figures of an allocator (offer.Allocator.Measure), for programs without a master. Their names begin with
-// proffer_allocator_, and those of one role or of one framework in a role with proffer_allocator_role_ and proffer_allocator_framework_.
+// WriteAllocator writes the metrics of an allocator (offer.Allocator.Measure), for programs without a master. All names begin with
+// proffer_allocator_. Metrics of a role begin with proffer_allocator_role_, and metrics of a framework in a role begin with
+// proffer_allocator_framework_.
 func WriteAllocator(w io.Writer, a *offer.Allocator) {
 	write(w, func(f figures) { a.Measure(f) })
 }
 
-// inUnits are names of figures that lack their unit, or mean something else here.
+// inUnits renames metrics whose names lack a unit, or mean something else in Prometheus.
 var inUnits = map[string]string{
 	"resources/total": "resources/capacity", "hold/until": "hold/until_timestamp_seconds",
 	"last_offer": "last_offer_timestamp_seconds", "longest_wait_since": "longest_wait_since_timestamp_seconds",
@@ -27,7 +28,7 @@ func (f figures) Figure(x offer.Figure) {
 	}
 	name = strings.ReplaceAll(name, "/", "_")
 	switch {
-	case x.Name == "longest_wait_since": // one figure of the whole, though it names a framework
+	case x.Name == "longest_wait_since": // a metric of the whole cluster, although it names a framework
 	case x.Framework != "":
 		name = "framework_" + name
 	case x.Role != "":

@@ -8,10 +8,10 @@ import (
 	"github.com/proffer-go/proffer/offer/master"
 )
 
-// WriteMaster writes the figures of a master: the answers to msg.GetMetrics, msg.GetRoles and msg.GetFrameworks. A master that does not
-// lead has only the first.
+// WriteMaster writes the metrics of a master, from the answers to msg.GetMetrics, msg.GetRoles and msg.GetFrameworks. A master that does
+// not lead answers only msg.GetMetrics.
 //
-// The names are those of master.Metric, with _ for / and agent for slave: master/slaves_active is proffer_master_agents_active.
+// The names come from master.Metric, with _ for / and agent for slave: master/slaves_active is proffer_master_agents_active.
 // Counters end in _total.
 func WriteMaster(w io.Writer, m master.MetricsResult, roles master.RolesResult, frameworks master.FrameworksResult) {
 	write(w, func(f figures) {
@@ -47,13 +47,13 @@ func WriteMaster(w io.Writer, m master.MetricsResult, roles master.RolesResult, 
 var (
 	// ofResource are the metrics of one resource.
 	ofResource = regexp.MustCompile(`^master/(cpus|mem|disk|gpus)(_revocable)?_(total|used|percent)$`)
-	// counters are the metrics that never fall.
+	// counters are the metrics that never decrease.
 	counters = regexp.MustCompile(`^(master/((messages|valid|invalid|slave)_.*|dropped_messages|recovery_slave_removals)|registrar/state_store_ms/count|` +
 		`allocator/(runs|visits|skips|grants|offers|rescinds|expired|accepted|declined))$`)
 	renamed = strings.NewReplacer("/", "_", "slave", "agent", "_secs", "_seconds")
 )
 
-// metric writes one of master.Metric. Those that say the same as another are left out.
+// metric writes one master.Metric. It skips metrics that duplicate another metric.
 func (f figures) metric(x master.Metric) {
 	if strings.HasPrefix(x.Name, "allocator/mesos/") || strings.HasPrefix(x.Name, "master/slave_shutdowns_") {
 		return

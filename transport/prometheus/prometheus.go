@@ -1,8 +1,8 @@
-// Package prometheus writes the figures of masters and allocators in the text format of Prometheus. mesosv1.Server serves those of a
-// master at /metrics.
+// Package prometheus writes the metrics of masters and allocators in the text format of Prometheus. mesosv1.Server serves a master's
+// metrics at /metrics.
 //
 // All names begin with proffer_. Labels are role, framework (its id), name (the framework's), resource and gate. Resources are in whole
-// units, such as cpus, but mem and disk are in bytes, and the names of their figures end in _bytes. A role's figures include the roles
+// units, such as cpus, but mem and disk are in bytes, and the names of their metrics end in _bytes. A role's metrics include the roles
 // below it.
 //
 // Programs that want # TYPE lines call metrics.ExposeMetadata(true) of github.com/VictoriaMetrics/metrics.
@@ -17,10 +17,10 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// ContentType is the type of what this package writes.
+// ContentType is the HTTP content type of this package's output.
 const ContentType = "text/plain; version=0.0.4; charset=utf-8"
 
-// figures collects figures, which are written in the order of their names.
+// figures collects metrics, which are written in the order of their names.
 type figures struct{ set *metrics.Set }
 
 func write(w io.Writer, collect func(figures)) {
@@ -36,12 +36,12 @@ func (f figures) gauge(name string, value float64, labels ...label) {
 	f.set.GetOrCreateGauge(series(name, labels), nil).Set(value)
 }
 
-// counter is a figure that never falls.
+// counter adds a metric that never decreases.
 func (f figures) counter(name string, value float64, labels ...label) {
 	f.set.GetOrCreateFloatCounter(series(name+"_total", labels)).Set(value)
 }
 
-// amount is how much of a resource there is.
+// amount adds a metric for the amount of a resource.
 func (f figures) amount(name, resource string, value float64, labels ...label) {
 	if resource == "mem" || resource == "disk" {
 		name, value = name+"_bytes", value*(1<<20)
@@ -49,7 +49,7 @@ func (f figures) amount(name, resource string, value float64, labels ...label) {
 	f.gauge(name, value, append(labels, label{"resource", resource})...)
 }
 
-// amounts writes a 0 for the usual resources: a series that comes and goes is hard to compute with.
+// amounts writes 0 for common resources that are absent, because a series with gaps is hard to query.
 func (f figures) amounts(name string, q resource.Quantities, labels ...label) {
 	for _, resource := range []string{"cpus", "mem", "disk"} {
 		f.amount(name, resource, 0, labels...)
@@ -61,7 +61,7 @@ func (f figures) amounts(name string, q resource.Quantities, labels ...label) {
 
 var escape = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
-// series is the name of a figure with its labels.
+// series returns the name of a metric with its labels.
 func series(name string, labels []label) string {
 	var b strings.Builder
 	b.WriteString("proffer_" + name)

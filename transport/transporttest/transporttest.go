@@ -4,7 +4,7 @@
 //		transporttest.Run(t, transporttest.Harness{Open: func() transport.Transport { return mine.New() }})
 //	}
 //
-// RunElections does the same for elections. The rules are in docs/design.md §5, docs/failures.md §7. The suites use
+// RunElections does the same for elections (docs/design.md §5, docs/failures.md §7). The suites use
 // real goroutines. In a bubble of testing/synctest, their waiting takes no real time.
 package transporttest
 

@@ -1,11 +1,10 @@
-// Package checkpointtest takes an agent.Store and tells which promise of that interface it breaks: every Store runs this
-// suite in its own tests.
+// Package checkpointtest tests implementations of agent.Store. Run it in the tests of your own Store:
 //
 //	func TestPromises(t *testing.T) {
 //		checkpointtest.Run(t, checkpointtest.Harness{Open: func(t checkpointtest.TB) agent.Store { return mine.New() }})
 //	}
 //
-// The rules are those of docs/failures.md §3.
+// Checks lists the rules that a Store must follow (docs/failures.md §3).
 package checkpointtest
 
 import (
@@ -20,7 +19,7 @@ import (
 	"github.com/proffer-go/proffer/offer/agent"
 )
 
-// TB is what a check needs of a test; *testing.T, *testing.B and *rapid.T fit.
+// TB has the methods of a test that a check needs; *testing.T, *testing.B and *rapid.T fit.
 type TB interface {
 	Helper()
 	Logf(format string, args ...any)
@@ -32,10 +31,10 @@ type TB interface {
 
 // Harness says how to reach the store under test.
 type Harness struct {
-	// Open makes a fresh, empty store. What it needs must end with t.
+	// Open makes a new, empty store. It must release the store's resources when t ends.
 	Open func(t TB) agent.Store
-	// Reopen ends a store that Open or Reopen made, as a crash would, and opens what it kept. nil: the same store is asked
-	// again.
+	// Reopen stops a store from Open or Reopen, as a crash would, and opens its data again. If Reopen is nil, the checks keep using the
+	// same store.
 	Reopen func(t TB, s agent.Store) agent.Store
 }
 
@@ -91,7 +90,7 @@ type probe struct {
 func put(key, value string) agent.Record { return agent.Record{Key: key, Value: []byte(value)} }
 func del(key string) agent.Record        { return agent.Record{Key: key, Delete: true} }
 
-// save saves what has to be taken.
+// save saves records that the store must accept.
 func (p *probe) save(records ...agent.Record) {
 	p.Helper()
 	for i := range records {
@@ -102,7 +101,7 @@ func (p *probe) save(records ...agent.Record) {
 	}
 }
 
-// refused saves what has to be refused.
+// refused saves records that the store must reject.
 func (p *probe) refused(records ...agent.Record) {
 	p.Helper()
 	if err := p.Save(context.Background(), records); !errors.Is(err, agent.ErrStoreRecord) {

@@ -1,12 +1,12 @@
-// Package dirstore keeps an agent's checkpoint in a directory: records go in, and once they are answered they are there
-// after any crash. It is an agent.Store (docs/failures.md §6, §3).
+// Package dirstore keeps an agent's checkpoint in a directory. Once Save has succeeded, its records survive any crash. It implements
+// agent.Store (docs/failures.md §6, §3).
 //
 // The directory has the three files of package filestore, which does the work: a log that is appended and fsynced, a
 // snapshot that replaces it when it has grown, and a lock. A record that was not written as a whole was never answered; if it is
 // the last one, it is cut off on opening. All other damage is agent.ErrStoreCorrupt, which names the file and the byte, and
-// nothing is changed. Then restore a copy of the directory, or call Salvage: it copies all that is whole to a new directory.
+// nothing is changed. Then restore a copy of the directory, or call Salvage: it copies the undamaged data to a new directory.
 //
-// A Store is for one caller at a time, but Close may be called whenever.
+// A Store is for one caller at a time, but Close may be called at any time.
 package dirstore
 
 import (
@@ -19,13 +19,13 @@ import (
 	"github.com/proffer-go/proffer/offer/registry/filestore"
 )
 
-// ErrLocked: the directory is open already, here or in another process; two agents cannot have one checkpoint.
+// ErrLocked means that the directory is open already, here or in another process; two agents cannot have one checkpoint.
 var ErrLocked = errors.New("dirstore: the checkpoint is open elsewhere")
 
 // An Option changes how a directory is opened.
 type Option func(*Store)
 
-// CompactAt sets the size in bytes below which a log is never replaced by a snapshot: filestore.DefaultCompactAt unless told.
+// CompactAt sets the size in bytes below which a log is never replaced by a snapshot. The default is filestore.DefaultCompactAt.
 func CompactAt(size int64) Option {
 	return func(s *Store) { s.opts = append(s.opts, filestore.CompactAt(size)) }
 }
@@ -39,7 +39,7 @@ type Store struct {
 
 var _ agent.Store = (*Store)(nil)
 
-// kind marks the files as those of a checkpoint.
+// kind marks the files as checkpoint files.
 var kind = filestore.Kind("checkpoint")
 
 // Open opens the checkpoint in dir, and makes both if they are not there. The error wraps ErrLocked, agent.ErrStoreCorrupt, or
@@ -61,15 +61,14 @@ func Open(dir string, opts ...Option) (*Store, error) {
 	return s, nil
 }
 
-// Salvage copies all that is whole of the damaged checkpoint in dir to the new directory to, and changes nothing in dir. lost
-// names what is damaged, by file and byte. An agent that goes on with the rest keeps its reservations and volumes, unless the
-// record that held them was hit.
+// Salvage copies the undamaged data of the checkpoint in dir to the new directory to. It changes nothing in dir. lost lists the damage,
+// by file and byte. An agent that uses the copy keeps its reservations and volumes, unless their record was damaged.
 func Salvage(dir, to string) (lost []string, err error) {
 	lost, err = filestore.Salvage(dir, to, kind)
 	return lost, wrap(err)
 }
 
-// wrap says in the words of an agent.Store what went wrong.
+// wrap translates an error into an error of agent.Store.
 func wrap(err error) error {
 	for _, x := range []struct{ is, as error }{
 		{filestore.ErrLocked, ErrLocked}, {registry.ErrCorrupt, agent.ErrStoreCorrupt}, {registry.ErrClosed, agent.ErrStoreClosed},
@@ -95,7 +94,7 @@ func (s *Store) Load(ctx context.Context, each func(key string, value []byte) er
 }
 
 // Save appends records to the log and waits for the disk. If ctx ends before that, it returns the context's error; the store
-// takes nothing more then: open the directory anew.
+// then accepts no more records, and the directory must be opened again.
 func (s *Store) Save(ctx context.Context, records []agent.Record) error {
 	if err := agent.CheckRecords(records); err != nil {
 		return err
@@ -131,5 +130,5 @@ func commit(records []agent.Record) (n int, ops []registry.Op) {
 	return n, ops
 }
 
-// Close waits for what the disk does, and lets the directory go. Calls after it answer agent.ErrStoreClosed.
+// Close waits for pending writes, and unlocks the directory. Later calls return agent.ErrStoreClosed.
 func (s *Store) Close() error { return s.files.Close() }

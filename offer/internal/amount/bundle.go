@@ -124,7 +124,7 @@ func (s *Sizes) EnoughAsHad(b, total *Bundle) bool {
 	})
 }
 
-// Known returns the bundle of r if r equals one of the last agents' totals.
+// Known returns the cached bundle of r if r equals the total of a recent agent.
 func (s *Sizes) Known(r resource.Resources) (*Bundle, bool) {
 	for _, b := range s.totals {
 		if b != nil && b.Res.Equal(r) {

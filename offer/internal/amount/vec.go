@@ -11,7 +11,7 @@ import (
 type (
 	// Vec is one amount per name, in thousandths.
 	Vec = drf.Vec
-	// Slim is a small Vec, for records of which there are many.
+	// Slim is a Vec that uses less memory, for large numbers of records.
 	Slim = drf.Slim
 )
 
@@ -43,7 +43,7 @@ func Lowest(a, b *Vec) Vec {
 	return d
 }
 
-// Covers reports whether v has some of every name that d has some of.
+// Covers reports whether every name that is present in d is also present in v.
 func Covers(v, d *Vec) bool {
 	for i := range d.Len() {
 		if d.Get(i) > 0 && v.Get(i) <= 0 {

@@ -203,7 +203,7 @@ func (t *Tree) Reserved(n int32) *amount.Vec { return &t.roles[n].reserved }
 type Account struct {
 	Guarantee int64
 	Limit     int64
-	Limited   bool  // false: Limit says nothing
+	Limited   bool  // if false, ignore Limit
 	Room      int64 // rest of its own limit, negative if it is over; very large without a limit
 	Consumed  int64
 	Need      int64 // unmet part of the guarantees of the role and below

@@ -51,7 +51,7 @@ func (r *Run) WantsGuarantee(n int32) bool {
 	return false
 }
 
-// IsShut reports whether limits allow role n nothing of free.
+// IsShut reports whether limits prevent role n from taking any part of free.
 func (r *Run) IsShut(n int32, free *amount.Vec) bool {
 	t := r.t
 	if t.rules.Reference {
@@ -65,7 +65,7 @@ func (r *Run) IsShut(n int32, free *amount.Vec) bool {
 	return false
 }
 
-// isUsedUp reports whether r's own limit allows nothing of free.
+// isUsedUp reports whether r's own limit prevents it from taking any part of free.
 func (r *node) isUsedUp(free *amount.Vec, consumed func(i int) int64) bool {
 	for i := range free.Len() {
 		if free.Get(i) > 0 {

@@ -9,10 +9,10 @@ import (
 
 // Who selects the candidates for an agent among the listed clients.
 type Who struct {
-	Only       [2]amount.Set      // a candidate is in both sets; a nil set excludes nobody
+	Only       [2]amount.Set      // a candidate is in both sets; a nil set excludes no client
 	Not        [3]amount.Set      // a candidate is in none of these
 	Open       func(n int32) bool // whether to ask the clients of role n; nil: ask those of all roles
-	Run, Agent uint64             // for orders that draw lots
+	Run, Agent uint64             // inputs for random orders
 }
 
 // Ask calls ask for each candidate, in the order of their shares, until it returns false. ask may call Ask again. The result is true if

@@ -16,7 +16,7 @@ func (o *Order) IsSated(c int32) bool {
 		return false
 	}
 	fair := o.fairShare(c)
-	if fair >= 1 { // nobody else wants anything
+	if fair >= 1 { // no other client wants anything
 		return false
 	}
 	offered, used := x.offered.View(), x.held.Vec()

@@ -17,7 +17,7 @@ func (o *Order) Join(c, n int32, id string) {
 	}
 	switch {
 	case r.order != nil:
-	case o.rules.Foreign: // it may keep what we do not know of
+	case o.rules.Foreign: // a user's order may have state of its own
 		r.order = o.rules.Orderer(true)
 	case r.members == 1:
 		r.sole = c

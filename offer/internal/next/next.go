@@ -37,13 +37,13 @@ type Order struct {
 	totals  amount.Vec
 	listed  amount.Set
 	sated   amount.Set
-	moves   uint64    // counts what moves fair shares
-	readers []*reader // spare
+	moves   uint64    // counts the changes of fair shares
+	readers []*reader // unused readers, kept for reuse
 }
 
 // role is the record of a role. Fields that every run reads of every role come first, to be close in memory.
 type role struct {
-	listed  int32       // clients that are
+	listed  int32       // number of listed clients
 	sole    int32       // the only client that the role ever had
 	order   drf.Orderer // of the clients; nil: there was never more than one
 	version uint64      // of the totals that order knows
@@ -58,14 +58,14 @@ type role struct {
 	members  int32       // clients
 	below    int32       // listed clients of the subtree
 
-	summed uint64  // when level was, in the count of moves
+	summed uint64  // value of moves when level was computed
 	level  float64 // sum of the weights that share the role's resources
 }
 
 type client struct {
 	id       string // of the framework
 	role     int32
-	out      int32 // offers
+	out      int32 // number of outstanding offers
 	services uint64
 	held     amount.Slim // offered or used, a shared volume once per agent
 	offered  amount.Slim // the part of it that is offered, a shared volume once per offer

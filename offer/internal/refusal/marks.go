@@ -2,7 +2,7 @@ package refusal
 
 import "github.com/proffer-go/proffer/offer/internal/amount"
 
-// marks is a set of clients that is valid only while exactly of is free.
+// marks is a set of clients. It is valid only while the agent's free resources equal the field of.
 type marks struct {
 	of    *amount.Bundle
 	since uint64 // by the clock of the book; the marks miss later changes
@@ -68,7 +68,7 @@ func (k *Book) HadTurn(g, c int32, free *amount.Bundle) {
 	m.who.Add(c)
 }
 
-// areOf reports whether m is still valid if free is free.
+// areOf reports whether m is still valid for these free resources.
 func (m *marks) areOf(free *amount.Bundle) bool {
 	return m.of != nil && (m.of == free || m.of.Res.Equal(free.Res))
 }

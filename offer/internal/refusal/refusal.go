@@ -30,13 +30,13 @@ type client struct {
 	gen      uint32 // generation: refusals with another one are void
 	inForce  int
 	born     uint64 // when it got its number, by the clock
-	forgiven uint64 // when it last was
+	forgiven uint64 // when it was last forgiven, by the clock
 }
 
 // agent has the refusals of one agent. Fields that every run reads of every agent come first, to be close in memory.
 type agent struct {
-	turns    marks // who had its turn
-	all      marks // who refused all that is free
+	turns    marks // clients that had their turn
+	all      marks // clients that refused all free resources
 	number   int32
 	refusals []refusal
 	who      amount.Set    // clients with refusals; some may have no refusal left
@@ -55,7 +55,7 @@ type refusal struct {
 	gen    uint32
 }
 
-// New returns a Book in which nothing is refused.
+// New returns an empty Book.
 func New(r Rules) Book { return Book{rules: r, ends: newEnds()} }
 
 // newEnds returns the agents with refusals, ordered by the end of their next refusal. That time may be too early if the refusal was
@@ -193,7 +193,7 @@ func (k *Book) ForgiveAgent(g int32) {
 	}
 }
 
-// purge drops refusals that are void, or for which also returns true.
+// purge drops void refusals, and refusals that the function also selects.
 func (k *Book) purge(x *agent, also func(refusal) bool) {
 	k.ends.Delete(x)
 	x.waits = false

@@ -12,7 +12,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// ErrInvalid: the text is not a valid file of rules. The error says where, and what to do.
+// ErrInvalid means that the text is not a valid file of rules. The error says where, and what to do.
 var ErrInvalid = errors.New("invalid access control lists")
 
 // Parse reads the text of a file. It refuses rules that would have no effect, such as rules for requests that a master does not check.

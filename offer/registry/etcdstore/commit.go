@@ -26,7 +26,7 @@ const (
 	inMore    = "more/"
 )
 
-// Sizes that fit into what etcd allows by default: 128 operations and 1.5 MiB a transaction.
+// These sizes fit etcd's default limits: 128 operations and 1.5 MiB per transaction.
 const (
 	maxOps    = 120
 	maxBytes  = 1 << 20
@@ -37,8 +37,8 @@ const (
 func pieceKey(key string, i int) string { return fmt.Sprintf("%s%s/%04d", inMore, key, i) }
 func partKey(i int) string              { return fmt.Sprintf("%s%04d", inPending, i) }
 
-// split turns operations on the registry into operations on keys of etcd: a long value takes several. resized says how many pieces
-// under more/ the keys have then, where that changes.
+// split turns registry operations into operations on etcd keys. A long value needs several keys. resized has the new number of pieces
+// under more/, for each key whose number changes.
 func (s *Store) split(ops []registry.Op) (writes []registry.Op, resized map[string]int) {
 	resized = map[string]int{}
 	for _, o := range ops {
@@ -169,12 +169,13 @@ func (s *Store) writeInParts(ctx context.Context, fence []clientv3.Cmp, nonce st
 		}
 		return all[i], nil
 	})
-	s.known = err == nil // the commit holds all the same, and who reads or writes next goes on with the copying
+	s.known = err == nil // the commit is valid even after an error; the next Load or Commit finishes the copying
 	return at, nil
 }
 
-// copyParts copies the parts of the commit at revision at to their places, and forgets them. Several may do so at a time, because all
-// write the same. If another commit has followed, the copying was finished before it. next returns part i, or nil after the last one.
+// copyParts copies the parts of the commit at revision at to their final keys, and deletes the parts. Several stores may do this
+// concurrently, because they write the same data. If a later commit exists, the copying is already finished. next returns part i, or nil
+// after the last part.
 func (s *Store) copyParts(ctx context.Context, at int64, next func(i int) ([]registry.Op, error)) error {
 	current := []clientv3.Cmp{clientv3.Compare(clientv3.ModRevision(s.prefix+head), "=", at)}
 	for i := 0; ; i++ {
@@ -196,7 +197,7 @@ func (s *Store) copyParts(ctx context.Context, at int64, next func(i int) ([]reg
 	}
 }
 
-// inspect reads what Load and Commit must know, and finishes the copying of a large commit if necessary. It returns the revision of etcd
+// inspect reads the state for Load and Commit, and finishes the copying of a large commit if necessary. It returns the revision of etcd
 // that it read.
 func (s *Store) inspect(ctx context.Context) (int64, error) {
 	if err := ctx.Err(); err != nil {
@@ -232,7 +233,7 @@ func (s *Store) inspect(ctx context.Context) (int64, error) {
 	}
 }
 
-// readPart returns a part of a commit that is valid; nil: there is none.
+// readPart returns a part of a valid commit, or nil if the part does not exist.
 func (s *Store) readPart(ctx context.Context, i int) (batch []registry.Op, err error) {
 	part, err := s.get(ctx, s.prefix+partKey(i))
 	if err != nil || len(part.Kvs) == 0 {

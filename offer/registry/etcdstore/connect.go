@@ -24,7 +24,7 @@ func Open(ctx context.Context, cfg clientv3.Config, prefix string, opts ...Optio
 		}
 		s := New(client, prefix, opts...)
 		s.own = client
-		// Of a request of the client itself only a timeout would be left where a certificate is wrong.
+		// If a certificate is wrong, a request through the client itself reports only a timeout.
 		if _, err = pb.NewMaintenanceClient(client.ActiveConnection()).Status(ctx, &pb.StatusRequest{}); err == nil {
 			_, err = client.Get(ctx, s.prefix+leader)
 		}

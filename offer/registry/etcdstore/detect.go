@@ -11,8 +11,8 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// Detect tells who leads: the node that the leader gave to Contend. If etcd is out of reach for as long as a lease
-// lasts, found gets "".
+// Detect reports the leader to found, as the node that the leader passed to Contend. If etcd is unreachable for the duration of a lease,
+// found gets "".
 func (s *Store) Detect(ctx context.Context, self msg.Node, found func(leader msg.Node)) (stop func(), err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("etcdstore: detect as %q: %w", self, err)
@@ -39,8 +39,8 @@ func (s *Store) Detect(ctx context.Context, self msg.Node, found func(leader msg
 	return stop, nil
 }
 
-// watch calls heard with the leader key, nil if there is none, now and whenever it changes. It ends with ctx, or when heard wants no
-// more. known is false if etcd has been out of reach for as long as a lease lasts.
+// watch calls heard with the leader key, now and after every change. The key is nil if there is no leader. watch returns when ctx ends
+// or heard returns false. known is false if etcd has been unreachable for the duration of a lease.
 func (s *Store) watch(ctx context.Context, heard func(leader *mvccpb.KeyValue, known bool) (more bool)) {
 	key := s.prefix + leader
 	for reached := time.Now(); ctx.Err() == nil; sleep(ctx, pause) {
@@ -67,7 +67,7 @@ func (s *Store) watch(ctx context.Context, heard func(leader *mvccpb.KeyValue, k
 	}
 }
 
-// follow passes on the changes of a key from a revision on, until the contact to etcd is lost. It returns false when heard wants no more.
+// follow reports the changes of a key since a revision, until the connection to etcd is lost. It returns false if heard does.
 func (s *Store) follow(ctx context.Context, key string, from int64, heard func(*mvccpb.KeyValue, bool) bool) bool {
 	watching, stop := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer stop()

@@ -21,14 +21,14 @@
 //
 // etcd takes 128 operations and 1.5 MiB in a transaction. A larger commit is first written to pending, in parts. Then one write of
 // head makes it valid, and the parts are copied to data. After a crash before that write nothing has changed, and the next commit
-// deletes the parts. After a crash behind it the next Load finishes the copying.
+// deletes the parts. After a later crash, the next Load finishes the copying.
 //
 // # Leases
 //
-// The leader key is bound to a lease of 10 s (WithLease), which the leader renews every 2 s. A leader that ends gives the lease back,
-// and the next one is elected within 2 s. If a leader dies, the cluster has none until the lease ends: for 8 to 11 s, or up to 13 s if the
-// leader of etcd died with it. Tasks run on meanwhile. A leader whose machine stands still for 8 s or more may lose its lead. A shorter
-// lease costs less time without a leader, but shorter pauses of machines, networks and disks end it.
+// The leader key is bound to a lease of 10 s (WithLease), which the leader renews every 2 s. A leader that shuts down revokes the lease,
+// and the next leader is elected within 2 s. If a leader crashes, the cluster has no leader until the lease expires. This takes 8 to 11
+// s, or up to 13 s if the leader of etcd crashed too. Tasks keep running meanwhile. A leader whose machine pauses for 8 s or more may
+// lose its lead. A shorter lease makes failover faster, but it also expires after shorter pauses of machines, networks and disks.
 //
 // etcd keeps all former values until it compacts its history. Start it with --auto-compaction-retention=1h, or its disk quota runs
 // out.

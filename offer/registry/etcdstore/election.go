@@ -23,8 +23,8 @@ var (
 )
 
 const (
-	renewals = 5               // that fit into a lease
-	farewell = 5 * time.Second // for a leader that ends to give its lease back
+	renewals = 5               // per lease period
+	farewell = 5 * time.Second // timeout for revoking the lease when a leader stops
 )
 
 // lead is a lease that the leader key is bound to.
@@ -39,8 +39,8 @@ type lead struct {
 	lose  context.CancelCauseFunc
 }
 
-// Contend lets self stand until it wins, withdraws or cannot stand any longer. self must be the address by which others reach the
-// master, host:port, if Detect is to tell them.
+// Contend makes self a candidate until it wins, withdraws or fails. Detect reports self to other nodes, so self must be the address
+// where they reach the master (host:port).
 func (s *Store) Contend(ctx context.Context, self msg.Node, c transport.Candidate) (withdraw func(), err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("etcdstore: contend as %q: %w", self, err)
@@ -64,7 +64,7 @@ func (s *Store) Contend(ctx context.Context, self msg.Node, c transport.Candidat
 	return withdraw, nil
 }
 
-// win waits until self leads. Without a lead it returns why self cannot stand.
+// win waits until self leads. If self cannot stay a candidate, it returns the reason.
 func (s *Store) win(standing context.Context, self msg.Node) (*lead, error) {
 	for {
 		s.watch(standing, func(leader *mvccpb.KeyValue, known bool) (more bool) { return !known || leader != nil })
@@ -83,7 +83,7 @@ func (s *Store) win(standing context.Context, self msg.Node) (*lead, error) {
 	}
 }
 
-// claim makes the leader key if there is none.
+// claim creates the leader key if it does not exist.
 func (s *Store) claim(standing context.Context, self msg.Node) (*lead, error) {
 	l := &lead{self: self}
 	ctx, cancel := context.WithTimeout(standing, s.lease)
@@ -119,7 +119,7 @@ func (s *Store) claim(standing context.Context, self msg.Node) (*lead, error) {
 	return l, nil
 }
 
-// opName has the leader key name the leader.
+// opName writes the leader's name to the leader key.
 func (s *Store) opName(l *lead) clientv3.Op {
 	return clientv3.OpPut(s.prefix+leader, string(l.self), clientv3.WithLease(l.id))
 }
@@ -145,8 +145,8 @@ func (s *Store) hold(standing context.Context, l *lead, c transport.Candidate) e
 	return context.Cause(l.lasts)
 }
 
-// renew renews the lease as long as the lead lasts, and says why it cannot. A renewal counts from the time when it was sent: etcd may
-// have counted from then.
+// renew renews the lease while the lead lasts, and returns the reason when it cannot. A renewal counts from the time when it was sent,
+// because etcd may count from that time.
 func (s *Store) renew(l *lead) error {
 	for ends, wait := l.sent.Add(l.ttl), l.ttl/renewals; ; {
 		sleep(l.lasts, min(wait, time.Until(ends)))
@@ -190,5 +190,5 @@ func (s *Store) keepAlive(ctx context.Context, id clientv3.LeaseID) error {
 func (s *Store) giveBack(id clientv3.LeaseID) {
 	ctx, cancel := context.WithTimeout(context.Background(), farewell)
 	defer cancel()
-	_, _, _ = again(ctx, writeTime, func(ctx context.Context) (*clientv3.LeaseRevokeResponse, error) { return s.client.Revoke(ctx, id) }) // an error: it ends by itself
+	_, _, _ = again(ctx, writeTime, func(ctx context.Context) (*clientv3.LeaseRevokeResponse, error) { return s.client.Revoke(ctx, id) }) // after an error the lease expires
 }

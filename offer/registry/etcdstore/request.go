@@ -13,19 +13,19 @@ import (
 )
 
 const (
-	readTime  = 5 * time.Second // for one request; then it is sent again, perhaps to another member
-	writeTime = time.Second     // the same; etcd answers nothing to what it loses while its own leader changes
+	readTime  = 5 * time.Second // timeout of one read; the retry may go to another member
+	writeTime = time.Second     // timeout of one write; etcd may drop requests silently while its own leader changes
 	pause     = 100 * time.Millisecond
 )
 
-// again sends a request until it is answered, or until etcd refuses it. The first time it waits for limit, then twice as long each time:
-// etcd may only be slow. repeated tells that an earlier one may have been carried out.
+// again retries a request until etcd answers or refuses it. The first timeout is limit. It doubles with each retry, because etcd may
+// only be slow. repeated reports that an earlier attempt may have been applied.
 func again[A any](ctx context.Context, limit time.Duration, request func(ctx context.Context) (A, error)) (answer A, repeated bool, err error) {
 	for last := error(nil); ; last, limit = err, 2*limit {
 		try, cancel := context.WithTimeout(ctx, limit)
 		answer, err = request(try)
 		cancel()
-		if err != nil && ctx.Err() != nil && last != nil { // it says more than that the time is up
+		if err != nil && ctx.Err() != nil && last != nil { // the previous error is more useful than a timeout
 			err = last
 		}
 		if err == nil || ctx.Err() != nil || !passing(err) {
@@ -36,7 +36,7 @@ func again[A any](ctx context.Context, limit time.Duration, request func(ctx con
 	}
 }
 
-// passing reports whether etcd could not answer now. Then nobody knows whether it carried out the request.
+// passing reports whether the error is temporary. In that case etcd may or may not have applied the request.
 func passing(err error) bool {
 	code := status.Code(err)
 	if e := (rpctypes.EtcdError{}); errors.As(err, &e) {
@@ -67,7 +67,7 @@ func (s *Store) get(ctx context.Context, key string, opts ...clientv3.OpOption) 
 	return answer, nil
 }
 
-// guards are the keys that a transaction found where it was refused. nil: there is none.
+// guards has the keys that a refused transaction found. A missing key is nil.
 type guards struct{ head, pending, leader *mvccpb.KeyValue }
 
 // refused is the error of a transaction whose comparisons failed.

@@ -16,7 +16,7 @@ import (
 	"github.com/proffer-go/proffer/transport"
 )
 
-// DefaultLease is how long a leader leads after its last sign of life.
+// DefaultLease is how long a master stays the leader after it last renewed its lease.
 const DefaultLease = 10 * time.Second
 
 // Store is a registry in etcd, and the election of its master. See the package comment. Load and Commit are for one caller at a time;
@@ -28,17 +28,17 @@ type Store struct {
 	lease  time.Duration
 	late   bool // AnnounceWhenReady
 
-	lead atomic.Pointer[lead] // the latest one of this Store. Every commit checks that it lasts; nil: commits need none
+	lead atomic.Pointer[lead] // the latest lead; every commit checks that it is still valid; nil: no check
 
 	// What Load and Commit know of the registry.
-	known   bool              // the rest holds, and no copying is left to do
+	known   bool              // the fields below are valid, and no copying is pending
 	at      registry.Revision // revision of head
-	pending int64             // revision of pending; 0: there is none
+	pending int64             // revision of pending; 0 if that key does not exist
 	long    map[string]int    // keys that have pieces under more/, and how many
 
 	running context.Context // ends with Close
 	end     context.CancelFunc
-	mu      sync.Mutex // guards closed, and busy from growing after Close
+	mu      sync.Mutex // guards closed, and prevents additions to busy after Close
 	closed  bool
 	busy    sync.WaitGroup
 }
@@ -57,12 +57,12 @@ func WithLease(d time.Duration) Option {
 	return func(s *Store) { s.lease = max(d.Round(time.Second), time.Second) }
 }
 
-// AnnounceWhenReady has Detect name a leader only after its first commit. By then the leader has read the registry, so agents need
+// AnnounceWhenReady makes Detect name a leader only after its first commit. By then the leader has read the registry, so agents need
 // not wait for it. It is for masters: an election without a registry has no commits.
 func AnnounceWhenReady() Option { return func(s *Store) { s.late = true } }
 
-// New makes a Store whose keys begin with prefix. Masters with the same prefix are of one cluster. New does not ask etcd anything. Use
-// a Store for one master at a time.
+// New returns a Store whose keys begin with prefix. Masters with the same prefix belong to one cluster. New sends no request to etcd.
+// Use a Store for one master at a time.
 func New(client *clientv3.Client, prefix string, opts ...Option) *Store {
 	s := &Store{client: client, prefix: strings.TrimSuffix(prefix, "/") + "/", lease: DefaultLease}
 	s.running, s.end = context.WithCancel(context.Background())
@@ -85,7 +85,7 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// run runs f beside the caller, unless the Store is closed. Close waits for f.
+// run runs f in a goroutine, unless the Store is closed. Close waits for f.
 func (s *Store) run(f func()) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -162,7 +162,7 @@ func (s *Store) Commit(ctx context.Context, at registry.Revision, ops []registry
 	return next, nil
 }
 
-// explain says what a request to etcd was for. The caller's context is the cause if it has ended.
+// explain adds the purpose of a request to its error. If the caller's context has ended, that is reported as the cause.
 func explain(ctx context.Context, what string, err error) error {
 	if ctx.Err() != nil && !errors.Is(err, ctx.Err()) {
 		return fmt.Errorf("etcdstore: %s: %w: %w", what, ctx.Err(), err)

@@ -4,7 +4,7 @@
 //		registrytest.Run(t, registrytest.Harness{Open: func(t registrytest.TB) registry.Store { return mine.New() }})
 //	}
 //
-// The rules are in docs/failures.md §7.
+// The suite checks the rules that registry.Store documents (docs/failures.md §7).
 package registrytest
 
 import (

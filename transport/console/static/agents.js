@@ -1,4 +1,4 @@
-// Agents: what each has, and what is left of it.
+// The view of agents, with their total and free resources.
 import { h } from "./dom.js";
 import { amount, amounts, count, resourceName, short } from "./format.js";
 import { fill, filter, legend, link, more, state, table } from "./parts.js";

@@ -1,8 +1,8 @@
-// Lines over the last hour.
+// A line chart of the last hour.
 import { h, svg } from "./dom.js";
 import { age, percent } from "./format.js";
 
-/** chart draws rows of {name, values}, from 0 to 1, at times. */
+/** chart draws a line for each row {name, values}. Values are from 0 to 1, one for each of times. */
 export function chart(title, times, rows, now) {
   const from = Math.min(times[0], now - 5 * 60_000);
   const x = (time) => ((time - from) / (now - from)) * 600;

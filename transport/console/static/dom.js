@@ -1,10 +1,10 @@
-// Views build the page as they want it, from scratch. morph then changes only what differs, so that focus, selection and scrolling stay.
+// Views build the page from scratch. morph then applies only the differences, which preserves focus, selection and scrolling.
 // Text becomes text nodes and attributes; nothing here reads HTML.
 
 /** h makes an element. Attributes that are null or false are left out; children that are null or false, too. */
 export const h = (tag, attributes, ...children) => build(document.createElement(tag), attributes, children);
 
-/** svg makes an element of a drawing. */
+/** svg makes an SVG element. */
 export const svg = (tag, attributes, ...children) => build(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, children);
 
 function build(element, attributes, children) {
@@ -42,7 +42,7 @@ export function morph(parent, wanted) {
     const chosen = want.hasAttribute("selected") !== node.hasAttribute("selected");
     for (const { name } of [...node.attributes]) if (!want.hasAttribute(name)) node.removeAttribute(name);
     for (const { name, value } of want.attributes) if (node.getAttribute(name) !== value) node.setAttribute(name, value);
-    if (chosen) node.selected = want.hasAttribute("selected"); // the attribute alone counts only until somebody has chosen
+    if (chosen) node.selected = want.hasAttribute("selected"); // browsers ignore the attribute after the user has chosen
     morph(node, [...want.childNodes]);
   }
   while (next) {

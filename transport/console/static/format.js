@@ -1,4 +1,4 @@
-// Numbers, amounts and times for people.
+// Formatting of numbers, amounts and times.
 
 const plain = new Intl.NumberFormat("en", { maximumFractionDigits: 1 });
 const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
@@ -6,9 +6,9 @@ const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 export const count = (n) => whole.format(n);
 
 const sizes = ["MiB", "GiB", "TiB", "PiB"];
-const inBytes = new Set(["mem", "disk"]); // the API tells them in MiB
+const inBytes = new Set(["mem", "disk"]); // the API reports them in MiB
 
-/** amount writes so much of a resource: 3.5, or 7.5 GiB. */
+/** amount formats an amount of a resource: 3.5, or 7.5 GiB. */
 export function amount(name, value) {
   if (!inBytes.has(name)) return plain.format(value);
   let unit = 0;
@@ -46,5 +46,5 @@ export function age(since, now) {
 /** words writes the name of a state or a reason as people do: TASK_RUNNING is running. */
 export const words = (name) => name.replace(/^TASK_/, "").toLowerCase().replaceAll("_", " ");
 
-/** short cuts the part of an id that all ids of a master begin with. */
+/** short removes the prefix that all ids of a master share. */
 export const short = (id) => id.replace(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-/, "");

@@ -1,14 +1,14 @@
 // The connection to the master: one stream of events for what the page shows now.
 
-const silence = 15_000; // the master says something every 5 s
+const silence = 15_000; // the master sends an event every 5 s
 
-/** Live keeps a stream open, and opens it again after it was lost. A page that nobody sees has none. */
+/** Live keeps a stream open, and opens it again after it was lost. A hidden page has no stream. */
 export class Live {
   #source = null;
   #timer = 0;
   #query = "";
 
-  /** shown gets each document of the master, told hears "connected", "lost" and "paused". */
+  /** shown gets each document of the master, told gets "connected", "lost" or "paused". */
   constructor(shown, told) {
     this.shown = shown;
     this.told = told;

@@ -1,4 +1,4 @@
-// Open offers, by who has to answer them.
+// Open offers, grouped by the framework that must answer them.
 import { h } from "./dom.js";
 import { age, amounts, count, percent } from "./format.js";
 import { link, table } from "./parts.js";

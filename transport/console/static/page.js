@@ -1,4 +1,4 @@
-// The page: which view is shown, and what the master tells of it.
+// The page: it selects the current view and renders it with the master's data.
 import { h, morph } from "./dom.js";
 import { Live } from "./live.js";
 import { agents } from "./agents.js";
@@ -14,13 +14,13 @@ const views = { overview, agents, frameworks, tasks, task, offers, why, whatif }
 const tabs = { overview: "Overview", agents: "Agents", frameworks: "Frameworks", tasks: "Tasks", offers: "Offers", why: "Why not?", whatif: "What if?" };
 
 let hash = readHash();
-let shown = null; // the master's last document, and the view that it is of
-const extra = {}; // what is loaded beside it: the history, the output of a task, the answer to a question
+let shown = null; // the master's last document, and the view that it belongs to
+const extra = {}; // data that is loaded separately: the history, the output of a task, the answer to a question
 
 const content = document.getElementById("content");
 const connection = document.getElementById("connection");
 
-/** readHash takes the address within the page apart: #tasks?state=failed. */
+/** readHash parses the URL fragment, such as #tasks?state=failed. */
 function readHash() {
   const [view, query] = location.hash.slice(1).split("?");
   return { view: Object.hasOwn(views, view) ? view : "overview", query: Object.fromEntries(new URLSearchParams(query)) };
@@ -59,7 +59,7 @@ function render() {
 let loaded = ""; // the history or question that extra has
 let reading = false;
 
-/** load gets what a view shows beside the cluster's state. */
+/** load fetches the data that a view needs in addition to the cluster's state. */
 async function load() {
   const { view, query } = hash;
   if (view === "overview" && shown.page.view && loaded !== `history ${shown.page.view.sample}`) {
@@ -90,7 +90,7 @@ addEventListener("hashchange", () => {
 
 setInterval(() => {
   if (document.hidden || !shown) return;
-  render(); // ages grow
+  render(); // update the displayed ages
   if (hash.view === "task") load();
 }, 1000);
 
@@ -98,7 +98,7 @@ function go(view, query) {
   location.hash = `${view}?${new URLSearchParams(query)}`;
 }
 
-// What is typed into a filter becomes a part of the address, so that it can be shared and comes back after a reload.
+// The text of a filter is stored in the URL, so that it can be shared and survives a reload.
 let typing = 0;
 content.addEventListener("input", (event) => {
   const name = event.target.dataset.query;

@@ -32,7 +32,7 @@ export function table(caption, columns, rows, empty) {
       row.cells.map((cell, i) => h("td", { class: columns[i][1] }, cell)))))));
 }
 
-/** more tells what a list leaves out. */
+/** more returns a note about the rows that a list omits. */
 export const more = (list, hash, limit) => list.total > list.rows.length &&
   h("p", { class: "more" }, `${count(list.rows.length)} of ${count(list.total)} are shown. `,
     limit < 1000 && h("a", { href: link(hash.view, { ...hash.query, limit: 1000 }) }, "Show more"), limit >= 1000 && "Filter to see others.");
@@ -43,7 +43,7 @@ export function link(view, query = {}) {
   return `#${view}${set.length ? `?${new URLSearchParams(set)}` : ""}`;
 }
 
-/** filter is a field for text that rows must contain. page.js puts what is typed into the address. */
+/** filter is a field for text that rows must contain. page.js puts the text into the URL. */
 export const filter = (hash, label) => h("label", { class: "filter" }, h("span", {}, label),
   h("input", { type: "search", "data-query": "q", value: hash.query.q ?? "", autocomplete: "off", spellcheck: "false" }));
 

@@ -1,4 +1,4 @@
-// One task, and the end of what it wrote.
+// One task, and the end of its output.
 import { h } from "./dom.js";
 import { age, amount, amounts, short, words } from "./format.js";
 import { link, state } from "./parts.js";

@@ -22,7 +22,7 @@ export function tasks(page, hash, now) {
   ].filter(Boolean);
 }
 
-/** chosen tells what else the list is limited to. */
+/** chosen describes the other filters of the list. */
 function chosen(hash) {
   const by = ["framework", "agent", "role"].filter((name) => hash.query[name]);
   return by.length > 0 && h("p", {}, `Only those of ${by.map((name) => `${name} ${short(hash.query[name])}`).join(", ")}. `,

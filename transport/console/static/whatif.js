@@ -1,4 +1,4 @@
-// What would be offered to whom after a change. It is tried on a copy; the cluster changes only if the question is answered with yes.
+// Previews the offers after a change. The preview uses a copy; the cluster changes only if the user confirms.
 import { h } from "./dom.js";
 import { amounts, count, short } from "./format.js";
 import { table } from "./parts.js";
@@ -10,7 +10,7 @@ const fields = {
   agent: [["resources", "Resources", "cpus:16;mem:65536"]],
 };
 
-/** question is what is asked by the address; "" nothing yet. */
+/** question returns the query from the URL, or "" if there is no query yet. */
 export const question = (hash) => (hash.view === "whatif" && Object.keys(hash.query).length > 1 ? String(new URLSearchParams(hash.query)) : "");
 
 export function whatif({ view }, hash, now, answer) {

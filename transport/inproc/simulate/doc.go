@@ -3,8 +3,8 @@
 // configurations give equal reports, to the byte. In another version of this package a seed may give another run.
 //
 // A Plan is the drawn run as data. Shrink makes a failing plan small: it removes faults, work and frameworks as long as the same
-// invariant fails. Invariants lists the invariants; each is in a file of its own. They check the rules of docs/design.md §5,
-// docs/failures.md §5, §7, §2, §3, §9, docs/design.md §4, docs/failures.md §1.
+// invariant fails. Invariants lists the invariants; each is in a file of its own (docs/design.md §4, §5;
+// docs/failures.md §1, §2, §3, §5, §7, §9).
 //
 // A run is for one goroutine, but several runs may go on at the same time, because they share nothing.
 package simulate

@@ -124,7 +124,7 @@ func (l *lately[K]) add(k K, at offer.Time) {
 
 func (l *lately[K]) has(k K) bool { return l.now[k] || l.old[k] }
 
-// forget removes the keys for which which returns true.
+// forget removes the keys that the predicate selects.
 func (l *lately[K]) forget(which func(K) bool) {
 	for _, m := range []map[K]bool{l.now, l.old} {
 		maps.DeleteFunc(m, func(k K, _ bool) bool { return which(k) })

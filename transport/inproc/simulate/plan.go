@@ -21,7 +21,7 @@ type Config struct {
 	// Duration is the simulated time with work and faults. The default is 20 minutes.
 	Duration time.Duration
 	// Quiet is the time in which the cluster then has to come to rest, with all faults healed. The default is 16 minutes. If it is
-	// shorter than the longest back-off of docs/design.md §4, the run reports violations where there are none.
+	// shorter than the longest retry back-off (docs/design.md §4), the run reports false violations.
 	Quiet time.Duration
 	// Work and Faults are the numbers to draw. The default is one piece of work in 8 s and one fault in 40 s of Duration; negative
 	// means none. A fifth of the faults come in bunches: a change of leader, a failing registry, a failing disk and a leaping clock
@@ -69,7 +69,7 @@ type Plan struct {
 // Agent is one of a plan's agents.
 type Agent struct {
 	Node      msg.Node
-	Resources string // docs/resources.md §1
+	Resources string // such as "cpus:4;mem:1024"; see resource.Parse
 }
 
 // Framework is one of a plan's frameworks. Its name is also the name of its scheduler's node.

@@ -44,7 +44,7 @@ type Work struct {
 	Do     Task
 	Who    string
 	Number int
-	Size   string // docs/resources.md §1
+	Size   string // such as "cpus:1;mem:128"; see resource.Parse
 	For    time.Duration
 }
 

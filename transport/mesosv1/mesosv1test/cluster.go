@@ -8,11 +8,11 @@
 //	c.Advance(2 * time.Minute) // takes no time
 //	c.AwaitTask("server-2", msg.TaskRunning)
 //
-// The cluster is one of package offertest: tasks run no commands but are played, see offertest.WithTasks. Its time passes by itself,
-// as the clock's does, and Advance lets more pass at once. It begins in 1970.
+// The cluster is an offertest.Cluster, so tasks are simulated and run no commands (see offertest.WithTasks). Its clock starts in 1970
+// and runs at real speed. Advance moves it forward at once.
 //
 // Schedulers use POST /api/v1/scheduler, operators POST /api/v1 and the legacy endpoints. Operators cannot SUBSCRIBE, and agents serve
-// no API. URL leads to the master that leads, also after KillLeader. While there is none, calls are answered 503.
+// no API. URL always reaches the current leader, also after KillLeader. Without a leader, calls get the status 503.
 package mesosv1test
 
 import (
@@ -29,13 +29,13 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
-// Cluster is an offertest.Cluster that serves HTTP. Its methods are for the test's goroutine. It ends with the test, which is told what
-// the cluster was like if it failed.
+// Cluster is an offertest.Cluster that serves HTTP. Call its methods from the test's goroutine. It stops when the test ends, and logs
+// its state if the test failed.
 type Cluster struct {
 	t      offertest.TB
 	server *httptest.Server
 
-	mu      sync.Mutex // of what follows
+	mu      sync.Mutex // guards the fields below
 	cluster *offertest.Cluster
 }
 
@@ -44,7 +44,7 @@ const (
 	patience = 30 * time.Second     // how long a test waits for its framework
 )
 
-// New starts a cluster. Options are those of offertest.New: without any it has one agent, and offers as Mesos does.
+// New starts a cluster. It takes the same options as offertest.New. By default the cluster has one agent, and offers as Mesos does.
 func New(t offertest.TB, opts ...offertest.Option) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, cluster: offertest.New(t, opts...)}
@@ -72,7 +72,7 @@ func New(t offertest.TB, opts ...offertest.Option) *Cluster {
 // URL is where the API is served, such as http://127.0.0.1:40123.
 func (c *Cluster) URL() string { return c.server.URL }
 
-// move lets the cluster's time pass like the clock's.
+// move advances the cluster's clock at real speed.
 func (c *Cluster) move(over <-chan struct{}) {
 	ticks := time.NewTicker(step)
 	defer ticks.Stop()
@@ -88,8 +88,8 @@ func (c *Cluster) move(over <-chan struct{}) {
 	}
 }
 
-// Do calls f with the cluster, which stands still meanwhile: for everything that offertest offers and this package does not. f must
-// not wait for the framework that is tested.
+// Do pauses the cluster and calls f with it. Use it for features of offertest that this package lacks. f must not wait for the framework
+// under test.
 func (c *Cluster) Do(f func(o *offertest.Cluster)) {
 	c.t.Helper()
 	c.mu.Lock()

@@ -9,7 +9,7 @@ import (
 	"github.com/proffer-go/proffer/transport"
 )
 
-// The methods of this file pass on what a scheduler hears. The cluster's lock is held.
+// The methods of this file forward a scheduler's events to the HTTP client. The caller holds the cluster's lock.
 
 // send passes on an event. As with a master, a client that does not keep up loses its subscription.
 func (x *session) send(m msg.Message) {
@@ -18,7 +18,7 @@ func (x *session) send(m msg.Message) {
 	}
 }
 
-// end ends the subscription after what was sent. The framework lives on for its failover timeout.
+// end ends the subscription after its queued events. The framework lives on for its failover timeout.
 func (x *session) end() {
 	x.driver.Abort()
 	delete(x.all.open, x.link)

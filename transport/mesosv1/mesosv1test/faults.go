@@ -7,9 +7,9 @@ import (
 	"github.com/proffer-go/proffer/offer/offertest"
 )
 
-// The methods of this file are those of offertest.Cluster, which has the details.
+// The methods of this file wrap the methods of offertest.Cluster. See there for details.
 
-// Advance lets time pass at once.
+// Advance moves the cluster's clock forward without waiting.
 func (c *Cluster) Advance(d time.Duration) {
 	c.t.Helper()
 	c.Do(func(o *offertest.Cluster) { o.Advance(d) })
@@ -21,13 +21,13 @@ func (c *Cluster) AddAgent(name msg.Node, resources string) {
 	c.Do(func(o *offertest.Cluster) { o.AddAgent(name, resources) })
 }
 
-// Finish lets a task end well.
+// Finish ends a task with TASK_FINISHED.
 func (c *Cluster) Finish(id msg.TaskID) {
 	c.t.Helper()
 	c.Do(func(o *offertest.Cluster) { o.Finish(id) })
 }
 
-// Fail lets a task fail.
+// Fail ends a task with TASK_FAILED.
 func (c *Cluster) Fail(id msg.TaskID, why string) {
 	c.t.Helper()
 	c.Do(func(o *offertest.Cluster) { o.Fail(id, why) })
@@ -45,26 +45,26 @@ func (c *Cluster) CrashAgent(name msg.Node) {
 	c.Do(func(o *offertest.Cluster) { o.CrashAgent(name) })
 }
 
-// RestartAgent starts an agent again, with what it has on disk.
+// RestartAgent starts an agent again, with its saved state.
 func (c *Cluster) RestartAgent(name msg.Node) {
 	c.t.Helper()
 	c.Do(func(o *offertest.Cluster) { o.RestartAgent(name) })
 }
 
-// ReplaceAgent puts a new machine in the place of an agent's.
+// ReplaceAgent replaces an agent's machine with a new machine.
 func (c *Cluster) ReplaceAgent(name msg.Node) {
 	c.t.Helper()
 	c.Do(func(o *offertest.Cluster) { o.ReplaceAgent(name) })
 }
 
-// StopAgent lets an agent end its tasks, say goodbye and end.
+// StopAgent shuts an agent down cleanly: it ends its tasks and unregisters.
 func (c *Cluster) StopAgent(name msg.Node) {
 	c.t.Helper()
 	c.Do(func(o *offertest.Cluster) { o.StopAgent(name) })
 }
 
-// KillLeader ends the master that leads, and so all subscriptions. Tasks run on. A standby follows (offertest.WithStandbys), or what
-// StartMaster starts.
+// KillLeader kills the leading master, which ends all subscriptions. Tasks keep running. The next leader is a standby
+// (offertest.WithStandbys), or a master that StartMaster starts.
 func (c *Cluster) KillLeader() {
 	c.t.Helper()
 	c.Do(func(o *offertest.Cluster) { o.KillLeader() })
@@ -76,19 +76,19 @@ func (c *Cluster) DeposeLeader() {
 	c.Do(func(o *offertest.Cluster) { o.DeposeLeader() })
 }
 
-// StartMaster starts a master when there is none, or one more standby.
+// StartMaster starts a master if no master runs. Otherwise it adds a standby.
 func (c *Cluster) StartMaster() {
 	c.t.Helper()
 	c.Do(func(o *offertest.Cluster) { o.StartMaster() })
 }
 
-// FailCommits lets every commit to the masters' registry fail, until HealCommits.
+// FailCommits makes every commit to the masters' registry fail, until HealCommits.
 func (c *Cluster) FailCommits() {
 	c.t.Helper()
 	c.Do(func(o *offertest.Cluster) { o.FailCommits() })
 }
 
-// SlowCommits lets every commit to the masters' registry take d longer, until HealCommits.
+// SlowCommits makes every commit to the masters' registry take d longer, until HealCommits.
 func (c *Cluster) SlowCommits(d time.Duration) {
 	c.t.Helper()
 	c.Do(func(o *offertest.Cluster) { o.SlowCommits(d) })
@@ -115,7 +115,7 @@ func (c *Cluster) Partition(a, b msg.Node) (heal func()) {
 	return c.later(heal)
 }
 
-// Stall is a partition that nobody notices, until resume is called.
+// Stall holds back the messages between two nodes until resume is called. Their links stay open.
 func (c *Cluster) Stall(a, b msg.Node) (resume func()) {
 	c.t.Helper()
 	c.Do(func(o *offertest.Cluster) { resume = o.Stall(a, b) })
@@ -128,7 +128,7 @@ func (c *Cluster) LoseLink(a, b msg.Node) {
 	c.Do(func(o *offertest.Cluster) { o.LoseLink(a, b) })
 }
 
-// later returns f for the test's goroutine.
+// later wraps f so that the test's goroutine can call it.
 func (c *Cluster) later(f func()) func() {
 	return func() { c.Do(func(*offertest.Cluster) { f() }) }
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/proffer-go/proffer/transport"
 )
 
-// sessions stands in the place of a master behind the HTTP server. Each subscription is a scheduler of the cluster, so that its link
+// sessions takes the place of a master behind the HTTP server. Each subscription is a scheduler of the cluster, so that its link
 // with the master can fail like any other.
 type sessions struct {
 	cluster *Cluster
@@ -21,10 +21,10 @@ type sessions struct {
 	open    map[msg.Link]*session // under the cluster's lock
 }
 
-// heartbeat is how often a subscriber hears something, in the cluster's time.
+// heartbeat is the interval between heartbeats, in the cluster's time.
 const heartbeat = 15 * time.Second
 
-// session is a subscription: a scheduler that passes on what it hears, and what it is told.
+// session is one subscription. It is a scheduler that forwards events to the HTTP client, and the client's calls to the master.
 type session struct {
 	all        *sessions
 	link       msg.Link
@@ -55,7 +55,7 @@ func (s *sessions) Deliver(e msg.Envelope) {
 			return
 		}
 		if x := s.open[e.Link]; x != nil {
-			_ = x.call(e.Body) // a call that makes no sense does nothing, as at a master
+			_ = x.call(e.Body) // an invalid call is ignored, as a master would do
 		}
 	})
 }
@@ -107,7 +107,7 @@ func (x *session) update(m msg.UpdateFramework) error {
 	return nil
 }
 
-// suppress notes that offers are suppressed for roles, or are not; none are all.
+// suppress records whether offers are suppressed for roles. An empty list means all roles.
 func (x *session) suppress(roles []role.Name, is bool) {
 	if len(roles) == 0 {
 		roles = x.info.Roles

@@ -36,23 +36,24 @@ func (s Set) Drop(i int32) {
 
 // Select sets s to the numbers of from that are in every set of only, and in no set of not. It returns how many they are. A nil set in
 // only excludes nothing.
-func (s *Set) Select(from Set, only, not []Set) int {
-	kept := append((*s)[:0], from...)
-	for _, t := range only {
-		if t != nil {
-			kept = kept[:min(len(kept), len(t))]
-			for w := range kept {
-				kept[w] &= t[w]
+func (s *Set) Select(from Set, only, not []Set) (count int) {
+	kept := (*s)[:0]
+	for w, word := range from {
+		if word != 0 {
+			for _, t := range only {
+				if t != nil {
+					word &= t.Word(w)
+				}
 			}
+			for _, t := range not {
+				word &^= t.Word(w)
+			}
+			count += bits.OnesCount64(word)
 		}
-	}
-	for _, t := range not {
-		for w := range min(len(kept), len(t)) {
-			kept[w] &^= t[w]
-		}
+		kept = append(kept, word)
 	}
 	*s = kept
-	return kept.Len()
+	return count
 }
 
 // Len counts the numbers in s.

@@ -47,6 +47,7 @@ type node struct {
 	up      int32
 	quota   bool // it has quota of its own
 	expired bool // its guarantee no longer keeps resources from others
+	needy   bool // needs[0].all is not zero; a run reads this for every role and agent
 	limits  []limit
 	open    amount.Slim   // offered or allocated, neither reserved nor revocable
 	alive   time.Duration // time of the last use of its guarantee: see Alive
@@ -166,6 +167,7 @@ func (t *Tree) renew(n int32) {
 				}
 			}
 		}
+		r.needy = !r.needs[0].all.IsZero()
 	}
 }
 

@@ -44,7 +44,7 @@ func (r *Run) WantsGuarantee(n int32) bool {
 		return t.roles[n].quota && !r.spent[n].Contains(&t.roles[n].guarantee)
 	}
 	for ; n != 0; n = t.roles[n].up {
-		if !t.roles[n].needs[0].all.IsZero() {
+		if t.roles[n].needy {
 			return true
 		}
 	}

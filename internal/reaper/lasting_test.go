@@ -139,7 +139,7 @@ func TestLastingParentDies(t *testing.T) {
 	require.NoError(t, err)
 	noted.Process = stranger.Process.Pid
 	began := strings.Fields(string(stat))[21]
-	for _, n := range [][2]string{{noted.Began, noted.Boot}, {began, "another"}} {
+	for _, n := range [][2]string{{"1", noted.Boot}, {began, "another"}} { // not noted.Began: both may have started in the same clock tick
 		noted.Began, noted.Boot = n[0], n[1]
 		text, err := json.Marshal(noted)
 		require.NoError(t, err)

@@ -35,6 +35,7 @@ type agentRow struct {
 type frameworkRow struct {
 	offer.FrameworkSpec
 	active bool
+	hinted []role.Name // roles with a hint
 }
 
 type use struct {

@@ -30,7 +30,7 @@ func (b *books) enter(c offer.Command) {
 	case offer.Whitelist:
 		b.hosts = c.Hostnames
 	case offer.AddFramework:
-		b.frameworks[c.Framework.ID] = &frameworkRow{c.Framework, !c.Framework.Inactive}
+		b.frameworks[c.Framework.ID] = &frameworkRow{FrameworkSpec: c.Framework, active: !c.Framework.Inactive}
 	case offer.UpdateFramework:
 		b.updateFramework(c.Framework)
 	case offer.RemoveFramework:
@@ -49,6 +49,12 @@ func (b *books) enter(c offer.Command) {
 		named := func(n role.Name) bool { return slices.Contains(f.orAll(c.Roles), n) }
 		f.Suppressed = slices.DeleteFunc(slices.Clone(f.Suppressed), named)
 		b.forgive(func(al offer.Allocation) bool { return al.Framework == c.Framework && named(al.Role) })
+	case offer.SetHint:
+		f := b.frameworks[c.Framework]
+		f.hinted = slices.DeleteFunc(f.hinted, func(n role.Name) bool { return n == c.Role })
+		if c.Hint != nil {
+			f.hinted = append(f.hinted, c.Role)
+		}
 	case offer.SetQuota:
 		b.quota, _ = b.quota.Update(c.Quota, quota.Facts{Force: true}) // the allocator has accepted it
 	case offer.Pause:
@@ -102,6 +108,7 @@ func (b *books) updateFramework(s offer.FrameworkSpec) {
 	f := b.frameworks[s.ID]
 	old := f.FrameworkSpec
 	f.FrameworkSpec = s
+	f.hinted = slices.DeleteFunc(f.hinted, func(n role.Name) bool { return !slices.Contains(s.Roles, n) })
 	b.forgive(func(al offer.Allocation) bool {
 		left := !slices.Contains(s.Roles, al.Role)
 		woken := slices.Contains(old.Suppressed, al.Role) && !slices.Contains(s.Suppressed, al.Role)

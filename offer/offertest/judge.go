@@ -101,6 +101,9 @@ func (b *books) enough(o offer.Offer, g *agentRow) bool {
 	if own, ok := b.frameworks[o.Framework].MinAllocatable[o.Role]; ok {
 		return len(own) == 0 || slices.ContainsFunc(own, o.Resources.ContainsQuantities)
 	}
+	if b.rules.HintExact && slices.Contains(b.frameworks[o.Framework].hinted, o.Role) { // a hinted task may need less than the minimum
+		return true
+	}
 	if len(b.rules.MinAllocatable) == 0 || b.rules.MinimumWaived && !o.Resources.Reserved().IsEmpty() {
 		return true
 	}

@@ -44,3 +44,14 @@ func TestCheckPolicyShipped(t *testing.T) {
 func TestCheckConfigLottery(t *testing.T) {
 	offertest.CheckConfig(t, func() offer.Config { return offer.Config{Seed: 7, NewOrderer: offer.Lottery} })
 }
+
+// An offer that a hint has cut may be below the minimum. That is no fault of the policy.
+//
+// docs/allocator.md §6
+func TestHintedOffersMayBeSmall(t *testing.T) {
+	offertest.ReplayPolicy(t, offer.Pack, `add-framework framework=f1 roles=x
+hint framework=f1 role=x unit=cpus:1 n=1
+add-agent agent=a1 resources=cpus:6;mem:51
+advance for=1s
+`)
+}

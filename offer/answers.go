@@ -50,7 +50,7 @@ func (a *Allocator) Accept(now Time, ids []OfferID, ops []reservation.Op, used r
 	if len(ops) > 0 {
 		a.setTotal(g, t.total)
 	}
-	if len(ops) > 0 || !used.Equal(pool) { // else the free part does not change
+	if len(ops) > 0 || g.over || !used.Equal(pool) { // else the free part does not change
 		a.refill(g)
 	}
 	if !b.Res.IsEmpty() {

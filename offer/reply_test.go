@@ -60,3 +60,19 @@ func oneOffer(t *testing.T) (*offer.Allocator, offer.Offer) {
 	require.Len(t, out.Offers, 1)
 	return a, out.Offers[0]
 }
+
+// A framework accepts a port that it already uses. Then the port is held once, and the agent is no longer overdrawn.
+func TestAnswerEndsAnOverdraft(t *testing.T) {
+	a, err := offer.New(offer.Config{})
+	require.NoError(t, err)
+	total := resource.MustParse("cpus:1;mem:64;ports:[80-80]")
+	require.NoError(t, a.AddAgent(0, offer.AgentSpec{ID: "a", Total: total}))
+	require.NoError(t, a.AddFramework(0, offer.FrameworkSpec{ID: "f", Roles: []role.Name{"web"}}))
+	now, _ := a.NextDeadline()
+	var batch offer.Batch
+	a.Poll(now, &batch)
+	require.NoError(t, a.Charge(now, offer.Allocation{Framework: "f", Role: "web", Agent: "a"}, resource.MustParse("ports:[80-80]")))
+	_, err = a.Answer(now, offer.Reply{Used: total}, batch.Offers[0].ID)
+	require.NoError(t, err)
+	require.NoError(t, a.Check())
+}

@@ -56,8 +56,12 @@ func soak(t *testing.T, text string, changed map[string]string) (out string, sta
 	overlay, err := json.Marshal(map[string]any{"Replace": replace})
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(temp, "overlay.json"), overlay, 0o600))
+	const unoptimized = "=-N -l -dwarf=false"
 	binary := filepath.Join(temp, "proffer")
-	build := exec.Command("go", "build", "-ldflags=-s -w", "-overlay", filepath.Join(temp, "overlay.json"), "-o", binary, "./cmd/proffer")
+	// Building takes longer than the soak. So nothing is inlined, and the large packages that the soak does not run are not optimized.
+	build := exec.Command("go", "build", "-ldflags=-s -w", "-gcflags=./...=-l -dwarf=false", "-gcflags=./transport/mesosv1"+unoptimized,
+		"-gcflags=./transport/console"+unoptimized, "-gcflags=./internal/command"+unoptimized,
+		"-overlay", filepath.Join(temp, "overlay.json"), "-o", binary, "./cmd/proffer")
 	build.Dir = top
 	built, err := build.CombinedOutput()
 	require.NoError(t, err, "building: %s", built)

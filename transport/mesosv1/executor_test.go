@@ -276,6 +276,10 @@ func TestExecutorDoesNotStart(t *testing.T) {
 			c.launch(msg.ExecutorInfo{ID: "e", Command: command}, "", "")
 			for range 2 {
 				s := c.update()
+				if s.Task == "task-2" && s.State == msg.TaskLost { // it reached the agent after the executor had failed
+					require.Equal(t, msg.ReasonExecutorTerminated, s.Reason, s.Message)
+					continue
+				}
 				require.Equal(t, msg.TaskFailed, s.State)
 				require.Equal(t, msg.ReasonContainerLaunchFailed, s.Reason)
 				require.Contains(t, s.Message, "its executor did not start: cannot run the command: ")

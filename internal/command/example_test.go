@@ -11,7 +11,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -21,17 +23,20 @@ func runExample(t *testing.T, scheduler, master, executor string, workDirs ...st
 	out, err := exec.CommandContext(t.Context(), scheduler, master, executor).CombinedOutput()
 	require.NoError(t, err, string(out))
 	require.Equal(t, 2, strings.Count(string(out), "TASK_FINISHED"), string(out))
-	for _, dir := range workDirs {
-		var all string
-		files, err := filepath.Glob(filepath.Join(dir, "frameworks/*/executors/hello/runs/*/stdout"))
-		require.NoError(t, err)
-		for _, file := range files {
-			text, err := os.ReadFile(file)
+	// Another process copies the output into the file, so it may arrive after the executor's update.
+	require.EventuallyWithT(t, func(t *assert.CollectT) {
+		printed = make([]string, len(workDirs))
+		for i, dir := range workDirs {
+			files, err := filepath.Glob(filepath.Join(dir, "frameworks/*/executors/hello/runs/*/stdout"))
 			require.NoError(t, err)
-			all += string(text)
+			for _, file := range files {
+				text, err := os.ReadFile(file)
+				require.NoError(t, err)
+				printed[i] += string(text)
+			}
 		}
-		printed = append(printed, all)
-	}
+		require.Equal(t, 2, strings.Count(strings.Join(printed, ""), "\n"), "%q", printed)
+	}, time.Minute, 10*time.Millisecond)
 	return printed
 }
 

@@ -15,12 +15,24 @@ type Who struct {
 	Run, Agent uint64             // inputs for random orders
 }
 
+// selects reports whether the sets of w let client c be a candidate.
+func (w *Who) selects(c int32) bool {
+	excludes := func(only amount.Set) bool { return only != nil && !only.Has(c) }
+	return !excludes(w.Only[0]) && !excludes(w.Only[1]) && !w.Not[0].Has(c) && !w.Not[1].Has(c) && !w.Not[2].Has(c)
+}
+
 // Ask calls ask for each candidate, in the order of their shares, until it returns false. ask may call Ask again. The result is true if
 // w.Open was called for every role with a listed client, and returned false each time.
 //
 // This is the only place that decides who is next. In a large cluster most clients are known to take nothing. If few candidates are
 // left, Ask sorts just these. Otherwise it walks the order of roles, and the order of clients in each role.
 func (o *Order) Ask(w *Who, ask func(c int32) (more bool)) (shut bool) {
+	if c := o.alone; o.Listed == 1 && w.Open == nil && !o.rules.Foreign { // often only one framework has work (BenchmarkReviveInVain)
+		if w.selects(c) {
+			ask(c)
+		}
+		return false
+	}
 	r := o.reader()
 	r.who, r.ask, r.more, r.shut = w, ask, true, false
 	if o.rules.Foreign { // a user's order must not be read again during a walk, so the walk only collects

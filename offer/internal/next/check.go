@@ -27,7 +27,7 @@ func (o *Order) Check(again *Order, roles, clients []int32, charged []amount.Vec
 		case !x.held.Equal(&held) || !x.offered.Equal(&offered) || x.out != y.out:
 			return fmt.Errorf("framework %q in role %q holds %v, %v of it in %d offers; the books give %v, %v, %d",
 				x.id, r.name, x.held, x.offered, x.out, y.held, y.offered, y.out)
-		case on != o.listed.Has(c) || !on && o.sated.Has(c):
+		case on != o.listed.Has(c) || !on && o.sated.Has(c) || on && o.Listed == 1 && o.alone != c:
 			return fmt.Errorf("framework %q in role %q: the flag listed=%v is wrong", x.id, r.name, !on)
 		case on:
 			count++

@@ -59,6 +59,7 @@ func (o *Order) List(c int32, on bool) {
 		o.listed.Drop(c)
 	}
 	o.Listed += int(change)
+	o.alone ^= c
 	o.roles[n].listed += change
 	if r := &o.roles[n]; r.order != nil {
 		must(r.order.SetActive(drf.Client(c), on))

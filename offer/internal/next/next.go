@@ -36,6 +36,7 @@ type Order struct {
 	pool    drf.Pool // the totals that shares are fractions of
 	totals  amount.Vec
 	listed  amount.Set
+	alone   int32 // XOR of all listed clients: if only one is listed, it is that client
 	sated   amount.Set
 	moves   uint64    // counts the changes of fair shares
 	readers []*reader // unused readers, kept for reuse

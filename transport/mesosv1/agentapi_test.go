@@ -4,14 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
 
 	"github.com/proffer-go/proffer/offer"
 )
@@ -174,4 +177,36 @@ func TestAgentClient(t *testing.T) {
 	c.User = ""
 	_, _, err = c.ReadFile(t.Context(), run+"stdout", 0)
 	require.ErrorContains(t, err, "401 Unauthorized")
+}
+
+// Calls to an agent, and the answers that AgentClient reads, are the same after they were written and read.
+func TestPropertyAgentMessagesSurvive(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		how := form{content: rapid.SampledFrom([]string{typeJSON, typeProtobuf}).Draw(t, "content")}
+		kinds := append(slices.Sorted(maps.Keys(agentReads)), "GET_HEALTH", "GET_VERSION")
+		path, size := rapid.StringN(1, -1, -1).Draw(t, "path"), rapid.Int64Min(0).Draw(t, "size")
+		for _, call := range []agentCall{
+			{kind: rapid.SampledFrom(kinds).Draw(t, "kind"), length: MaxRead},
+			{kind: "LIST_FILES", path: path, length: MaxRead},
+			{kind: "READ_FILE", path: path, offset: size, length: rapid.Int64Min(1).Draw(t, "length")},
+		} {
+			wire, err := encodeAs("agent.Call", nil, how, call.fields)
+			require.NoError(t, err)
+			back, err := decodeAgentCall(how.content, wire)
+			require.NoError(t, err)
+			require.Equal(t, call, back)
+		}
+
+		answer := func(data *[]byte, size *int64) func(*object) {
+			return func(o *object) { message(o, "read_file", must, func(o *object) { fileData(o, data, size) }) }
+		}
+		data := rapid.SliceOf(rapid.Byte()).Draw(t, "data")
+		wire, err := encodeAs("agent.Response", nil, how, answer(&data, &size))
+		require.NoError(t, err)
+		var dataBack []byte
+		var sizeBack int64
+		require.NoError(t, decodeAs(how.content, "agent.Response", wire, answer(&dataBack, &sizeBack)))
+		require.Equal(t, string(data), string(dataBack))
+		require.Equal(t, size, sizeBack)
+	})
 }

@@ -21,6 +21,7 @@ import (
 
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/transport/host"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
@@ -36,28 +37,28 @@ type malformed struct {
 
 const maxBody = 4 << 20 // of a call to programs
 
+// wholeState returns all that a master knows, as JSON.
+func wholeState(t *testing.T, node *host.MasterNode) string {
+	var text []byte
+	var err error
+	require.NoError(t, node.Do(t.Context(), func(m *master.Machine) { text, err = json.Marshal(m.Snapshot()) }))
+	require.NoError(t, err)
+	return string(text)
+}
+
 // TestMalformedRequests sends calls of every API that have one mistake each. Each gets the status of docs/http.md §3, and
 // none changes anything.
 func TestMalformedRequests(t *testing.T) {
 	c := newPrograms(t, mesosv1.Access{}, agent.Timeouts{ExecutorShutdownGrace: tick})
 	good := c.goodCalls()
-	state := func() string {
-		var text []byte
-		require.NoError(t, c.node.Do(t.Context(), func(m *master.Machine) {
-			var err error
-			text, err = json.Marshal(m.Snapshot())
-			require.NoError(t, err)
-		}))
-		return string(text)
-	}
-	before, sent, started := state(), 0, time.Now()
+	before, sent, started := wholeState(t, c.node), 0, time.Now()
 	send := func(x malformed) {
 		sent++
 		answer, text := x.send(t)
 		if answer.StatusCode != x.status || len(text) == 0 {
 			t.Errorf("%s: %s\n%.300q\nis answered %d %s", x.url, x.name, x.body, answer.StatusCode, text)
 		}
-		if after := state(); after != before {
+		if after := wholeState(t, c.node); after != before {
 			t.Errorf("%s: %s\n%.300q\nchanges\n%s to\n%s", x.url, x.name, x.body, before, after)
 			before = after
 		}
@@ -295,11 +296,21 @@ func (g *goodCall) withoutRequired(t *testing.T, send func(malformed)) {
 	visit(call.ProtoReflect())
 }
 
-// A body that does not come in whole in time is 408, and the end of the connection.
+// A body that does not come in whole in time is 408, and the end of the connection. It changes nothing, even if the
+// part that came is a good call.
 func TestSlowBodies(t *testing.T) {
 	c := newCluster(t, "cpus:1", mesosv1.Options{ReadTimeout: 50 * time.Millisecond})
-	for _, body := range []string{"Content-Length: 100\r\n\r\n{", "Transfer-Encoding: chunked\r\n\r\n1\r\n{\r\n"} {
-		for _, at := range []string{path, "/api/v1", "/quota"} {
+	require.Eventually(t, func() bool { return strings.Contains(wholeState(t, c.node), "cpus") }, waitFor, tick, "the agent registers")
+	before := wholeState(t, c.node)
+	for at, call := range map[string]string{
+		path:      `{"type":"SUBSCRIBE","subscribe":{"framework_info":{"user":"u","name":"slow","failover_timeout":60}}}`,
+		"/api/v1": `{"type":"UPDATE_WEIGHTS","update_weights":{"weight_infos":[{"role":"dev","weight":2}]}}`,
+		"/quota":  `{"role":"dev","guarantee":[{"name":"cpus","type":"SCALAR","scalar":{"value":1}}]}`,
+	} {
+		for _, body := range []string{
+			"Content-Length: 1000\r\n\r\n" + call,
+			fmt.Sprintf("Transfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n", len(call), call),
+		} {
 			t.Run(at, func(t *testing.T) {
 				conn, err := net.Dial("tcp", c.Listener.Addr().String())
 				require.NoError(t, err)
@@ -310,6 +321,7 @@ func TestSlowBodies(t *testing.T) {
 				answer, err := io.ReadAll(conn)
 				require.NoError(t, err)
 				require.True(t, strings.HasPrefix(string(answer), "HTTP/1.1 408 "), "%s", answer)
+				require.Equal(t, before, wholeState(t, c.node))
 			})
 		}
 	}

@@ -96,6 +96,20 @@ func tasksIn(sandbox string) []string {
 	return strings.Split(executor, "-")
 }
 
+// killInSandbox kills a random process of an executor, and returns the executor's tasks. It returns nil if it killed nothing.
+func killInSandbox(work string, random *rand.Rand) []string {
+	sandboxes := inSandboxes(work)
+	if len(sandboxes) == 0 {
+		return nil
+	}
+	pid := slices.Sorted(maps.Keys(sandboxes))[random.IntN(len(sandboxes))]
+	p, err := os.FindProcess(pid) // p stays that process, even if its id is used again
+	if err != nil || inSandboxes(work)[pid] != sandboxes[pid] || p.Kill() != nil {
+		return nil
+	}
+	return tasksIn(sandboxes[pid])
+}
+
 // freePort is a port that no outgoing connection takes while its owner is away.
 func freePort(t *testing.T, random *rand.Rand) string {
 	t.Helper()
@@ -150,16 +164,15 @@ func TestKills(t *testing.T) {
 	killed := map[string]bool{} // tasks whose executor was
 	for range count {
 		time.Sleep(time.Duration(random.IntN(3000)) * time.Millisecond)
-		if victim := random.IntN(4); victim < 3 {
-			daemons[victim].end(t, syscall.SIGKILL)
-		} else if pids := inSandboxes(work); len(pids) > 0 {
-			pid := slices.Sorted(maps.Keys(pids))[random.IntN(len(pids))]
-			if p, err := os.FindProcess(pid); err == nil && inSandboxes(work)[pid] == pids[pid] { // p is that process, whatever follows
-				for _, task := range tasksIn(pids[pid]) {
-					killed[task] = true
-				}
-				_ = p.Kill()
-			}
+		var tasks []string
+		if random.IntN(4) == 0 {
+			tasks = killInSandbox(work, random)
+		}
+		if tasks == nil {
+			daemons[random.IntN(len(daemons))].end(t, syscall.SIGKILL)
+		}
+		for _, task := range tasks {
+			killed[task] = true
 		}
 		for _, d := range daemons {
 			d.keep(t)

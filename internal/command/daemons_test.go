@@ -101,12 +101,13 @@ func TestAgentKeepsItsId(t *testing.T) {
 		ids, addresses = append(ids, words[1]), append(addresses, words[2])
 		if len(ids) == 1 {
 			status, text := postJSON(t, url+"/api/v1", `{"type":"RESERVE_RESOURCES","reserve_resources":{"agent_id":{"value":"`+words[1]+`"},
-				"resources":[{"name":"cpus","type":"SCALAR","scalar":{"value":1},"reservations":[{"type":"DYNAMIC","role":"dev"}]}]}}`, nil)
+				"resources":[{"name":"cpus","type":"SCALAR","scalar":{"value":1},"reservations":[{"type":"DYNAMIC","role":"researchers"}]}]}}`, nil)
 			require.Equal(t, http.StatusAccepted, status, text)
 		}
-		require.Eventually(t, func() bool { // the agent reserves after the answer
+		require.Eventually(t, func() bool { // the master shows the reservation before the agent has stored it
 			_, text := postJSON(t, url+"/api/v1", `{"type":"GET_AGENTS"}`, nil)
-			return strings.Contains(text, `"role":"dev"`)
+			stored := exec.Command("grep", "-rq", "researchers", filepath.Join(dir, "agent", "checkpoint")).Run() == nil
+			return stored && strings.Contains(text, `"role":"researchers"`)
 		}, time.Minute, 10*time.Millisecond)
 		agent.finish(t)
 		if len(ids) == 1 { // it would take the same port again

@@ -61,7 +61,7 @@ func (h hostile) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 	for range 4 {
 		go func() {
 			uuid := make([]byte, 16)
-			for start := time.Now(); time.Since(start) < 2*time.Second; {
+			for start := time.Now(); time.Since(start) < 2*time.Second || taken.Load() < 100 && time.Since(start) < time.Minute; {
 				_, _ = rand.Read(uuid)
 				answer := h.call(`{"type":"UPDATE","framework_id":{"value":%q},"executor_id":{"value":"bad"},"update":{"status":{"task_id":{"value":"bad"},
 					"state":"TASK_RUNNING","source":"SOURCE_EXECUTOR","uuid":%q,"message":%q}}}`, base64.StdEncoding.EncodeToString(uuid), line)
@@ -73,7 +73,8 @@ func (h hostile) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 	}
 	go func() {
 		answer := h.call(`{"type":"SUBSCRIBE","framework_id":{"value":%q},"executor_id":{"value":"good"},"subscribe":{}}`)
-		_ = os.WriteFile(filepath.Join(h.dir, "claimed"), []byte(answer), 0o600)
+		_ = os.WriteFile(filepath.Join(h.dir, "answer"), []byte(answer), 0o600)
+		_ = os.Rename(filepath.Join(h.dir, "answer"), filepath.Join(h.dir, "claimed"))
 	}()
 }
 

@@ -17,6 +17,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -70,9 +71,27 @@ func exitWith(err error) {
 type server struct {
 	*exec.Cmd
 	temp   string
-	errs   bytes.Buffer
+	errs   sharedBuffer
 	master string
 	agents [][2]string // id and URL
+}
+
+// sharedBuffer can be read while a process writes to it.
+type sharedBuffer struct {
+	mu   sync.Mutex
+	text bytes.Buffer
+}
+
+func (b *sharedBuffer) Write(p []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.Write(p)
+}
+
+func (b *sharedBuffer) String() string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.String()
 }
 
 // startProffer starts a command in a process of its own, and gives the lines that it prints.

@@ -59,6 +59,7 @@ func TestManualOfOperators(t *testing.T) {
 			return answer.StatusCode == http.StatusOK
 		}, time.Minute, 10*time.Millisecond)
 	}
-	require.Contains(t, agent.finish(t), "draining")
+	require.Eventually(t, func() bool { return strings.Contains(agent.errs.String(), "draining") }, time.Minute, 10*time.Millisecond)
+	agent.finish(t)
 	master.finish(t)
 }

@@ -115,7 +115,8 @@ func TestLastingParentDies(t *testing.T) {
 	require.Eventually(t, func() bool {
 		text, _ := os.ReadFile(filepath.Join(dir, "pids"))
 		_, err := fmt.Sscan(string(text), &pid, &parent)
-		return err == nil
+		_, unrecorded := os.Stat(filepath.Join(lasting(dir).Dir, "state")) // the parent writes it just after the command's start
+		return err == nil && unrecorded == nil
 	}, 10*time.Second, time.Millisecond)
 	p.Leave()
 	require.NoError(t, syscall.Kill(parent, syscall.SIGKILL))

@@ -60,8 +60,8 @@ func hoarding(t *testing.T, start startFunc) (c *offertest.Cluster, h *hoarder, 
 	c, h = start(t, offertest.WithAgents(1, "cpus:4;mem:1024")), &hoarder{}
 	i := web()
 	i.FailoverTimeout, i.Capabilities.ReservationRefinement = time.Hour, true
-	d = c.SchedulerOf(framework.SchedulerConfig{Framework: i, ExplicitAck: true}, h)
 	h.todo = []msg.Operation{reserve("op-1", "cpus:1"), reserve("op-2", "cpus:9")}
+	d = c.SchedulerOf(framework.SchedulerConfig{Framework: i, ExplicitAck: true}, h)
 	return c, h, d
 }
 

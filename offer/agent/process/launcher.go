@@ -49,6 +49,7 @@ type Launcher struct {
 	functions *host.FunctionLauncher // Options.Executors
 	lasting   *Lasting               // nil: all executors end with this program
 	live      sync.WaitGroup
+	closing   sync.Mutex // one Close at a time: a second one must not wait for live while the first adds to it
 
 	mu       sync.Mutex
 	runs     map[msg.ContainerID]*executor // starting or running
@@ -174,6 +175,8 @@ func (l *Launcher) Stop(c msg.ContainerID) {
 
 // Close ends all executors and their processes at once, and waits for them.
 func (l *Launcher) Close() error {
+	l.closing.Lock()
+	defer l.closing.Unlock()
 	err := errors.Join(l.builtin.Close(), l.functions.Close())
 	l.mu.Lock()
 	for _, p := range l.programs {

@@ -101,6 +101,9 @@ func TestEveryCheckFailsABrokenTransport(t *testing.T) {
 			t.Run(name+"/"+strings.ReplaceAll(string(f), " ", "-"), func(t *testing.T) {
 				h := transporttest.Harness{Quiet: 10 * time.Millisecond, Patience: 300 * time.Millisecond, Fill: 20_000,
 					Open: func() transport.Transport { return newBroken(f) }}
+				if name == "OpenContext" { // another goroutine closes the port, and may be late
+					h.Quiet, h.Patience = 300*time.Millisecond, time.Second
+				}
 				require.NotEmpty(t, record(c, h), "the check lets a transport pass that breaks: %s", c.Promise)
 			})
 		}
@@ -119,7 +122,8 @@ func TestABrokenPromiseIsSaidOnce(t *testing.T) {
 	require.Equal(t, []string{"message 0 arrived twice (and 299 more like it)"}, said)
 
 	h.Open = func() transport.Transport { return newBroken("re-entry") }
-	require.Len(t, record(checkNamed(t, "Order"), h), 1)
+	all := strings.Join(record(checkNamed(t, "Order"), h), "\n") // with this fault, calls may also overlap
+	require.Equal(t, 1, strings.Count(all, "on the sender's stack"), all)
 }
 
 // Without a fault, the wrapper keeps all promises. So the checks above find the fault and not the wrapper.

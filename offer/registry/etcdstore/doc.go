@@ -27,8 +27,10 @@
 //
 // The leader key is bound to a lease of 10 s (WithLease), which the leader renews every 2 s. A leader that shuts down revokes the lease,
 // and the next leader is elected within 2 s. If a leader crashes, the cluster has no leader until the lease expires. This takes 8 to 11
-// s, or up to 13 s if the leader of etcd crashed too. Tasks keep running meanwhile. A leader whose machine pauses for 8 s or more may
-// lose its lead. A shorter lease makes failover faster, but it also expires after shorter pauses of machines, networks and disks.
+// s, or up to 13 s if the leader of etcd crashed too. Tasks keep running meanwhile.
+//
+// A leader that cannot renew its lease stops leading 1 s before the lease expires. So a pause of 7 s or more may end its lead. A shorter
+// lease makes failover faster, but it also expires after shorter pauses of machines, networks and disks.
 //
 // etcd keeps all former values until it compacts its history. Start it with --auto-compaction-retention=1h, or its disk quota runs
 // out.

@@ -148,7 +148,9 @@ func (s *Store) hold(standing context.Context, l *lead, c transport.Candidate) e
 // renew renews the lease while the lead lasts, and returns the reason when it cannot. A renewal counts from the time when it was sent,
 // because etcd may count from that time.
 func (s *Store) renew(l *lead) error {
-	for ends, wait := l.sent.Add(l.ttl), l.ttl/renewals; ; {
+	// The last tenth is not used: the master needs time to stop, and the clock of etcd may run faster.
+	safe := l.ttl - l.ttl/10
+	for ends, wait := l.sent.Add(safe), l.ttl/renewals; ; {
 		sleep(l.lasts, min(wait, time.Until(ends)))
 		sent := time.Now()
 		switch {
@@ -162,7 +164,7 @@ func (s *Store) renew(l *lead) error {
 		cancel()
 		switch {
 		case err == nil:
-			ends, wait = sent.Add(l.ttl), l.ttl/renewals
+			ends, wait = sent.Add(safe), l.ttl/renewals
 		case errors.Is(err, rpctypes.ErrLeaseNotFound):
 			return errTaken
 		default:

@@ -114,6 +114,7 @@ func TestLargeCommitsAreWhole(t *testing.T) {
 
 // Every second transaction is not answered, whether it reached etcd or not. Commits are made all the same, and each once.
 func TestLostAnswers(t *testing.T) {
+	t.Parallel()
 	for _, reached := range []bool{false, true} {
 		c := client(t)
 		c.KV = &faulty{KV: c.KV, fault: func(n int) (error, bool) { return map[bool]error{true: rpctypes.ErrGRPCTimeout}[n%2 == 1], reached }}
@@ -131,26 +132,38 @@ func TestLostAnswers(t *testing.T) {
 	}
 }
 
-// heard is a candidate that tells what it hears. Its Lost returns when the cause was received.
+// receive waits for a value, for a minute at most.
+func receive[T any](t *testing.T, from <-chan T) (value T) {
+	t.Helper()
+	select {
+	case value = <-from:
+	case <-time.After(time.Minute):
+		t.Fatal("nothing came within a minute")
+	}
+	return value
+}
+
+// heard is a candidate that tells what it hears. Its Lost returns only when the test ends, so its Store does not revoke the lease.
 type heard struct {
 	elected chan struct{}
 	lost    chan error
+	testEnd <-chan struct{}
 }
 
 func (h heard) Elected() { close(h.elected) }
 
 func (h heard) Lost(cause error) {
 	h.lost <- cause
-	h.lost <- cause
+	<-h.testEnd
 }
 
 // lead makes a Store whose master leads.
 func lead(t *testing.T, c *clientv3.Client, keys string, self msg.Node, opts ...etcdstore.Option) (*etcdstore.Store, heard) {
-	s, h := etcdstore.New(c, keys, append(opts, etcdstore.WithLease(2*time.Second))...), heard{make(chan struct{}), make(chan error)}
+	s, h := etcdstore.New(c, keys, opts...), heard{make(chan struct{}), make(chan error, 1), t.Context().Done()}
 	t.Cleanup(func() { s.Close() })
 	_, err := s.Contend(t.Context(), self, h)
 	require.NoError(t, err)
-	<-h.elected
+	receive(t, h.elected)
 	return s, h
 }
 
@@ -167,8 +180,7 @@ func TestFormerLeaderIsFenced(t *testing.T) {
 	_, err = s.Commit(t.Context(), at, numbered(1, "late"))
 	require.ErrorIs(t, err, registry.ErrStale)
 	require.ErrorContains(t, err, "has lost its lease")
-	require.ErrorContains(t, <-h.lost, "the leader key was deleted")
-	<-h.lost
+	require.ErrorContains(t, receive(t, h.lost), "the leader key was deleted")
 	_, value := holds(t, s, 1)
 	require.Equal(t, "a", value)
 }
@@ -183,17 +195,17 @@ func (deaf) KeepAliveOnce(ctx context.Context, _ clientv3.LeaseID) (*clientv3.Le
 
 // A leader that cannot renew its lease gives up before the lease ends: there are never two.
 func TestLeaderThatIsCutOffStopsInTime(t *testing.T) {
+	t.Parallel()
 	c, keys := client(t), prefix()
 	cut := client(t)
 	cut.Lease = deaf{cut.Lease}
 	_, h := lead(t, cut, keys, "a:1")
 	began := time.Now()
-	require.ErrorContains(t, <-h.lost, "the lease could not be renewed in time")
-	require.Greater(t, time.Since(began), time.Second)
+	require.ErrorContains(t, receive(t, h.lost), "the lease could not be renewed in time")
+	require.Greater(t, time.Since(began), etcdstore.DefaultLease/2)
 	key, err := c.Get(t.Context(), keys+"/leader")
 	require.NoError(t, err)
 	require.EqualValues(t, 1, key.Count, "the lease ended first")
-	<-h.lost
 	lead(t, c, keys, "b:1")
 }
 
@@ -207,14 +219,14 @@ func TestAnnounceWhenReady(t *testing.T) {
 		defer other.Close()
 		_, err := other.Detect(t.Context(), "agent-1", func(leader msg.Node) { leaders <- leader })
 		require.NoError(t, err)
-		require.Empty(t, <-leaders)
+		require.Empty(t, receive(t, leaders))
 		at, err := s.Commit(t.Context(), 0, numbered(keys, "a"))
 		require.NoError(t, err)
-		require.Equal(t, msg.Node("a:1"), <-leaders)
+		require.Equal(t, msg.Node("a:1"), receive(t, leaders))
 		_, err = s.Commit(t.Context(), at, nil)
 		require.NoError(t, err)
 		require.NoError(t, s.Close())
-		require.Empty(t, <-leaders)
+		require.Empty(t, receive(t, leaders))
 	}
 }
 
@@ -224,7 +236,7 @@ func TestOpen(t *testing.T) {
 	require.NoError(t, err)
 	holds(t, s, 0)
 	require.NoError(t, s.Close())
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 	defer cancel()
 	_, err = etcdstore.Open(ctx, clientv3.Config{Endpoints: []string{"127.0.0.1:1"}}, prefix())
 	require.ErrorIs(t, err, context.DeadlineExceeded)

@@ -16,7 +16,7 @@ import (
 	"github.com/proffer-go/proffer/transport"
 )
 
-// DefaultLease is how long a master stays the leader after it last renewed its lease.
+// DefaultLease is how long other masters wait after the leader last renewed its lease.
 const DefaultLease = 10 * time.Second
 
 // Store is a registry in etcd, and the election of its master. See the package comment. Load and Commit are for one caller at a time;

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -39,7 +40,7 @@ func withMember(f func() int) (int, error) {
 	defer os.RemoveAll(dir)
 	cfg := embed.NewConfig()
 	cfg.Dir, cfg.LogLevel, cfg.UnsafeNoFsync = dir, "error", true
-	cfg.TickMs, cfg.ElectionMs = 50, 500 // allows leases of 1 s
+	cfg.TickMs, cfg.ElectionMs = 50, 500 // for a quick start
 	free := url.URL{Scheme: "http", Host: "127.0.0.1:0"}
 	cfg.ListenPeerUrls, cfg.ListenClientUrls = []url.URL{free}, []url.URL{free}
 	if member, err = embed.StartEtcd(cfg); err != nil {
@@ -84,15 +85,20 @@ func TestStoreKeepsEveryPromise(t *testing.T) {
 
 // docs/failures.md §7
 func TestElectionKeepsEveryPromise(t *testing.T) {
+	t.Parallel()
 	c := client(t)
+	const lease = 5 * time.Second // a busy machine may let a shorter one expire
+	var checks sync.WaitGroup     // they mostly wait, so all run at once
 	for _, check := range transporttest.ElectionChecks() {
-		t.Run(check.Name, func(t *testing.T) {
-			t.Parallel()
-			check.Run(t, transporttest.Elections{Quiet: 1500 * time.Millisecond, Patience: time.Minute, Open: func() transporttest.Election {
-				s := etcdstore.New(c, prefix(), etcdstore.WithLease(time.Second))
-				t.Cleanup(func() { s.Close() })
-				return s
-			}})
+		checks.Go(func() {
+			t.Run(check.Name, func(t *testing.T) {
+				check.Run(t, transporttest.Elections{Quiet: lease + time.Second, Patience: time.Minute, Open: func() transporttest.Election {
+					s := etcdstore.New(c, prefix(), etcdstore.WithLease(lease))
+					t.Cleanup(func() { s.Close() })
+					return s
+				}})
+			})
 		})
 	}
+	checks.Wait()
 }

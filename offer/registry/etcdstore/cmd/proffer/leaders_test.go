@@ -144,7 +144,12 @@ func TestLeadersDie(t *testing.T) {
 		freed := m.awaitFreedLead(t, other)
 		killed := time.Now()
 		m.programs[leader].kill()
-		ended := <-freed
+		var ended time.Time
+		select {
+		case ended = <-freed:
+		case <-time.After(time.Minute):
+			t.Fatalf("the lease of master %d did not end:\n%s", leader, m.programs[other].log)
+		}
 		s.await(t, "a new offer", func() bool { return s.offered.After(ended) })
 		leases, offers = append(leases, ended.Sub(killed)), append(offers, time.Since(ended))
 		t.Logf("loss %d: the lease ended after %v, and the first offer came %v later", n+1, leases[n].Round(time.Millisecond), offers[n].Round(time.Millisecond))

@@ -110,7 +110,7 @@ func (server) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 //
 // docs/failures.md §1
 func TestLeadersDie(t *testing.T) {
-	m := startMasters(t, false)
+	m := startMasters(t, false, "--etcd-lease", "2")
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -138,17 +138,17 @@ func TestLeadersDie(t *testing.T) {
 	var leases, offers []time.Duration
 	losses := long.OrMore(t, 50, 5)
 	for n := range losses {
-		leader := m.leader(t, n%3)
-		other := (leader + 1) % 3
-		m.leader(t, other) // it is a member of etcd again
-		freed := m.awaitFreedLead(t, other)
+		for i := range m.programs {
+			m.leader(t, i) // it is a member of etcd again
+		}
+		leader, freed := m.watchLeader(t)
 		killed := time.Now()
 		m.programs[leader].kill()
 		var ended time.Time
 		select {
 		case ended = <-freed:
 		case <-time.After(time.Minute):
-			t.Fatalf("the lease of master %d did not end:\n%s", leader, m.programs[other].log)
+			t.Fatalf("the lease of master %d did not end", leader)
 		}
 		s.await(t, "a new offer", func() bool { return s.offered.After(ended) })
 		leases, offers = append(leases, ended.Sub(killed)), append(offers, time.Since(ended))
@@ -168,12 +168,21 @@ func TestLeadersDie(t *testing.T) {
 	}
 }
 
-// awaitFreedLead tells when nobody holds the leader key any more, as master i sees it.
-func (m *masters) awaitFreedLead(t *testing.T, i int) <-chan time.Time {
-	c := m.client(t, i)
+// watchLeader returns the leader, and a channel that tells when its lease has ended.
+func (m *masters) watchLeader(t *testing.T) (int, <-chan time.Time) {
+	const key = defaultPrefix + "/leader"
+	first := m.client(t, 0)
+	defer first.Close()
+	var now *clientv3.GetResponse
+	require.Eventually(t, func() bool { // on a busy machine the lead may change without a kill
+		var err error
+		now, err = first.Get(t.Context(), key)
+		return err == nil && len(now.Kvs) == 1 && len(now.Kvs[0].Value) > 0
+	}, time.Minute, 10*time.Millisecond, "nobody leads")
+	leader := slices.Index(m.addresses, string(now.Kvs[0].Value))
+	c := m.client(t, (leader+1)%3)
 	freed := make(chan time.Time, 1)
-	changes := c.Watch(t.Context(), defaultPrefix+"/leader", clientv3.WithCreatedNotify())
-	<-changes
+	changes := c.Watch(t.Context(), key, clientv3.WithRev(now.Header.Revision+1))
 	go func() {
 		defer c.Close()
 		for r := range changes {
@@ -185,7 +194,7 @@ func (m *masters) awaitFreedLead(t *testing.T, i int) <-chan time.Time {
 			}
 		}
 	}()
-	return freed
+	return leader, freed
 }
 
 // reconcile asks for the states of tasks until all are known. Nobody answers for an agent that is not back yet, so it asks again.

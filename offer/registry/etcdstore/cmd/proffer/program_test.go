@@ -80,7 +80,7 @@ func (p *program) await(t testing.TB, text string) {
 		select {
 		case err := <-p.ended:
 			p.ended <- err
-			t.Fatalf("%s ended (%v) before it wrote %q:\n%s", p.Args[1:], err, text, p.log)
+			require.Contains(t, p.log.String(), text, "%s ended: %v", p.Args[1:], err)
 		default:
 		}
 		if time.Now().After(late) {
@@ -111,9 +111,7 @@ type masters struct {
 	programs  []*program
 }
 
-const lease = 2 * time.Second
-
-func startMasters(t *testing.T, tls bool) *masters {
+func startMasters(t *testing.T, tls bool, flags ...string) *masters {
 	// A socket's path must be short.
 	dir, err := os.MkdirTemp("", "proffer-")
 	require.NoError(t, err)
@@ -126,6 +124,7 @@ func startMasters(t *testing.T, tls bool) *masters {
 		scheme = "https"
 		_, m.flags = certificates(t, filepath.Join(dir, "tls"))
 	}
+	m.flags = append(m.flags, flags...)
 	m.cluster = fmt.Sprintf("m0=%[1]s://%[2]s,m1=%[1]s://%[3]s,m2=%[1]s://%[4]s", scheme, peers[0], peers[1], peers[2])
 	for i := range m.programs {
 		m.start(t, i)
@@ -136,7 +135,7 @@ func startMasters(t *testing.T, tls bool) *masters {
 func (m *masters) start(t testing.TB, i int) {
 	name := fmt.Sprint("m", i)
 	m.programs[i] = start(t, append(m.flags, "--registry", "etcd:"+filepath.Join(m.dir, name), "--etcd-member", name, "--etcd-cluster", m.cluster,
-		"--listen", m.addresses[i], "--etcd-lease", fmt.Sprint(lease.Seconds()))...)
+		"--listen", m.addresses[i])...)
 }
 
 // nodes are the masters as agents and schedulers name them.

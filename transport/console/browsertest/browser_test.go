@@ -23,8 +23,9 @@ func open(t *testing.T, width int) context.Context {
 	if err != nil {
 		t.Skip("no program chromium on PATH; on Debian: apt-get install chromium")
 	}
+	// The driver makes a new profile and removes it. t.TempDir would fail if a child of Chromium still writes there.
 	opts := []chromedp.ExecAllocatorOption{
-		chromedp.ExecPath(path), chromedp.UserDataDir(t.TempDir()), chromedp.NoFirstRun, chromedp.Headless, chromedp.DisableGPU, chromedp.WindowSize(width, 1000),
+		chromedp.ExecPath(path), chromedp.NoFirstRun, chromedp.Headless, chromedp.DisableGPU, chromedp.WindowSize(width, 1000),
 	}
 	for _, flag := range []string{"disable-quic", "disable-background-networking", "disable-component-update", "disable-sync"} {
 		opts = append(opts, chromedp.Flag(flag, true))

@@ -87,6 +87,7 @@ func TestLostConnection(t *testing.T) {
 	shows(t, ctx, "No agent has registered yet")
 	require.NoError(t, first.Process.Signal(syscall.SIGTERM))
 	shows(t, ctx, "Connection lost")
+	require.NoError(t, first.Wait()) // until then it holds the registry
 	proffer(t, "master", "--registry", registry, "--listen", url[len("http://"):])
 	shows(t, ctx, "Live")
 }

@@ -85,7 +85,7 @@ func TestLastingFailsToStart(t *testing.T) {
 func TestLastingIsNotForEver(t *testing.T) {
 	dir := t.TempDir()
 	l := lasting(dir)
-	l.Patience, l.Grace = 50*time.Millisecond, 50*time.Millisecond
+	l.Patience, l.Grace = 50*time.Millisecond, 2*time.Second
 	p, err := reaper.StartLasting(shell(dir, "trap 'echo > asked' TERM; echo $$ > new; mv new pid; while true; do sleep 0.01; done"), l, nil, nil)
 	require.NoError(t, err)
 	var pid int

@@ -225,7 +225,7 @@ func TestExecutorDoesNotSubscribe(t *testing.T) {
 // docs/failures.md §8: an executor that was told to end has its grace period, then it is killed.
 func TestExecutorLingers(t *testing.T) {
 	c := newPrograms(t, mesosv1.Access{}, agent.Timeouts{})
-	c.launch(msg.ExecutorInfo{ID: "e", Command: idle, ShutdownGrace: 100 * time.Millisecond}, "")
+	c.launch(msg.ExecutorInfo{ID: "e", Command: idle, ShutdownGrace: 2 * time.Second}, "")
 	events := c.subscribe("")
 	require.NoError(t, c.scheduler.Call(t.Context(), msg.ShutdownExecutor{Executor: msg.ExecutorRef{Agent: c.offer.Agent, Executor: "e"}}))
 	for kind := ""; kind != "SHUTDOWN"; {

@@ -86,7 +86,7 @@ func TestOperatorEvents(t *testing.T) {
 func TestOperatorMustKeepUp(t *testing.T) {
 	large := msg.FrameworkInfo{ID: "f", Name: strings.Repeat("x", 1<<20), User: "u"}
 	ended := make(chan error, 1)
-	c := newCluster(t, "cpus:1", mesosv1.Options{WriteTimeout: 50 * time.Millisecond,
+	c := newCluster(t, "cpus:1", mesosv1.Options{WriteTimeout: time.Second,
 		Follow: func(_ context.Context, _ string, _ int, first func(master.EventsResult) error, next func(master.Event) error) error {
 			err := first(master.EventsResult{HeartbeatInterval: time.Second})
 			for err == nil {

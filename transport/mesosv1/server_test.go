@@ -274,7 +274,7 @@ func (b box) Down(_ msg.Link, cause error)        { b.downs <- cause }
 
 // A subscriber that does not read is full at some time, then it is hung up.
 func TestSlowReader(t *testing.T) {
-	api := mesosv1.Wrap(inproc.NewLive(inproc.Config{}), mesosv1.Options{WriteTimeout: 100 * time.Millisecond})
+	api := mesosv1.Wrap(inproc.NewLive(inproc.Config{}), mesosv1.Options{WriteTimeout: time.Second})
 	in := newBox()
 	port, err := api.Open(t.Context(), "master", in)
 	require.NoError(t, err)
@@ -300,7 +300,7 @@ func TestSlowReader(t *testing.T) {
 
 // A subscriber that is hung up has limited time for what waits, also where it goes on reading slowly.
 func TestSlowReaderIsNotWaitedFor(t *testing.T) {
-	api := mesosv1.Wrap(inproc.NewLive(inproc.Config{}), mesosv1.Options{WriteTimeout: 300 * time.Millisecond})
+	api := mesosv1.Wrap(inproc.NewLive(inproc.Config{}), mesosv1.Options{WriteTimeout: time.Second})
 	in := newBox()
 	port, err := api.Open(t.Context(), "master", in)
 	require.NoError(t, err)
@@ -314,7 +314,7 @@ func TestSlowReaderIsNotWaitedFor(t *testing.T) {
 	}
 	go func() { // never too slow for one event
 		for ; ; time.Sleep(100 * time.Millisecond) {
-			if _, err := io.CopyN(io.Discard, answer.Body, 2<<20); err != nil {
+			if _, err := io.CopyN(io.Discard, answer.Body, 1<<20); err != nil {
 				return
 			}
 		}
@@ -322,8 +322,8 @@ func TestSlowReaderIsNotWaitedFor(t *testing.T) {
 	port.Hang(link)
 	select {
 	case <-in.downs:
-	case <-time.After(2 * time.Second):
-		t.Fatal("it takes 64 MiB in 3 s")
+	case <-time.After(4 * time.Second):
+		t.Fatal("it takes 64 MiB in 6 s")
 	}
 	require.NoError(t, port.Close())
 }

@@ -113,7 +113,7 @@ func TestEveryCheckFailsABrokenTransport(t *testing.T) {
 // If a transport delivers every message twice, the check reports this once.
 // docs/design.md §5
 func TestABrokenPromiseIsSaidOnce(t *testing.T) {
-	h := transporttest.Harness{Quiet: 5 * time.Millisecond, Patience: time.Second, Fill: 20_000,
+	h := transporttest.Harness{Quiet: 5 * time.Millisecond, Fill: 20_000,
 		Open: func() transport.Transport { return newBroken("all doubled") }}
 	var said []string
 	for _, c := range transporttest.Checks() {

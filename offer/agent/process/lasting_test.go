@@ -133,7 +133,7 @@ func TestAdoptAgain(t *testing.T) {
 // An executor whose agent does not come back ends by itself.
 func TestNobodyAdopts(t *testing.T) {
 	r := newRuns(t)
-	sandbox := r.start("c", "trap 'echo > asked' TERM; while true; do sleep 0.01; done", func(s *agent.Start) { s.RecoveryTimeout, s.ShutdownGrace = 50*time.Millisecond, 50*time.Millisecond })
+	sandbox := r.start("c", "trap 'echo > asked' TERM; while true; do sleep 0.01; done", func(s *agent.Start) { s.RecoveryTimeout, s.ShutdownGrace = time.Second, 2*time.Second })
 	r.end()
 	require.Eventually(t, func() bool {
 		text, _ := os.ReadFile(filepath.Join(r.state("c"), "state"))

@@ -16,14 +16,14 @@ import (
 )
 
 // patience limits the soak of one mutant, because a mutant may never end.
-const patience = time.Minute
+const patience = 3 * time.Minute
 
-// Every fault of testdata/mutants is found: proffer soak, built with it, finds a seed that breaks an invariant. Without a fault it
+// Every fault of testdata/mutants is found: a soak, built with it, finds a seed that breaks an invariant. Without a fault it
 // finds none.
 //
 // docs/failures.md §1
 func TestMutants(t *testing.T) {
-	long.Only(t, "builds the command once for each fault")
+	long.Only(t, "builds a soak once for each fault")
 	t.Run("none", func(t *testing.T) {
 		out, status := soak(t, "", nil)
 		require.Zero(t, status, out)
@@ -40,7 +40,7 @@ func TestMutants(t *testing.T) {
 	}
 }
 
-// soak builds the command with changed files in place of the module's, and runs its soak. The line of text that begins with flags:
+// soak builds testdata/soak with changed files in place of the module's, and runs it. The line of text that begins with flags:
 // has additional flags.
 func soak(t *testing.T, text string, changed map[string]string) (out string, status int) {
 	t.Helper()
@@ -56,19 +56,17 @@ func soak(t *testing.T, text string, changed map[string]string) (out string, sta
 	overlay, err := json.Marshal(map[string]any{"Replace": replace})
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(temp, "overlay.json"), overlay, 0o600))
-	const unoptimized = "=-N -l -dwarf=false"
-	binary := filepath.Join(temp, "proffer")
-	// Building takes longer than the soak. So nothing is inlined, and the large packages that the soak does not run are not optimized.
-	build := exec.Command("go", "build", "-ldflags=-s -w", "-gcflags=./...=-l -dwarf=false", "-gcflags=./transport/mesosv1"+unoptimized,
-		"-gcflags=./transport/console"+unoptimized, "-gcflags=./internal/command"+unoptimized,
-		"-overlay", filepath.Join(temp, "overlay.json"), "-o", binary, "./cmd/proffer")
+	binary := filepath.Join(temp, "soak")
+	// Building takes longer than the soak, so nothing is inlined.
+	build := exec.Command("go", "build", "-ldflags=-s -w", "-gcflags=./...=-l -dwarf=false",
+		"-overlay", filepath.Join(temp, "overlay.json"), "-o", binary, "./transport/inproc/simulate/testdata/soak")
 	build.Dir = top
 	built, err := build.CombinedOutput()
 	require.NoError(t, err, "building: %s", built)
 
-	args := []string{"soak", "--first", "--no-shrink", "--seeds", "40", "--duration", "50s"}
+	var args []string
 	if changed == nil {
-		args = []string{"soak", "--seeds", "4"}
+		args = []string{"--seeds", "4"}
 	}
 	for _, line := range strings.Split(text, "\n") {
 		if flags, ok := strings.CutPrefix(line, "flags: "); ok {

@@ -40,9 +40,34 @@ func TestMutants(t *testing.T) {
 	}
 }
 
+// The real command reports a fault too, and ends with status 1.
+//
+// docs/failures.md §1
+func TestCommandReportsAMutant(t *testing.T) {
+	long.Only(t, "builds the command with a fault")
+	_, changed := mutate(t, "testdata/mutants/ack-dropped-by-driver.patch")
+	out, status := buildAndRun(t, "./cmd/proffer", changed, "soak", "--first", "--no-shrink", "--seeds", "40")
+	require.Equal(t, 1, status, out)
+	require.Contains(t, out, "invariant \"")
+}
+
 // soak builds testdata/soak with changed files in place of the module's, and runs it. The line of text that begins with flags:
 // has additional flags.
 func soak(t *testing.T, text string, changed map[string]string) (out string, status int) {
+	t.Helper()
+	var args []string
+	if changed == nil {
+		args = []string{"--seeds", "4"}
+	}
+	for _, line := range strings.Split(text, "\n") {
+		if flags, ok := strings.CutPrefix(line, "flags: "); ok {
+			args = append(args, strings.Fields(flags)...)
+		}
+	}
+	return buildAndRun(t, "./transport/inproc/simulate/testdata/soak", changed, args...)
+}
+
+func buildAndRun(t *testing.T, program string, changed map[string]string, args ...string) (out string, status int) {
 	t.Helper()
 	temp := t.TempDir()
 	top, err := filepath.Abs(root)
@@ -59,20 +84,11 @@ func soak(t *testing.T, text string, changed map[string]string) (out string, sta
 	binary := filepath.Join(temp, "soak")
 	// Building takes longer than the soak, so nothing is inlined.
 	build := exec.Command("go", "build", "-ldflags=-s -w", "-gcflags=./...=-l -dwarf=false",
-		"-overlay", filepath.Join(temp, "overlay.json"), "-o", binary, "./transport/inproc/simulate/testdata/soak")
+		"-overlay", filepath.Join(temp, "overlay.json"), "-o", binary, program)
 	build.Dir = top
 	built, err := build.CombinedOutput()
 	require.NoError(t, err, "building: %s", built)
 
-	var args []string
-	if changed == nil {
-		args = []string{"--seeds", "4"}
-	}
-	for _, line := range strings.Split(text, "\n") {
-		if flags, ok := strings.CutPrefix(line, "flags: "); ok {
-			args = append(args, strings.Fields(flags)...)
-		}
-	}
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	run := exec.CommandContext(ctx, binary, args...)

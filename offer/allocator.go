@@ -27,6 +27,10 @@ type Config struct {
 	NewOrderer func(seed uint64, flat bool) drf.Orderer
 
 	PieceOrder Order // in which pieces of an agent are taken if only a part is offered
+
+	// Revision brings back the faults of an earlier revision of this library, so that its recordings replay (docs/design.md §7).
+	// Package replay sets it. Leave it at 0, which has all corrections.
+	Revision int
 }
 
 // Allocator decides which framework is offered which resources. The package comment says how to use it.

@@ -66,7 +66,8 @@ type (
 	headerForm struct {
 		Node       msg.Node       `json:"node"`
 		Machine    string         `json:"machine"`
-		Digest     int            `json:"digest,omitempty"` // the form of digests; 0 means 1
+		Digest     int            `json:"digest,omitempty"`   // the form of digests; 0 means 1
+		Revision   int            `json:"revision,omitempty"` // of the machines that recorded the tape; 0 means 1
 		Policy     string         `json:"policy,omitempty"`
 		Orderer    string         `json:"orderer,omitempty"`
 		Authorizer string         `json:"authorizer,omitempty"`
@@ -116,7 +117,8 @@ func marshalHeader(h Header) ([]byte, error) {
 	if h.configurations() != 1 {
 		return nil, fmt.Errorf("%w: a header must have exactly one configuration; this one has %d", ErrUnrecordable, h.configurations())
 	}
-	f := headerForm{Node: h.Node, Machine: h.Machine(), Digest: digestForm, Policy: h.Policy, Orderer: h.Orderer, Authorizer: h.Authorizer}
+	f := headerForm{Node: h.Node, Machine: h.Machine(), Digest: digestForm, Revision: revision,
+		Policy: h.Policy, Orderer: h.Orderer, Authorizer: h.Authorizer}
 	var err error
 	switch {
 	case h.Master != nil:
@@ -200,7 +202,7 @@ func unmarshalHeader(text []byte) (h Header, digest int, err error) {
 	if h.Machine() != f.Machine || h.Machine() == "" {
 		return h, 0, fmt.Errorf("%w: header: the configuration is of %q and the machine is %.40q", ErrTape, h.Machine(), f.Machine)
 	}
-	return h, max(1, f.Digest), nil
+	return h, max(1, f.Digest), h.keepRevision(max(1, f.Revision))
 }
 
 func (f *masterForm) config() *master.Config {

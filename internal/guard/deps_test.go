@@ -75,7 +75,7 @@ var table = map[string]rule{
 	"transport/host":              {own: slices.Concat(upToMsg, machines, []string{"offer/registry", "offer/replay", "transport", "internal/durations"}), why: "goroutines under the machines"},
 	"transport/inproc":            {own: upToHost, why: "the reference transport also runs hosts by hand"},
 	"transport/inproc/simulate":   {own: slices.Concat(upToHost, []string{"transport/inproc"}), why: "runs whole clusters from a seed; a command and tests call it, so no test libraries"},
-	"transport/mesosv1":           {own: append(slices.Clone(upToHost), "transport/prometheus"), extern: []string{"google.golang.org/protobuf"}, why: "the HTTP API of Mesos over any transport; its messages have a form in protobuf"},
+	"transport/mesosv1":           {own: append(slices.Clone(upToHost), "transport/prometheus", "transport/mesosv1/internal/wire"), why: "the HTTP API of Mesos over any transport"},
 	"transport/console":           {own: append(slices.Clone(upToHost), "transport/mesosv1"), why: "the page of a cluster; its master serves it beside the HTTP API, which tells who asks"},
 	"transport/httplink":          {own: append(slices.Clone(upToMsg), "transport"), why: "links between machines; it carries messages and knows no machine"},
 	"transport/transporttest":     {own: append(slices.Clone(upToMsg), "transport"), extern: testModules, why: "tests any transport"},
@@ -94,6 +94,9 @@ var table = map[string]rule{
 	"detect":                      {own: []string{"internal/cgroup", "internal/usertext", "role", "resource"}, extern: []string{"github.com/klauspost/cpuid/v2", "golang.org/x/sys"}, why: "reads the host, models nothing"},
 	"cmd/proffer":                 {own: []string{"internal/command"}, why: "the program"},
 	"internal/command":            {own: slices.Concat(upToHost, []string{"offer/master/acl", "offer/scenario", "offer/queue", "offer/queue/workload", "offer/registry/filestore", "offer/agent/dirstore", "offer/agent/process", "transport/httplink", "transport/inproc", "transport/inproc/simulate", "transport/console", "transport/mesosv1", "detect"}), why: "thin over all of it"},
+
+	"transport/mesosv1/internal/wire":        {own: append(slices.Clone(upToMsg), "offer/master"), extern: []string{"google.golang.org/protobuf"}, why: "the messages of the API in JSON and protobuf; knows no HTTP"},
+	"transport/mesosv1/internal/sessiontest": {extern: testModules, why: "reads the worked examples; only tests import it"},
 
 	"transport/mesosv1/example/scheduler": {own: append(slices.Clone(upToHost), "transport/mesosv1"), why: "a framework to begin with"},
 	"transport/mesosv1/example/executor":  {own: append(slices.Clone(upToMsg), "offer/framework", "transport/mesosv1"), why: "the same"},

@@ -13,6 +13,7 @@ import (
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/transport/host"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // AgentAPI serves an agent's POST /api/v1, GET /metrics/snapshot and GET /health, also under /slave(1) (docs/http.md §1). Protect it with
@@ -60,11 +61,11 @@ func (a AgentAPI) serve(w http.ResponseWriter, r *http.Request) {
 		answerError(w, refuse(agentStatus(err), "%v", err))
 		return
 	}
-	answer, err := encodeAs("agent.Response", nil, how, func(o *object) {
-		text(o, "type", &c.kind, must)
-		message(o, strings.ToLower(c.kind), must, fields)
+	answer, err := wire.EncodeAs("agent.Response", nil, how, func(o *wire.Object) {
+		wire.Text(o, "type", &c.kind, wire.Must)
+		wire.Message(o, strings.ToLower(c.kind), wire.Must, fields)
 	})
-	answerWith(w, r, how.content, answer, err)
+	answerWith(w, r, how.Content, answer, err)
 }
 
 func (a AgentAPI) serveMetrics(w http.ResponseWriter, r *http.Request) {
@@ -74,7 +75,7 @@ func (a AgentAPI) serveMetrics(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	document, err := metricsSnapshot(v.metrics())
-	answerWith(w, r, typeJSON, document, err)
+	answerWith(w, r, wire.JSON, document, err)
 }
 
 // agentCall is a call to an agent. Only calls about files have parameters.
@@ -85,63 +86,63 @@ type agentCall struct {
 
 func decodeAgentCall(content string, b []byte) (c agentCall, err error) {
 	c.length = MaxRead
-	err = decodeAs(content, "agent.Call", b, c.fields)
+	err = wire.DecodeAs(content, "agent.Call", b, c.fields)
 	return c, err
 }
 
-func (c *agentCall) fields(o *object) {
-	text(o, "type", &c.kind, must)
+func (c *agentCall) fields(o *wire.Object) {
+	wire.Text(o, "type", &c.kind, wire.Must)
 	switch c.kind {
 	case "GET_METRICS":
-		message(o, "get_metrics", must, func(*object) {}) // the timeout in it is ignored
+		wire.Message(o, "get_metrics", wire.Must, func(*wire.Object) {}) // the timeout in it is ignored
 	case "LIST_FILES":
-		message(o, "list_files", must, func(o *object) { text(o, "path", &c.path, must) })
+		wire.Message(o, "list_files", wire.Must, func(o *wire.Object) { wire.Text(o, "path", &c.path, wire.Must) })
 	case "READ_FILE":
-		message(o, "read_file", must, func(o *object) {
-			text(o, "path", &c.path, must)
-			number(o, "offset", &c.offset, must)
-			number(o, "length", &c.length, may)
+		wire.Message(o, "read_file", wire.Must, func(o *wire.Object) {
+			wire.Text(o, "path", &c.path, wire.Must)
+			wire.Number(o, "offset", &c.offset, wire.Must)
+			wire.Number(o, "length", &c.length, wire.May)
 		})
 	}
 }
 
 // answer carries out a call and returns a function that lists the fields of the answer.
-func (a AgentAPI) answer(ctx context.Context, c agentCall) (func(*object), error) {
+func (a AgentAPI) answer(ctx context.Context, c agentCall) (func(*wire.Object), error) {
 	switch c.kind {
 	case "GET_HEALTH":
 		healthy := true
-		return func(o *object) { flag(o, "healthy", &healthy) }, nil
+		return func(o *wire.Object) { wire.Flag(o, "healthy", &healthy) }, nil
 	case "GET_VERSION":
-		return func(o *object) { versionResult(o, &master.VersionResult{Version: a.Version}) }, nil
+		return func(o *wire.Object) { wire.VersionResult(o, &master.VersionResult{Version: a.Version}) }, nil
 	case "LIST_FILES":
 		files, err := a.listFiles(ctx, c.path)
-		return func(o *object) { list(o, "file_infos", &files, fileRow) }, err
+		return func(o *wire.Object) { wire.List(o, "file_infos", &files, fileRow) }, err
 	case "READ_FILE":
 		if err := a.mayRead(ctx, frameworkOf(c.path)); err != nil {
 			return nil, err
 		}
 		data, size, err := a.Files.ReadFile(c.path, c.offset, c.length)
-		return func(o *object) { fileData(o, &data, &size) }, err
+		return func(o *wire.Object) { fileData(o, &data, &size) }, err
 	}
 	read := agentReads[c.kind]
 	if read == nil || a.Do == nil {
 		return nil, fmt.Errorf("%w %.40q", errNoCall, c.kind)
 	}
 	v, err := a.view(ctx)
-	return func(o *object) { read(o, &v) }, err
+	return func(o *wire.Object) { read(o, &v) }, err
 }
 
-func fileRow(o *object, f *FileInfo) {
+func fileRow(o *wire.Object, f *FileInfo) {
 	mode, modified := unixMode(f.Mode), offer.Time(f.Modified.UnixNano())
-	text(o, "path", &f.Path, must)
-	number(o, "size", &f.Size, must)
-	timeInfo(o, "mtime", &modified, must)
-	number(o, "mode", &mode, must)
+	wire.Text(o, "path", &f.Path, wire.Must)
+	wire.Number(o, "size", &f.Size, wire.Must)
+	wire.TimeInfo(o, "mtime", &modified, wire.Must)
+	wire.Number(o, "mode", &mode, wire.Must)
 }
 
-func fileData(o *object, data *[]byte, size *int64) {
-	number(o, "size", size, must)
-	blob(o, "data", data, must)
+func fileData(o *wire.Object, data *[]byte, size *int64) {
+	wire.Number(o, "size", size, wire.Must)
+	wire.Blob(o, "data", data, wire.Must)
 }
 
 var (

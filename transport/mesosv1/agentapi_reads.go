@@ -11,6 +11,7 @@ import (
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // agentView is a snapshot of the parts of an agent that a caller may see.
@@ -24,19 +25,19 @@ type agentView struct {
 }
 
 // agentReads has a function for each call that reads an agent's state. It lists the fields of the answer (docs/http.md §1).
-var agentReads = map[string]func(*object, *agentView){
-	"GET_AGENT": func(o *object, v *agentView) {
-		message(o, "agent_info", may, func(o *object) { agentInfo(o, &v.info) })
+var agentReads = map[string]func(*wire.Object, *agentView){
+	"GET_AGENT": func(o *wire.Object, v *agentView) {
+		wire.Message(o, "agent_info", wire.May, func(o *wire.Object) { wire.AgentInfo(o, &v.info) })
 	},
-	"GET_FLAGS":      func(o *object, v *agentView) { list(o, "flags", new(v.flags()), flagRow) },
-	"GET_METRICS":    func(o *object, v *agentView) { list(o, "metrics", new(v.metrics()), metric) },
+	"GET_FLAGS":      func(o *wire.Object, v *agentView) { wire.List(o, "flags", new(v.flags()), wire.FlagRow) },
+	"GET_METRICS":    func(o *wire.Object, v *agentView) { wire.List(o, "metrics", new(v.metrics()), wire.Metric) },
 	"GET_FRAMEWORKS": agentFrameworks,
 	"GET_EXECUTORS":  agentExecutors,
 	"GET_TASKS":      agentTasks,
-	"GET_STATE": func(o *object, v *agentView) {
-		message(o, "get_tasks", may, func(o *object) { agentTasks(o, v) })
-		message(o, "get_executors", may, func(o *object) { agentExecutors(o, v) })
-		message(o, "get_frameworks", may, func(o *object) { agentFrameworks(o, v) })
+	"GET_STATE": func(o *wire.Object, v *agentView) {
+		wire.Message(o, "get_tasks", wire.May, func(o *wire.Object) { agentTasks(o, v) })
+		wire.Message(o, "get_executors", wire.May, func(o *wire.Object) { agentExecutors(o, v) })
+		wire.Message(o, "get_frameworks", wire.May, func(o *wire.Object) { agentFrameworks(o, v) })
 	},
 }
 
@@ -55,22 +56,22 @@ func (a AgentAPI) view(ctx context.Context) (v agentView, err error) {
 	return v, err
 }
 
-func agentFrameworks(o *object, v *agentView) {
-	list(o, "frameworks", &v.frameworks, func(o *object, f *msg.FrameworkInfo) {
-		message(o, "framework_info", must, func(o *object) { frameworkView(o, f) })
+func agentFrameworks(o *wire.Object, v *agentView) {
+	wire.List(o, "frameworks", &v.frameworks, func(o *wire.Object, f *msg.FrameworkInfo) {
+		wire.Message(o, "framework_info", wire.Must, func(o *wire.Object) { wire.FrameworkView(o, f) })
 	})
 }
 
-func agentExecutors(o *object, v *agentView) {
-	list(o, "executors", &v.executors, func(o *object, e *msg.ExecutorReport) {
+func agentExecutors(o *wire.Object, v *agentView) {
+	wire.List(o, "executors", &v.executors, func(o *wire.Object, e *msg.ExecutorReport) {
 		info := e.Info
 		info.Resources = info.Resources.Unallocate()
-		message(o, "executor_info", must, func(o *object) { executorInfo(o, &info) })
+		wire.Message(o, "executor_info", wire.Must, func(o *wire.Object) { wire.ExecutorInfo(o, &info) })
 	})
 }
 
 // agentTasks lists the tasks of the agent. The agent removes a task after its last update was acknowledged, so no task is completed.
-func agentTasks(o *object, v *agentView) {
+func agentTasks(o *wire.Object, v *agentView) {
 	var launched, terminated []master.TaskReport
 	for _, t := range v.tasks {
 		if row := v.taskReport(t); t.State.Terminal() {
@@ -79,8 +80,8 @@ func agentTasks(o *object, v *agentView) {
 			launched = append(launched, row)
 		}
 	}
-	list(o, "launched_tasks", &launched, taskRow)
-	list(o, "terminated_tasks", &terminated, taskRow)
+	wire.List(o, "launched_tasks", &launched, wire.TaskRow)
+	wire.List(o, "terminated_tasks", &terminated, wire.TaskRow)
 }
 
 // taskReport returns a task in the master's format.

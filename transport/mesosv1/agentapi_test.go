@@ -17,6 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // sandbox makes a work directory with one run, and gives it and the run's sandbox.
@@ -182,7 +183,7 @@ func TestAgentClient(t *testing.T) {
 // Calls to an agent, and the answers that AgentClient reads, are the same after they were written and read.
 func TestPropertyAgentMessagesSurvive(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		how := form{content: rapid.SampledFrom([]string{typeJSON, typeProtobuf}).Draw(t, "content")}
+		how := wire.Form{Content: rapid.SampledFrom([]string{wire.JSON, wire.Protobuf}).Draw(t, "content")}
 		kinds := append(slices.Sorted(maps.Keys(agentReads)), "GET_HEALTH", "GET_VERSION")
 		path, size := rapid.StringN(1, -1, -1).Draw(t, "path"), rapid.Int64Min(0).Draw(t, "size")
 		for _, call := range []agentCall{
@@ -190,22 +191,24 @@ func TestPropertyAgentMessagesSurvive(t *testing.T) {
 			{kind: "LIST_FILES", path: path, length: MaxRead},
 			{kind: "READ_FILE", path: path, offset: size, length: rapid.Int64Min(1).Draw(t, "length")},
 		} {
-			wire, err := encodeAs("agent.Call", nil, how, call.fields)
+			body, err := wire.EncodeAs("agent.Call", nil, how, call.fields)
 			require.NoError(t, err)
-			back, err := decodeAgentCall(how.content, wire)
+			back, err := decodeAgentCall(how.Content, body)
 			require.NoError(t, err)
 			require.Equal(t, call, back)
 		}
 
-		answer := func(data *[]byte, size *int64) func(*object) {
-			return func(o *object) { message(o, "read_file", must, func(o *object) { fileData(o, data, size) }) }
+		answer := func(data *[]byte, size *int64) func(*wire.Object) {
+			return func(o *wire.Object) {
+				wire.Message(o, "read_file", wire.Must, func(o *wire.Object) { fileData(o, data, size) })
+			}
 		}
 		data := rapid.SliceOf(rapid.Byte()).Draw(t, "data")
-		wire, err := encodeAs("agent.Response", nil, how, answer(&data, &size))
+		body, err := wire.EncodeAs("agent.Response", nil, how, answer(&data, &size))
 		require.NoError(t, err)
 		var dataBack []byte
 		var sizeBack int64
-		require.NoError(t, decodeAs(how.content, "agent.Response", wire, answer(&dataBack, &sizeBack)))
+		require.NoError(t, wire.DecodeAs(how.Content, "agent.Response", body, answer(&dataBack, &sizeBack)))
 		require.Equal(t, string(data), string(dataBack))
 		require.Equal(t, size, sizeBack)
 	})

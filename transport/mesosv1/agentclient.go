@@ -7,6 +7,8 @@ import (
 	"io"
 	"net/http"
 	"strings"
+
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // AgentClient reads the files of tasks from an agent's API.
@@ -20,11 +22,11 @@ type AgentClient struct {
 // ErrNoFile if the file does not exist.
 func (c *AgentClient) ReadFile(ctx context.Context, name string, offset int64) (data []byte, size int64, err error) {
 	call := agentCall{kind: "READ_FILE", path: name, offset: offset}
-	body, err := encode(nil, form{}, call.fields)
+	body, err := wire.Encode(nil, wire.Form{}, call.fields)
 	if err != nil {
 		return nil, 0, err
 	}
-	r, err := newCall(ctx, strings.TrimSuffix(c.URL, "/")+"/api/v1", typeJSON, body)
+	r, err := newCall(ctx, strings.TrimSuffix(c.URL, "/")+"/api/v1", wire.JSON, body)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -48,8 +50,8 @@ func (c *AgentClient) ReadFile(ctx context.Context, name string, offset int64) (
 	if err != nil {
 		return nil, 0, err
 	}
-	err = decode(text, func(o *object) {
-		message(o, "read_file", must, func(o *object) { fileData(o, &data, &size) })
+	err = wire.Decode(text, func(o *wire.Object) {
+		wire.Message(o, "read_file", wire.Must, func(o *wire.Object) { fileData(o, &data, &size) })
 	})
 	if err != nil {
 		return nil, 0, fmt.Errorf("the agent's answer cannot be read: %w", err)

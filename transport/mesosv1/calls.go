@@ -11,6 +11,7 @@ import (
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // scheduler serves the scheduler API, with the checks of docs/http.md §3 in their order.
@@ -18,7 +19,7 @@ func (s *Server) scheduler(w http.ResponseWriter, r *http.Request) {
 	if !s.leads(w, r) {
 		return
 	}
-	c, err := readCall(s, w, r, decodeCall)
+	c, err := readCall(s, w, r, wire.DecodeCall)
 	if err != nil {
 		answerError(w, err)
 		return
@@ -27,9 +28,9 @@ func (s *Server) scheduler(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case p == nil:
 		err = refuse(http.StatusServiceUnavailable, "This master is shutting down")
-	case c.kind == "UNKNOWN":
+	case c.Kind == "UNKNOWN":
 		err = refuse(http.StatusNotImplemented, "The call has the type UNKNOWN: set a supported type")
-	case c.kind == "SUBSCRIBE":
+	case c.Kind == "SUBSCRIBE":
 		err = s.subscribe(p, w, r, c)
 	default:
 		err = s.call(p, w, r, c)
@@ -40,7 +41,7 @@ func (s *Server) scheduler(w http.ResponseWriter, r *http.Request) {
 }
 
 // subscribe serves a subscription until it ends. It returns an error if the subscription did not begin.
-func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c schedulerCall) error {
+func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c wire.SchedulerCall) error {
 	content, err := answerType(r)
 	if err != nil {
 		return err
@@ -48,24 +49,24 @@ func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c sc
 	if r.Header.Get("Mesos-Stream-Id") != "" {
 		return refuse(http.StatusBadRequest, "A SUBSCRIBE begins a new stream: send no Mesos-Stream-Id")
 	}
-	first := c.body.(msg.Subscribe)
-	if first.Framework.ID != c.framework {
-		return refuse(http.StatusBadRequest, "framework_id is %.80q and subscribe.framework_info.id is %.80q: they must be the same, or both absent", c.framework, first.Framework.ID)
+	first := c.Body.(msg.Subscribe)
+	if first.Framework.ID != c.Framework {
+		return refuse(http.StatusBadRequest, "framework_id is %.80q and subscribe.framework_info.id is %.80q: they must be the same, or both absent", c.Framework, first.Framework.ID)
 	}
 	principal := Principal(r.Context())
 	if err := ownPrincipal(&first.Framework, principal); err != nil {
 		return err
 	}
 	address := s.address(r)
-	how := formOf(first.Framework.Capabilities, &address, content)
+	how := wire.FormOf(first.Framework.Capabilities, &address, content)
 	stream := newStream(w, principal, how, first.Framework.FailoverTimeout)
 	begin := func() error {
 		w.Header().Set("Mesos-Stream-Id", stream.id)
 		return beginRecords(w, r, content)
 	}
-	if c.refusal != nil {
+	if c.Refusal != nil {
 		if begin() == nil {
-			_ = writeEvent(w, event{msg.Error{Message: c.refusal.Error()}, how}, encodeEvent)
+			_ = writeEvent(w, event{msg.Error{Message: c.Refusal.Error()}, how}, wire.EncodeEvent)
 		}
 		return nil
 	}
@@ -80,10 +81,10 @@ func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c sc
 		return nil
 	}
 	p.down(stream, stream.serve(r.Context(), s.o.WriteTimeout, func(e event) error {
-		if !e.form.refinement {
+		if !e.form.Refinement {
 			stream.statics.note(e.body)
 		}
-		return writeEvent(w, e, encodeEvent)
+		return writeEvent(w, e, wire.EncodeEvent)
 	}))
 	return nil
 }
@@ -101,19 +102,19 @@ func ownPrincipal(f *msg.FrameworkInfo, principal string) error {
 }
 
 // address returns the address at which the client reaches this master.
-func (s *Server) address(r *http.Request) address {
+func (s *Server) address(r *http.Request) wire.Address {
 	if s.o.Address != "" {
-		return parseAddress(s.o.Address)
+		return wire.ParseAddress(s.o.Address)
 	}
 	if local, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr); ok {
-		return parseAddress(local.String())
+		return wire.ParseAddress(local.String())
 	}
-	return parseAddress(r.Host)
+	return wire.ParseAddress(r.Host)
 }
 
 // call serves all calls except SUBSCRIBE.
-func (s *Server) call(p *port, w http.ResponseWriter, r *http.Request, c schedulerCall) error {
-	if c.kind == "RECONCILE_OPERATIONS" { // earlier versions of Mesos answered it with a message
+func (s *Server) call(p *port, w http.ResponseWriter, r *http.Request, c wire.SchedulerCall) error {
+	if c.Kind == "RECONCILE_OPERATIONS" { // earlier versions of Mesos answered it with a message
 		if _, err := answerType(r); err != nil {
 			return err
 		}
@@ -122,12 +123,12 @@ func (s *Server) call(p *port, w http.ResponseWriter, r *http.Request, c schedul
 	if err != nil {
 		return err
 	}
-	if m, ok := c.body.(msg.UpdateFramework); ok {
+	if m, ok := c.Body.(msg.UpdateFramework); ok {
 		return s.update(p, w, r, c, stream, m)
 	}
-	if c.body != nil && !p.deliver(stream, func() {
-		p.in.to.Deliver(msg.Envelope{Link: stream.link, Body: stream.statics.restore(c.body)})
-		for _, m := range c.refused {
+	if c.Body != nil && !p.deliver(stream, func() {
+		p.in.to.Deliver(msg.Envelope{Link: stream.link, Body: stream.statics.restore(c.Body)})
+		for _, m := range c.Refused {
 			if u, ok := m.(msg.Update); ok {
 				u.Status.Time = offer.Time(time.Now().UnixNano())
 				m = u
@@ -147,16 +148,16 @@ func (s *Server) call(p *port, w http.ResponseWriter, r *http.Request, c schedul
 var errNoStream = &refusal{http.StatusForbidden, "The framework is not subscribed: SUBSCRIBE first"}
 
 // streamOf returns the subscription of a call, by the rules of docs/http.md §3.
-func streamOf(p *port, r *http.Request, c schedulerCall) (*stream, error) {
-	f, known := p.subscriberOf(c.framework)
+func streamOf(p *port, r *http.Request, c wire.SchedulerCall) (*stream, error) {
+	f, known := p.subscriberOf(c.Framework)
 	id := r.Header.Get("Mesos-Stream-Id")
 	switch {
-	case c.framework == "":
+	case c.Framework == "":
 		return nil, refuse(http.StatusBadRequest, "The field framework_id is missing: send the id from the SUBSCRIBED event")
 	case !known:
-		return nil, refuse(http.StatusBadRequest, "Framework %.80q is not known here: SUBSCRIBE first", c.framework)
+		return nil, refuse(http.StatusBadRequest, "Framework %.80q is not known here: SUBSCRIBE first", c.Framework)
 	case f.principal != Principal(r.Context()):
-		return nil, refuse(http.StatusBadRequest, "Framework %s belongs to another principal", c.framework)
+		return nil, refuse(http.StatusBadRequest, "Framework %s belongs to another principal", c.Framework)
 	case f.stream == nil:
 		return nil, errNoStream
 	case id == "":
@@ -168,12 +169,12 @@ func streamOf(p *port, r *http.Request, c schedulerCall) (*stream, error) {
 }
 
 // update serves UPDATE_FRAMEWORK. The answer says whether the update took effect.
-func (s *Server) update(p *port, w http.ResponseWriter, r *http.Request, c schedulerCall, stream *stream, m msg.UpdateFramework) error {
-	if c.refusal != nil {
-		return c.refusal
+func (s *Server) update(p *port, w http.ResponseWriter, r *http.Request, c wire.SchedulerCall, stream *stream, m msg.UpdateFramework) error {
+	if c.Refusal != nil {
+		return c.Refusal
 	}
 	if m.Framework.ID == "" {
-		m.Framework.ID = c.framework
+		m.Framework.ID = c.Framework
 	}
 	if err := ownPrincipal(&m.Framework, stream.principal); err != nil {
 		return err
@@ -200,7 +201,7 @@ func (s *Server) update(p *port, w http.ResponseWriter, r *http.Request, c sched
 	}
 	stream.adopt(m.Framework)
 	content, _ := answerType(r)
-	w.Header().Set("Content-Type", cmp.Or(content, typeJSON)) // for mesos-go a 200 without it is an error
+	w.Header().Set("Content-Type", cmp.Or(content, wire.JSON)) // for mesos-go a 200 without it is an error
 	w.Header().Set("Content-Length", "0")
 	w.WriteHeader(http.StatusOK)
 	return nil

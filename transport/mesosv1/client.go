@@ -16,10 +16,13 @@ import (
 
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // Errors of a Client.
 var (
+	// ErrMalformed means that a text is not a valid message of the API.
+	ErrMalformed = wire.ErrMalformed
 	// ErrRefused means that the master answered a call with an error status. The error has the master's text.
 	ErrRefused = errors.New("mesosv1: refused")
 	// ErrSubscription means that the master ended the subscription with an error. The error has the master's text.
@@ -51,9 +54,9 @@ const (
 // content returns the content type of requests and answers.
 func (c *Client) content() string {
 	if c.Protobuf {
-		return typeProtobuf
+		return wire.Protobuf
 	}
-	return typeJSON
+	return wire.JSON
 }
 
 // Stream is a subscription.
@@ -91,7 +94,7 @@ func (c *Client) Subscribe(ctx context.Context, sub msg.Subscribe) (*Stream, err
 // open opens a subscription. It does not wait for the first event.
 func (c *Client) open(ctx context.Context, sub msg.Subscribe) (*Stream, error) {
 	sub.Framework.Capabilities.MultiRole = true // so that offers name their role
-	body, err := encodeCall(c.content(), sub.Framework.ID, sub)
+	body, err := wire.EncodeCall(c.content(), sub.Framework.ID, sub)
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +145,7 @@ func (s *Stream) next() (msg.Message, error) {
 		}
 		return nil, fmt.Errorf("mesosv1: the subscription ended: %w", err)
 	}
-	m, err := decodeEvent(s.client.content(), b)
+	m, err := wire.DecodeEvent(s.client.content(), b)
 	if welcome, ok := m.(msg.Subscribed); ok && s.Subscribed.Framework == "" {
 		s.Subscribed = welcome
 	}
@@ -156,7 +159,7 @@ func (s *Stream) Call(ctx context.Context, call msg.Message) error {
 		update.Framework.Capabilities.MultiRole = true
 		call = update
 	}
-	body, err := encodeCall(s.client.content(), s.Subscribed.Framework, call)
+	body, err := wire.EncodeCall(s.client.content(), s.Subscribed.Framework, call)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // ExecutorAPI is a transport.Transport for one agent. It also serves POST /api/v1/executor (docs/http.md §1) for executors in any language:
@@ -75,23 +76,23 @@ func (a *ExecutorAPI) serve(w http.ResponseWriter, r *http.Request, secured bool
 		w.Header().Set("Retry-After", "1")
 		return refuse(http.StatusServiceUnavailable, "This agent does not run yet. Try again soon")
 	}
-	c, err := readCall(a.server, w, r, decodeExecutorCall)
+	c, err := readCall(a.server, w, r, wire.DecodeExecutorCall)
 	switch {
 	case err != nil:
 		return err
-	case secured && (who.framework != c.framework || who.executor != c.executor):
+	case secured && (who.framework != c.Framework || who.executor != c.Executor):
 		return refuse(http.StatusForbidden, "The token belongs to executor %q of framework %s", who.executor, who.framework)
-	case c.kind == "UNKNOWN":
+	case c.Kind == "UNKNOWN":
 		return refuse(http.StatusNotImplemented, "The call has the type UNKNOWN: set a supported type")
 	}
-	if first, ok := c.body.(msg.SubscribeExecutor); ok {
+	if first, ok := c.Body.(msg.SubscribeExecutor); ok {
 		first.Container = who.container
 		return a.subscribe(p, w, r, first)
 	}
-	if c.body != nil {
-		s := p.executor(c.framework, c.executor)
-		if s == nil || !p.deliver(s, func() { p.in.to.Deliver(msg.Envelope{Link: s.link, Body: c.body}) }) {
-			return refuse(http.StatusForbidden, "Executor %.80q of framework %.80q is not subscribed: SUBSCRIBE first", c.executor, c.framework)
+	if c.Body != nil {
+		s := p.executor(c.Framework, c.Executor)
+		if s == nil || !p.deliver(s, func() { p.in.to.Deliver(msg.Envelope{Link: s.link, Body: c.Body}) }) {
+			return refuse(http.StatusForbidden, "Executor %.80q of framework %.80q is not subscribed: SUBSCRIBE first", c.Executor, c.Framework)
 		}
 	}
 	w.WriteHeader(http.StatusAccepted)
@@ -104,7 +105,7 @@ func (a *ExecutorAPI) subscribe(p *port, w http.ResponseWriter, r *http.Request,
 	if err != nil {
 		return err
 	}
-	how := form{content: content, master: &address{}}
+	how := wire.Form{Content: content, Master: &wire.Address{}}
 	s := newStream(w, "", how, 0)
 	if err := p.add(s); err != nil {
 		return refuse(http.StatusServiceUnavailable, "%v", err)

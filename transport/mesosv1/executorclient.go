@@ -17,6 +17,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
 	"github.com/proffer-go/proffer/transport/host"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // ErrEnvironment means that no agent has started this program as an executor.
@@ -86,18 +87,18 @@ func (a agentCalls) call(ctx context.Context, call msg.Message) (nextEvent, erro
 			answer.Close()
 			return nil, fmt.Errorf("mesosv1: the subscription ended: %w", err)
 		}
-		return decodeExecutorEvent(typeJSON, b)
+		return wire.DecodeExecutorEvent(wire.JSON, b)
 	}, nil
 }
 
 // post makes a call and returns the body of its answer.
 func (a agentCalls) post(ctx context.Context, call msg.Message) (io.ReadCloser, error) {
-	c := executorCall{framework: a.framework, executor: a.executor, body: call}
-	body, err := c.encode(typeJSON)
+	c := wire.ExecutorCall{Framework: a.framework, Executor: a.executor, Body: call}
+	body, err := c.Encode(wire.JSON)
 	if err != nil {
 		return nil, err
 	}
-	r, err := newCall(ctx, a.url, typeJSON, body)
+	r, err := newCall(ctx, a.url, wire.JSON, body)
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // executorEventWriter writes the events of a subscription, SUBSCRIBED first. It delays earlier events, because the agent acknowledges the
@@ -19,13 +20,13 @@ func (o *executorEventWriter) write(e event) error {
 		o.early = append(o.early, e)
 		return nil
 	}
-	if err := writeEvent(o.w, e, encodeExecutorEvent); err != nil {
+	if err := writeEvent(o.w, e, wire.EncodeExecutorEvent); err != nil {
 		return err
 	}
 	if _, ok := e.body.(msg.ExecutorSubscribed); ok {
 		o.subscribed = true
 		for _, e := range o.early {
-			if err := writeEvent(o.w, e, encodeExecutorEvent); err != nil {
+			if err := writeEvent(o.w, e, wire.EncodeExecutorEvent); err != nil {
 				return err
 			}
 		}

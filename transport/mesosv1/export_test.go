@@ -1,10 +1,19 @@
 package mesosv1
 
+import (
+	"testing"
+
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/sessiontest"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
+)
+
 // StreamID is the Mesos-Stream-Id of a subscription.
 func StreamID(s *Stream) string { return s.id }
 
 // TypeNamed is a message of the schema, such as "scheduler.Call".
-var TypeNamed = typeNamed
+var TypeNamed = wire.TypeNamed
 
 // WorkedPayloads are the examples of testdata/sessions.md.
-var WorkedPayloads = workedPayloads
+func WorkedPayloads(t *testing.T, section string, begins ...string) []string {
+	return sessiontest.Payloads(t, "testdata/sessions.md", section, begins...)
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/role/quota"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // legacyEndpoint is a path of docs/http.md §1.
@@ -60,7 +61,7 @@ func legacyEndpointOf(path string) (e legacyEndpoint, rest string, ok bool) {
 type legacyRequest struct {
 	server *Server
 	http   *http.Request
-	form   form
+	form   wire.Form
 	rest   string // of the path
 	body   []byte // of a request that changes something
 	err    error  // of the master, the first one
@@ -77,7 +78,9 @@ func fetch[R master.Result](l *legacyRequest, call msg.OperatorCall) (r R) {
 }
 
 // document writes an object.
-func (l *legacyRequest) document(f func(*object)) ([]byte, error) { return encode(nil, l.form, f) }
+func (l *legacyRequest) document(f func(*wire.Object)) ([]byte, error) {
+	return wire.Encode(nil, l.form, f)
+}
 
 // query returns the parameters of the request's URL.
 func (l *legacyRequest) query() url.Values { return l.http.URL.Query() }
@@ -97,7 +100,7 @@ func (s *Server) legacy(w http.ResponseWriter, r *http.Request, e legacyEndpoint
 			s.answerOperatorError(w, r, "", l.err)
 			return
 		}
-		answerWith(w, r, typeJSON, document, err)
+		answerWith(w, r, wire.JSON, document, err)
 	default:
 		allow := slices.Sorted(maps.Keys(e.write))
 		if e.read != nil {

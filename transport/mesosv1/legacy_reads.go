@@ -15,6 +15,7 @@ import (
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 	"github.com/proffer-go/proffer/transport/prometheus"
 )
 
@@ -43,7 +44,7 @@ func legacyTasks(l *legacyRequest) ([]byte, error) {
 	if limit >= 0 {
 		tasks = tasks[:min(limit, len(tasks))]
 	}
-	return l.document(func(o *object) { rows(o, "tasks", tasks, legacyTask) })
+	return l.document(func(o *wire.Object) { rows(o, "tasks", tasks, legacyTask) })
 }
 
 // wholeNumber reads a number of a query. If it is absent, it returns otherwise.
@@ -61,33 +62,33 @@ func wholeNumber(text string, otherwise int) (int, error) {
 // legacyRoles writes the roles with their quota and used resources.
 func legacyRoles(l *legacyRequest) ([]byte, error) {
 	r := fetch[master.RolesResult](l, msg.GetRoles{})
-	return l.document(func(o *object) {
-		rows(o, "roles", r.Roles, func(o *object, x *offer.RoleReport) { legacyRole(o, x, r.Consumed[x.Role]) })
+	return l.document(func(o *wire.Object) {
+		rows(o, "roles", r.Roles, func(o *wire.Object, x *offer.RoleReport) { legacyRole(o, x, r.Consumed[x.Role]) })
 	})
 }
 
-func legacyRole(o *object, r *offer.RoleReport, consumed resource.Quantities) {
-	text(o, "name", &r.Role, must)
-	double(o, "weight", &r.Weight)
+func legacyRole(o *wire.Object, r *offer.RoleReport, consumed resource.Quantities) {
+	wire.Text(o, "name", &r.Role, wire.Must)
+	wire.Double(o, "weight", &r.Weight)
 	for _, x := range []struct {
 		name string
 		is   resource.Quantities
 	}{
 		{"resources", r.Allocated.Add(r.Offered)}, {"allocated", r.Allocated}, {"offered", r.Offered}, {"reserved", r.Reserved},
 	} {
-		message(o, x.name, must, func(o *object) { amounts(o, x.is) })
+		wire.Message(o, x.name, wire.Must, func(o *wire.Object) { amounts(o, x.is) })
 	}
-	message(o, "quota", must, func(o *object) {
-		text(o, "role", &r.Role, must)
+	wire.Message(o, "quota", wire.Must, func(o *wire.Object) {
+		wire.Text(o, "role", &r.Role, wire.Must)
 		for _, x := range []struct {
 			name string
 			is   iter.Seq2[string, resource.Scalar]
 		}{
 			{"guarantee", r.Guarantee.All()}, {"limit", r.Limit.All()}, {"consumed", consumed.All()},
 		} {
-			message(o, x.name, must, func(o *object) {
+			wire.Message(o, x.name, wire.Must, func(o *wire.Object) {
 				for name, amount := range x.is {
-					scalar(o, name, &amount)
+					wire.Scalar(o, name, &amount)
 				}
 			})
 		}
@@ -97,14 +98,14 @@ func legacyRole(o *object, r *offer.RoleReport, consumed resource.Quantities) {
 
 func legacyFlags(l *legacyRequest) ([]byte, error) {
 	r := fetch[master.FlagsResult](l, msg.GetFlags{})
-	return l.document(func(o *object) {
-		message(o, "flags", must, func(o *object) { flagFields(o, r) })
+	return l.document(func(o *wire.Object) {
+		wire.Message(o, "flags", wire.Must, func(o *wire.Object) { flagFields(o, r) })
 	})
 }
 
-func flagFields(o *object, r master.FlagsResult) {
+func flagFields(o *wire.Object, r master.FlagsResult) {
 	for _, f := range r.Flags {
-		text(o, f.Name, &f.Value, must)
+		wire.Text(o, f.Name, &f.Value, wire.Must)
 	}
 }
 
@@ -114,9 +115,9 @@ func legacyMetrics(l *legacyRequest) ([]byte, error) {
 
 // metricsSnapshot returns the document of /metrics/snapshot.
 func metricsSnapshot(metrics []master.Metric) ([]byte, error) {
-	return encode(nil, form{content: typeJSON}, func(o *object) {
+	return wire.Encode(nil, wire.Form{Content: wire.JSON}, func(o *wire.Object) {
 		for _, m := range metrics {
-			double(o, m.Name, &m.Value)
+			wire.Double(o, m.Name, &m.Value)
 		}
 	})
 }
@@ -152,21 +153,21 @@ func legacyWeights(l *legacyRequest) ([]byte, error) {
 
 func legacyQuota(l *legacyRequest) ([]byte, error) {
 	r := fetch[master.QuotaResult](l, msg.GetQuota{})
-	return l.document(func(o *object) {
-		rows(o, "infos", r.Configs, func(o *object, c *quota.Config) {
-			text(o, "role", &c.Role, must)
-			quantities(o, "guarantee", &c.Guarantees)
+	return l.document(func(o *wire.Object) {
+		rows(o, "infos", r.Configs, func(o *wire.Object, c *quota.Config) {
+			wire.Text(o, "role", &c.Role, wire.Must)
+			wire.Quantities(o, "guarantee", &c.Guarantees)
 		})
-		rows(o, "configs", r.Configs, quotaConfig)
+		rows(o, "configs", r.Configs, wire.QuotaConfig)
 	})
 }
 
 func legacySchedule(l *legacyRequest) ([]byte, error) {
 	r := fetch[master.MaintenanceScheduleResult](l, msg.GetMaintenanceSchedule{})
-	return l.document(func(o *object) { windows(o, &r.Windows) })
+	return l.document(func(o *wire.Object) { wire.Windows(o, &r.Windows) })
 }
 
 func legacyMaintenance(l *legacyRequest) ([]byte, error) {
 	r := fetch[master.MaintenanceStatusResult](l, msg.GetMaintenanceStatus{})
-	return l.document(func(o *object) { maintenanceStatus(o, &r) })
+	return l.document(func(o *wire.Object) { wire.MaintenanceStatus(o, &r) })
 }

@@ -8,59 +8,60 @@ import (
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // The functions of this file list the fields of legacy documents (docs/http.md §1, §6). Ids are plain strings there, and
 // resources are sums.
 
 // rows is a list that is written even if it is empty, because some clients need it.
-func rows[T any](o *object, name string, v []T, f func(*object, *T)) {
+func rows[T any](o *wire.Object, name string, v []T, f func(*wire.Object, *T)) {
 	if len(v) == 0 {
 		none(o, name)
 		return
 	}
-	list(o, name, &v, f)
+	wire.List(o, name, &v, f)
 }
 
 // words is such a list of strings.
-func words[S ~string](o *object, name string, v []S) {
+func words[S ~string](o *wire.Object, name string, v []S) {
 	if len(v) == 0 {
 		none(o, name)
 		return
 	}
-	texts(o, name, &v)
+	wire.Texts(o, name, &v)
 }
 
 // none is an empty list.
-func none(o *object, name string) {
-	own(o, name, must, true, nil, func() ([]byte, error) { return []byte("[]"), nil })
+func none(o *wire.Object, name string) {
+	wire.Own(o, name, wire.Must, true, nil, func() ([]byte, error) { return []byte("[]"), nil })
 }
 
-func legacySlave(o *object, a *master.AgentRow) {
-	text(o, "id", &a.Info.ID, must)
-	text(o, "hostname", &a.Info.Hostname, must)
+func legacySlave(o *wire.Object, a *master.AgentRow) {
+	wire.Text(o, "id", &a.Info.ID, wire.Must)
+	wire.Text(o, "hostname", &a.Info.Hostname, wire.Must)
 	// An agent without an address runs in the master's program. mesos-dns refuses a document without a pid.
-	info, version, active := a.Info, apiVersion, isActive(a.AgentReport)
+	info, version, active := a.Info, wire.MesosVersion, wire.IsActive(a.AgentReport)
 	info.Port = cmp.Or(info.Port, 5051)
-	info.IP = cmp.Or(info.IP, o.form.master.IP)
-	pid := agentPID(info)
-	text(o, "pid", &pid, must)
-	number(o, "port", &info.Port, must)
-	message(o, "attributes", must, func(o *object) { legacyAttributes(o, a.Info.Attributes) })
-	domain(o, &a.Info.Domain)
-	seconds(o, "registered_time", &a.Registered, must)
-	seconds(o, "reregistered_time", &a.Reregistered, may)
+	info.IP = cmp.Or(info.IP, o.Form.Master.IP)
+	pid := wire.AgentPID(info)
+	wire.Text(o, "pid", &pid, wire.Must)
+	wire.Number(o, "port", &info.Port, wire.Must)
+	wire.Message(o, "attributes", wire.Must, func(o *wire.Object) { legacyAttributes(o, a.Info.Attributes) })
+	wire.Domain(o, &a.Info.Domain)
+	wire.Seconds(o, "registered_time", &a.Registered, wire.Must)
+	wire.Seconds(o, "reregistered_time", &a.Reregistered, wire.May)
 	sums(o, "resources", a.Total)
 	sums(o, "used_resources", a.Allocated)
 	sums(o, "offered_resources", a.Offered)
 	sums(o, "unreserved_resources", a.Total.Unreserved())
 	reserved := a.Total.Reservations()
-	message(o, "reserved_resources", must, func(o *object) {
+	wire.Message(o, "reserved_resources", wire.Must, func(o *wire.Object) {
 		for _, r := range slices.Sorted(maps.Keys(reserved)) {
 			sums(o, string(r), reserved[r])
 		}
 	})
-	message(o, "reserved_resources_full", must, func(o *object) {
+	wire.Message(o, "reserved_resources_full", wire.Must, func(o *wire.Object) {
 		for _, r := range slices.Sorted(maps.Keys(reserved)) {
 			full(o, string(r), reserved[r])
 		}
@@ -68,36 +69,36 @@ func legacySlave(o *object, a *master.AgentRow) {
 	full(o, "unreserved_resources_full", a.Total.Unreserved())
 	full(o, "used_resources_full", a.Allocated)
 	full(o, "offered_resources_full", a.Offered)
-	flag(o, "active", &active)
-	flag(o, "deactivated", &a.Deactivated)
-	text(o, "version", &version, must)
-	words(o, "capabilities", agentCapabilities(a.Capabilities))
+	wire.Flag(o, "active", &active)
+	wire.Flag(o, "deactivated", &a.Deactivated)
+	wire.Text(o, "version", &version, wire.Must)
+	words(o, "capabilities", wire.AgentCapabilities(a.Capabilities))
 	if a.Drain != nil {
-		message(o, "drain_info", may, func(o *object) { drainInfo(o, a.Drain) })
+		wire.Message(o, "drain_info", wire.May, func(o *wire.Object) { wire.DrainInfo(o, a.Drain) })
 	}
 }
 
 // legacyAttributes writes attributes by name. If several have the same name, it writes the first.
-func legacyAttributes(o *object, all resource.Attributes) {
+func legacyAttributes(o *wire.Object, all resource.Attributes) {
 	for a := range all.All() {
 		if first, _ := all.First(a.Name); !first.Equal(a) {
 			continue
 		}
 		value := a.Raw()
 		if a.Kind == resource.KindScalar {
-			scalar(o, a.Name, &a.Scalar)
+			wire.Scalar(o, a.Name, &a.Scalar)
 		} else {
-			text(o, a.Name, &value, must)
+			wire.Text(o, a.Name, &value, wire.Must)
 		}
 	}
 }
 
 // sums writes the sums of resources by name.
-func sums(o *object, name string, r resource.Resources) {
-	message(o, name, must, func(o *object) {
+func sums(o *wire.Object, name string, r resource.Resources) {
+	wire.Message(o, name, wire.Must, func(o *wire.Object) {
 		amounts(o, r.NonRevocable().ScalarQuantities())
 		for name, amount := range r.Revocable().ScalarQuantities().All() {
-			scalar(o, name+"_revocable", &amount)
+			wire.Scalar(o, name+"_revocable", &amount)
 		}
 		for _, name := range r.Names() {
 			value := ""
@@ -106,135 +107,135 @@ func sums(o *object, name string, r resource.Resources) {
 			} else if v, ok := r.Set(name); ok {
 				value = v.String()
 			}
-			text(o, name, &value, may)
+			wire.Text(o, name, &value, wire.May)
 		}
 	})
 }
 
 // amounts lists the fields of scalars. The common names are always written.
-func amounts(o *object, q resource.Quantities) {
+func amounts(o *wire.Object, q resource.Quantities) {
 	common := []string{"cpus", "gpus", "mem", "disk"}
 	for _, name := range common {
 		amount := q.Get(name)
-		scalar(o, name, &amount)
+		wire.Scalar(o, name, &amount)
 	}
 	for name, amount := range q.All() {
 		if !slices.Contains(common, name) {
-			scalar(o, name, &amount)
+			wire.Scalar(o, name, &amount)
 		}
 	}
 }
 
 // full is a list of resources that is written even if it is empty.
-func full(o *object, name string, r resource.Resources) {
+func full(o *wire.Object, name string, r resource.Resources) {
 	if r.IsEmpty() {
 		none(o, name)
 		return
 	}
-	resources(o, name, &r)
+	wire.Resources(o, name, &r)
 }
 
-func legacyFrameworkFields(o *object, f *legacyFramework) {
+func legacyFrameworkFields(o *wire.Object, f *legacyFramework) {
 	legacyFrameworkInfo(o, &f.FrameworkRow)
 	rows(o, "tasks", f.tasks, legacyTask)
 	rows(o, "unreachable_tasks", f.unreachable, legacyTask)
 	rows(o, "completed_tasks", f.finished, legacyTask)
 	rows(o, "executors", f.executors, legacyExecutor)
-	rows(o, "offers", f.Offers, func(o *object, x *msg.Offer) {
-		text(o, "id", &x.ID, must)
-		text(o, "framework_id", &x.Framework, must)
-		text(o, "slave_id", &x.Agent, must)
+	rows(o, "offers", f.Offers, func(o *wire.Object, x *msg.Offer) {
+		wire.Text(o, "id", &x.ID, wire.Must)
+		wire.Text(o, "framework_id", &x.Framework, wire.Must)
+		wire.Text(o, "slave_id", &x.Agent, wire.Must)
 		sums(o, "resources", x.Resources)
-		message(o, "allocation_info", must, func(o *object) { text(o, "role", &x.Role, must) })
+		wire.Message(o, "allocation_info", wire.Must, func(o *wire.Object) { wire.Text(o, "role", &x.Role, wire.Must) })
 	})
 }
 
 // legacyFrameworkInfo lists the fields of a framework. It has no pid, because only frameworks without HTTP have one, and mesos-dns refuses a
 // document with an empty one.
-func legacyFrameworkInfo(o *object, f *master.FrameworkRow) {
+func legacyFrameworkInfo(o *wire.Object, f *master.FrameworkRow) {
 	info := &f.Info
-	text(o, "id", &info.ID, must)
-	text(o, "name", &info.Name, must)
-	text(o, "user", &info.User, must)
-	text(o, "hostname", &info.Hostname, must)
-	text(o, "webui_url", &info.WebUIURL, must)
-	text(o, "principal", &info.Principal, may)
+	wire.Text(o, "id", &info.ID, wire.Must)
+	wire.Text(o, "name", &info.Name, wire.Must)
+	wire.Text(o, "user", &info.User, wire.Must)
+	wire.Text(o, "hostname", &info.Hostname, wire.Must)
+	wire.Text(o, "webui_url", &info.WebUIURL, wire.Must)
+	wire.Text(o, "principal", &info.Principal, wire.May)
 	if info.Capabilities.MultiRole || len(info.Roles) != 1 {
 		words(o, "roles", info.Roles)
 	} else {
-		text(o, "role", &info.Roles[0], must)
+		wire.Text(o, "role", &info.Roles[0], wire.Must)
 	}
 	var capabilities []string
-	for _, c := range capabilitiesOf(&info.Capabilities) {
-		if *c.on {
-			capabilities = append(capabilities, c.name)
+	for _, c := range wire.CapabilitiesOf(&info.Capabilities) {
+		if *c.On {
+			capabilities = append(capabilities, c.Name)
 		}
 	}
 	words(o, "capabilities", capabilities)
 	connected, recovered := f.State == master.FrameworkConnected, f.State == master.FrameworkRecovered
-	flag(o, "active", &connected)
-	flag(o, "connected", &connected)
-	flag(o, "recovered", &recovered)
-	flag(o, "checkpoint", &info.Checkpoint)
-	seconds(o, "failover_timeout", &info.FailoverTimeout, must)
-	seconds(o, "registered_time", &f.Registered, must)
+	wire.Flag(o, "active", &connected)
+	wire.Flag(o, "connected", &connected)
+	wire.Flag(o, "recovered", &recovered)
+	wire.Flag(o, "checkpoint", &info.Checkpoint)
+	wire.Seconds(o, "failover_timeout", &info.FailoverTimeout, wire.Must)
+	wire.Seconds(o, "registered_time", &f.Registered, wire.Must)
 	if f.Subscribed != f.Registered {
-		seconds(o, "reregistered_time", &f.Subscribed, may)
+		wire.Seconds(o, "reregistered_time", &f.Subscribed, wire.May)
 	}
-	seconds(o, "unregistered_time", &f.Removed, must)
+	wire.Seconds(o, "unregistered_time", &f.Removed, wire.Must)
 	sums(o, "used_resources", f.Allocated)
 	sums(o, "offered_resources", f.Offered)
 	sums(o, "resources", f.Allocated.Add(f.Offered))
 	legacyLabels(o, info.Labels)
 }
 
-func legacyExecutor(o *object, e *master.ExecutorReport) {
-	text(o, "executor_id", &e.Info.ID, must)
-	text(o, "name", &e.Info.Name, must)
-	text(o, "framework_id", &e.Info.Framework, must)
-	text(o, "slave_id", &e.Agent, must)
-	text(o, "role", &e.Role, may)
-	pointer(o, "command", &e.Info.Command, commandInfo)
+func legacyExecutor(o *wire.Object, e *master.ExecutorReport) {
+	wire.Text(o, "executor_id", &e.Info.ID, wire.Must)
+	wire.Text(o, "name", &e.Info.Name, wire.Must)
+	wire.Text(o, "framework_id", &e.Info.Framework, wire.Must)
+	wire.Text(o, "slave_id", &e.Agent, wire.Must)
+	wire.Text(o, "role", &e.Role, wire.May)
+	wire.Pointer(o, "command", &e.Info.Command, wire.CommandInfo)
 	sums(o, "resources", e.Info.Resources)
 	legacyLabels(o, e.Info.Labels)
 }
 
-func legacyTask(o *object, t *master.TaskReport) {
-	text(o, "id", &t.ID, must)
-	text(o, "name", &t.Name, must)
-	text(o, "framework_id", &t.Framework, must)
-	text(o, "executor_id", &t.Executor, must)
-	text(o, "slave_id", &t.Agent, must)
-	state(o, "state", &t.State, taskStates, must)
-	text(o, "role", &t.Role, must)
+func legacyTask(o *wire.Object, t *master.TaskReport) {
+	wire.Text(o, "id", &t.ID, wire.Must)
+	wire.Text(o, "name", &t.Name, wire.Must)
+	wire.Text(o, "framework_id", &t.Framework, wire.Must)
+	wire.Text(o, "executor_id", &t.Executor, wire.Must)
+	wire.Text(o, "slave_id", &t.Agent, wire.Must)
+	wire.State(o, "state", &t.State, wire.TaskStates, wire.Must)
+	wire.Text(o, "role", &t.Role, wire.Must)
 	sums(o, "resources", t.Resources)
-	rows(o, "statuses", statusesOf(t), legacyStatus)
+	rows(o, "statuses", wire.StatusesOf(t), legacyStatus)
 	legacyLabels(o, t.Labels)
 	d := *cmp.Or(t.Details, &master.TaskDetails{})
-	text(o, "user", &d.User, may)
-	opaque(o, "discovery", &d.Discovery)
-	opaque(o, "container", &d.Container)
-	pointer(o, "health_check", &d.HealthCheck, healthCheck)
-	limits(o, "limits", &d.Limits, &d.Unlimited)
+	wire.Text(o, "user", &d.User, wire.May)
+	wire.Opaque(o, "discovery", &d.Discovery)
+	wire.Opaque(o, "container", &d.Container)
+	wire.Pointer(o, "health_check", &d.HealthCheck, wire.HealthCheck)
+	wire.Limits(o, "limits", &d.Limits, &d.Unlimited)
 }
 
-func legacyStatus(o *object, s *msg.TaskStatus) {
-	state(o, "state", &s.State, taskStates, must)
-	seconds(o, "timestamp", &s.Time, must)
-	truth(o, "healthy", &s.Healthy)
+func legacyStatus(o *wire.Object, s *msg.TaskStatus) {
+	wire.State(o, "state", &s.State, wire.TaskStates, wire.Must)
+	wire.Seconds(o, "timestamp", &s.Time, wire.Must)
+	wire.Truth(o, "healthy", &s.Healthy)
 	legacyLabels(o, s.Labels)
-	message(o, "container_status", must, func(o *object) {
-		id(o, "container_id", &s.Container, may)
-		list(o, "network_infos", &s.Networks, networkInfo)
+	wire.Message(o, "container_status", wire.Must, func(o *wire.Object) {
+		wire.ID(o, "container_id", &s.Container, wire.May)
+		wire.List(o, "network_infos", &s.Networks, wire.NetworkInfo)
 	})
 }
 
 // legacyLabels is a list of labels without the object around it.
-func legacyLabels(o *object, v []resource.Label) {
+func legacyLabels(o *wire.Object, v []resource.Label) {
 	if len(v) > 0 {
-		list(o, "labels", &v, func(o *object, l *resource.Label) {
-			text(o, "key", &l.Key, must)
-			optional(o, "value", &l.Value)
+		wire.List(o, "labels", &v, func(o *wire.Object, l *resource.Label) {
+			wire.Text(o, "key", &l.Key, wire.Must)
+			wire.Optional(o, "value", &l.Value)
 		})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // legacyBooks is the state of a master, with the tasks and executors of each framework.
@@ -59,33 +60,33 @@ func legacyState(l *legacyRequest) ([]byte, error) {
 	if known && errors.Is(l.err, master.ErrUnauthorized) {
 		l.err = nil // the caller may still see the rest
 	}
-	return l.document(func(o *object) {
-		pid := "master@" + l.form.master.String()
-		text(o, "version", &l.server.o.Version, must)
-		seconds(o, "start_time", &info.Started, must)
-		seconds(o, "elected_time", &info.Elected, must)
-		text(o, "id", &info.Info.ID, must)
-		text(o, "pid", &pid, must)
-		text(o, "hostname", &l.form.master.Hostname, must)
-		texts(o, "capabilities", &masterCapabilities)
-		text(o, "leader", &pid, must)
-		message(o, "leader_info", must, func(o *object) {
-			text(o, "id", &info.Info.ID, must)
-			text(o, "pid", &pid, must)
-			number(o, "port", &l.form.master.Port, must)
-			text(o, "hostname", &l.form.master.Hostname, must)
+	return l.document(func(o *wire.Object) {
+		pid := "master@" + l.form.Master.String()
+		wire.Text(o, "version", &l.server.o.Version, wire.Must)
+		wire.Seconds(o, "start_time", &info.Started, wire.Must)
+		wire.Seconds(o, "elected_time", &info.Elected, wire.Must)
+		wire.Text(o, "id", &info.Info.ID, wire.Must)
+		wire.Text(o, "pid", &pid, wire.Must)
+		wire.Text(o, "hostname", &l.form.Master.Hostname, wire.Must)
+		wire.Texts(o, "capabilities", &wire.MasterCapabilities)
+		wire.Text(o, "leader", &pid, wire.Must)
+		wire.Message(o, "leader_info", wire.Must, func(o *wire.Object) {
+			wire.Text(o, "id", &info.Info.ID, wire.Must)
+			wire.Text(o, "pid", &pid, wire.Must)
+			wire.Number(o, "port", &l.form.Master.Port, wire.Must)
+			wire.Text(o, "hostname", &l.form.Master.Hostname, wire.Must)
 		})
-		message(o, "flags", must, func(o *object) { flagFields(o, flags) })
+		wire.Message(o, "flags", wire.Must, func(o *wire.Object) { flagFields(o, flags) })
 		active := 0
 		for _, a := range b.agents.Agents {
-			if isActive(a.AgentReport) {
+			if wire.IsActive(a.AgentReport) {
 				active++
 			}
 		}
 		inactive, unreachable := len(b.agents.Agents)-active, len(b.agents.Unreachable)
-		number(o, "activated_slaves", &active, must)
-		number(o, "deactivated_slaves", &inactive, must)
-		number(o, "unreachable_slaves", &unreachable, must)
+		wire.Number(o, "activated_slaves", &active, wire.Must)
+		wire.Number(o, "deactivated_slaves", &inactive, wire.Must)
+		wire.Number(o, "unreachable_slaves", &unreachable, wire.Must)
 		b.slaves(o, "")
 		b.clients(o, "")
 		none(o, "orphan_tasks")
@@ -95,15 +96,15 @@ func legacyState(l *legacyRequest) ([]byte, error) {
 // legacySlaves writes all agents, or only the one with the id slave_id.
 func legacySlaves(l *legacyRequest) ([]byte, error) {
 	b := l.books()
-	return l.document(func(o *object) { b.slaves(o, offer.AgentID(l.query().Get("slave_id"))) })
+	return l.document(func(o *wire.Object) { b.slaves(o, offer.AgentID(l.query().Get("slave_id"))) })
 }
 
-func (b *legacyBooks) slaves(o *object, only offer.AgentID) {
+func (b *legacyBooks) slaves(o *wire.Object, only offer.AgentID) {
 	other := func(a msg.AgentInfo) bool { return only != "" && a.ID != only }
 	agents := slices.DeleteFunc(b.agents.Agents, func(a master.AgentRow) bool { return other(a.Info) })
 	recovered := slices.DeleteFunc(b.agents.Recovered, func(a master.RecoveredRow) bool { return other(a.Info) })
 	rows(o, "slaves", agents, legacySlave)
-	rows(o, "recovered_slaves", recovered, func(o *object, a *master.RecoveredRow) {
+	rows(o, "recovered_slaves", recovered, func(o *wire.Object, a *master.RecoveredRow) {
 		legacySlave(o, &master.AgentRow{AgentReport: master.AgentReport{Info: a.Info, Total: a.Info.Resources, Deactivated: a.Deactivated, Drain: a.Drain}})
 	})
 }
@@ -111,10 +112,10 @@ func (b *legacyBooks) slaves(o *object, only offer.AgentID) {
 // legacyFrameworks writes all frameworks, or only the one with the id framework_id.
 func legacyFrameworks(l *legacyRequest) ([]byte, error) {
 	b := l.books()
-	return l.document(func(o *object) { b.clients(o, offer.FrameworkID(l.query().Get("framework_id"))) })
+	return l.document(func(o *wire.Object) { b.clients(o, offer.FrameworkID(l.query().Get("framework_id"))) })
 }
 
-func (b *legacyBooks) clients(o *object, only offer.FrameworkID) {
+func (b *legacyBooks) clients(o *wire.Object, only offer.FrameworkID) {
 	other := func(f legacyFramework) bool { return only != "" && f.Info.ID != only }
 	rows(o, "frameworks", slices.DeleteFunc(b.frameworks, other), legacyFrameworkFields)
 	rows(o, "completed_frameworks", slices.DeleteFunc(b.completed, other), legacyFrameworkFields)
@@ -131,13 +132,13 @@ func legacySummary(l *legacyRequest) ([]byte, error) {
 			count(ofFramework, t.Framework, t.State, string(t.Agent))
 		}
 	}
-	return l.document(func(o *object) {
-		text(o, "hostname", &l.form.master.Hostname, must)
-		rows(o, "slaves", b.agents.Agents, func(o *object, a *master.AgentRow) {
+	return l.document(func(o *wire.Object) {
+		wire.Text(o, "hostname", &l.form.Master.Hostname, wire.Must)
+		rows(o, "slaves", b.agents.Agents, func(o *wire.Object, a *master.AgentRow) {
 			legacySlave(o, a)
 			ofAgent[a.Info.ID].fields(o, "framework_ids")
 		})
-		rows(o, "frameworks", b.frameworks, func(o *object, f *legacyFramework) {
+		rows(o, "frameworks", b.frameworks, func(o *wire.Object, f *legacyFramework) {
 			legacyFrameworkInfo(o, &f.FrameworkRow)
 			ofFramework[f.Info.ID].fields(o, "slave_ids")
 		})
@@ -159,12 +160,12 @@ func count[K comparable](all map[K]*tasksByState, of K, s msg.TaskState, end str
 	all[of].ends[end] = true
 }
 
-func (c *tasksByState) fields(o *object, ends string) {
+func (c *tasksByState) fields(o *wire.Object, ends string) {
 	if c == nil {
 		c = &tasksByState{}
 	}
 	for s, n := range c.n {
-		number(o, msg.TaskState(s).String(), &n, must)
+		wire.Number(o, msg.TaskState(s).String(), &n, wire.Must)
 	}
 	words(o, ends, slices.Sorted(maps.Keys(c.ends)))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // putWeights reads [{"role":"dev","weight":2}].
@@ -25,11 +26,11 @@ func postQuota(l *legacyRequest) (msg.OperatorCall, error) {
 	var c quota.Config
 	var guarantee resource.Resources
 	var force bool
-	err := decode(l.body, func(o *object) {
-		text(o, "role", &c.Role, must)
-		o.get("guarantee", must)
-		resources(o, "guarantee", &guarantee)
-		flag(o, "force", &force)
+	err := wire.Decode(l.body, func(o *wire.Object) {
+		wire.Text(o, "role", &c.Role, wire.Must)
+		o.Get("guarantee", wire.Must)
+		wire.Resources(o, "guarantee", &guarantee)
+		wire.Flag(o, "force", &force)
 	})
 	if err != nil {
 		return nil, err
@@ -50,7 +51,7 @@ func deleteQuota(l *legacyRequest) (msg.OperatorCall, error) {
 
 func postSchedule(l *legacyRequest) (msg.OperatorCall, error) {
 	var c msg.UpdateMaintenance
-	err := decode(l.body, func(o *object) { windows(o, &c.Windows) })
+	err := wire.Decode(l.body, func(o *wire.Object) { wire.Windows(o, &c.Windows) })
 	return c, err
 }
 
@@ -69,7 +70,7 @@ func (l *legacyRequest) machines() (v []msg.MachineID, err error) {
 	if !bytes.HasPrefix(bytes.TrimSpace(l.body), []byte("[")) {
 		return nil, refuse(http.StatusBadRequest, `A list of machines is expected, such as [{"hostname":"h1"}]`)
 	}
-	err = decode(slices.Concat([]byte(`{"machines":`), l.body, []byte("}")), func(o *object) { list(o, "machines", &v, machineID) })
+	err = wire.Decode(slices.Concat([]byte(`{"machines":`), l.body, []byte("}")), func(o *wire.Object) { wire.List(o, "machines", &v, wire.MachineID) })
 	return v, err
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // operator serves the operator API, with the checks of docs/http.md §3 in their order.
@@ -15,7 +16,10 @@ func (s *Server) operator(w http.ResponseWriter, r *http.Request) {
 	if !s.leads(w, r) {
 		return
 	}
-	c, err := readCall(s, w, r, decodeOperatorCall)
+	c, err := readCall(s, w, r, wire.DecodeOperatorCall)
+	if err == nil && c.Call == nil {
+		err = refuse(http.StatusNotImplemented, "This master does not serve the call %s", c.Kind)
+	}
 	if err != nil {
 		answerError(w, err)
 		return
@@ -25,21 +29,21 @@ func (s *Server) operator(w http.ResponseWriter, r *http.Request) {
 		answerError(w, err)
 		return
 	}
-	if _, ok := c.call.(msg.SubscribeEvents); ok {
+	if _, ok := c.Call.(msg.SubscribeEvents); ok {
 		s.follow(w, r, how)
 		return
 	}
-	result, err := s.o.Ask(r.Context(), Principal(r.Context()), c.call)
+	result, err := s.o.Ask(r.Context(), Principal(r.Context()), c.Call)
 	if err != nil {
-		s.answerOperatorError(w, r, c.kind, err)
+		s.answerOperatorError(w, r, c.Kind, err)
 		return
 	}
-	if c.answer == nil {
-		w.WriteHeader(success(c.call)) // mesos-go does not accept a Content-Type without a body
+	if c.Answer == nil {
+		w.WriteHeader(success(c.Call)) // mesos-go does not accept a Content-Type without a body
 		return
 	}
-	answer, err := c.encodeAnswer(how, result)
-	answerWith(w, r, how.content, answer, err)
+	answer, err := c.EncodeAnswer(how, result)
+	answerWith(w, r, how.Content, answer, err)
 }
 
 // success returns the HTTP status for a successful call. For operations on an agent it is 202, because the agent carries them out later.
@@ -51,15 +55,15 @@ func success(call msg.OperatorCall) int {
 }
 
 // operatorForm returns the format of messages for operators.
-func (s *Server) operatorForm(r *http.Request) form {
+func (s *Server) operatorForm(r *http.Request) wire.Form {
 	address := s.address(r)
-	return form{multiRole: true, operator: true, master: &address}
+	return wire.Form{MultiRole: true, Operator: true, Master: &address}
 }
 
 // answerForm returns the format of the answer that an operator asks for.
-func (s *Server) answerForm(r *http.Request) (how form, err error) {
+func (s *Server) answerForm(r *http.Request) (how wire.Form, err error) {
 	how = s.operatorForm(r)
-	how.content, err = answerType(r)
+	how.Content, err = answerType(r)
 	return how, err
 }
 

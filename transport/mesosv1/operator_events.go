@@ -1,18 +1,17 @@
 package mesosv1
 
 import (
-	"cmp"
 	"net/http"
 	"reflect"
 	"strings"
 	"time"
 
 	"github.com/proffer-go/proffer/offer/master"
-	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // follow serves an operator's subscription until it ends (docs/http.md §4). It ends if the operator reads too slowly.
-func (s *Server) follow(w http.ResponseWriter, r *http.Request, how form) {
+func (s *Server) follow(w http.ResponseWriter, r *http.Request, how wire.Form) {
 	if s.o.Follow == nil {
 		answerError(w, refuse(http.StatusNotImplemented, "This master does not serve the call SUBSCRIBE"))
 		return
@@ -20,10 +19,10 @@ func (s *Server) follow(w http.ResponseWriter, r *http.Request, how form) {
 	stream := eventStream{w: w, form: how, timeout: s.o.WriteTimeout}
 	first := func(e master.EventsResult) error {
 		stream.begun = true
-		if err := beginRecords(w, r, how.content); err != nil {
+		if err := beginRecords(w, r, how.Content); err != nil {
 			return err
 		}
-		if err := stream.write("SUBSCRIBED", func(o *object) { firstEvent(o, &e.State, &e.HeartbeatInterval) }); err != nil {
+		if err := stream.write("SUBSCRIBED", func(o *wire.Object) { wire.FirstEvent(o, &e.State, &e.HeartbeatInterval) }); err != nil {
 			return err
 		}
 		return stream.event(nil) // some clients handle a record only when the next one begins
@@ -37,7 +36,7 @@ func (s *Server) follow(w http.ResponseWriter, r *http.Request, how form) {
 // eventStream writes events for an operator.
 type eventStream struct {
 	w       http.ResponseWriter
-	form    form
+	form    wire.Form
 	timeout time.Duration // for the client to read an event
 	begun   bool
 }
@@ -50,20 +49,20 @@ func (s *eventStream) event(e master.Event) error {
 	if t, ok := e.(master.TaskUpdated); ok && !t.NewStatus {
 		return nil
 	}
-	for _, k := range operatorEvents {
-		if k.of == reflect.TypeOf(e) {
-			return s.write(k.kind, func(o *object) { k.fields(o, e) })
+	for _, k := range wire.OperatorEvents {
+		if k.Of == reflect.TypeOf(e) {
+			return s.write(k.Kind, func(o *wire.Object) { k.Fields(o, e) })
 		}
 	}
 	return nil
 }
 
 // write writes an event. Its field has the type's name in lower case. A heartbeat has no field.
-func (s *eventStream) write(kind string, fields func(*object)) error {
-	body, err := encodeAs("master.Event", nil, s.form, func(o *object) {
-		text(o, "type", &kind, must)
+func (s *eventStream) write(kind string, fields func(*wire.Object)) error {
+	body, err := wire.EncodeAs("master.Event", nil, s.form, func(o *wire.Object) {
+		wire.Text(o, "type", &kind, wire.Must)
 		if fields != nil {
-			message(o, strings.ToLower(kind), must, fields)
+			wire.Message(o, strings.ToLower(kind), wire.Must, fields)
 		}
 	})
 	if err != nil {
@@ -71,76 +70,4 @@ func (s *eventStream) write(kind string, fields func(*object)) error {
 	}
 	_ = http.NewResponseController(s.w).SetWriteDeadline(time.Now().Add(s.timeout)) // a ResponseWriter that cannot has no slow client
 	return writeRecord(s.w, body)
-}
-
-// firstEvent lists the fields of SUBSCRIBED.
-func firstEvent(o *object, state *master.StateResult, heartbeat *time.Duration) {
-	message(o, "get_state", may, func(o *object) { stateResult(o, state) })
-	seconds(o, "heartbeat_interval_seconds", heartbeat, may)
-}
-
-// readOperatorEvent reads an event. Both results are nil for a heartbeat and for unknown events.
-func readOperatorEvent(o *object, heartbeat *time.Duration) (first *master.StateResult, e master.Event) {
-	kind := ""
-	text(o, "type", &kind, must)
-	if kind == "SUBSCRIBED" {
-		first = new(master.StateResult)
-		message(o, "subscribed", must, func(o *object) { firstEvent(o, first, heartbeat) })
-	}
-	for _, k := range operatorEvents {
-		if k.kind == kind {
-			message(o, strings.ToLower(kind), must, func(o *object) { e = k.fields(o, nil) })
-		}
-	}
-	return first, e
-}
-
-// operatorEventKind is one type of events for operators.
-type operatorEventKind struct {
-	kind   string
-	of     reflect.Type
-	fields func(*object, master.Event) master.Event // reads an event, or writes the one given
-}
-
-func tells[E master.Event](kind string, f func(*object, *E)) operatorEventKind {
-	return operatorEventKind{kind, reflect.TypeFor[E](), func(o *object, e master.Event) master.Event {
-		x, _ := e.(E)
-		f(o, &x)
-		return x
-	}}
-}
-
-var operatorEvents = []operatorEventKind{
-	tells("TASK_ADDED", func(o *object, e *master.TaskAdded) {
-		t := *cmp.Or(e.Task, &master.TaskReport{})
-		message(o, "task", must, func(o *object) { taskRow(o, &t) })
-		e.Task = &t
-	}),
-	tells("TASK_UPDATED", func(o *object, e *master.TaskUpdated) {
-		t := *cmp.Or(e.Task, &master.TaskReport{})
-		id(o, "framework_id", &t.Framework, must)
-		message(o, "status", must, func(o *object) { taskStatus(o, &t.Forwarded) })
-		state(o, "state", &t.State, taskStates, must)
-		t.ID, t.Agent, t.Executor = t.Forwarded.Task, t.Forwarded.Agent, t.Forwarded.Executor
-		e.Task, e.NewStatus = &t, true
-	}),
-	tells("AGENT_ADDED", func(o *object, e *master.AgentAdded) {
-		row := master.AgentRow{AgentReport: e.Agent}
-		message(o, "agent", must, func(o *object) { agentRow(o, &row) })
-		e.Agent = row.AgentReport
-	}),
-	tells("AGENT_REMOVED", func(o *object, e *master.AgentRemoved) { id(o, "agent_id", &e.Agent, must) }),
-	tells("FRAMEWORK_ADDED", func(o *object, e *master.FrameworkAdded) { frameworkEvent(o, &e.Framework) }),
-	tells("FRAMEWORK_UPDATED", func(o *object, e *master.FrameworkUpdated) { frameworkEvent(o, &e.Framework) }),
-	tells("FRAMEWORK_REMOVED", func(o *object, e *master.FrameworkRemoved) {
-		info := *cmp.Or(e.Info, &msg.FrameworkInfo{})
-		message(o, "framework_info", must, func(o *object) { frameworkView(o, &info) })
-		e.Framework, e.Info = info.ID, &info
-	}),
-}
-
-func frameworkEvent(o *object, f *master.FrameworkReport) {
-	row := master.FrameworkRow{FrameworkReport: *f}
-	message(o, "framework", must, func(o *object) { frameworkRow(o, &row) })
-	*f = row.FrameworkReport
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // maxAnswer limits the size of an answer to an operator.
@@ -19,7 +20,7 @@ const maxAnswer = 1 << 30
 // for example master.AgentsResult for msg.GetAgents. Fields that are missing in the API, such as AgentReport.Node, are zero. An agent is
 // Connected if the master offers its resources.
 func (c *Client) Ask(ctx context.Context, call msg.OperatorCall) (master.Result, error) {
-	q, err := callOf(call)
+	q, err := wire.CallOf(call)
 	if err != nil {
 		return nil, err
 	}
@@ -31,18 +32,18 @@ func (c *Client) Ask(ctx context.Context, call msg.OperatorCall) (master.Result,
 	text, err := io.ReadAll(io.LimitReader(answer, maxAnswer+1))
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("mesosv1: the answer to %s: %w", q.kind, err)
+		return nil, fmt.Errorf("mesosv1: the answer to %s: %w", q.Kind, err)
 	case len(text) > maxAnswer:
-		return nil, fmt.Errorf("%w: the answer to %s has more than %d bytes", ErrMalformed, q.kind, maxAnswer)
-	case q.answer == nil:
+		return nil, fmt.Errorf("%w: the answer to %s has more than %d bytes", wire.ErrMalformed, q.Kind, maxAnswer)
+	case q.Answer == nil:
 		return nil, nil
 	}
-	return q.decodeAnswer(c.content(), text)
+	return q.DecodeAnswer(c.content(), text)
 }
 
 // ask sends a call and returns the body of its answer.
-func (c *Client) ask(ctx context.Context, q operatorCall) (io.ReadCloser, error) {
-	body, err := q.encode(c.content())
+func (c *Client) ask(ctx context.Context, q wire.OperatorCall) (io.ReadCloser, error) {
+	body, err := q.Encode(c.content())
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +60,7 @@ func (c *Client) ask(ctx context.Context, q operatorCall) (io.ReadCloser, error)
 func (c *Client) Follow(ctx context.Context, first func(master.StateResult) error, next func(master.Event) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	answer, err := c.ask(ctx, operatorCall{operatorCalls["SUBSCRIBE"], "SUBSCRIBE", nil})
+	answer, err := c.ask(ctx, wire.SubscribeCall)
 	if err != nil {
 		return err
 	}
@@ -79,7 +80,7 @@ func (c *Client) Follow(ctx context.Context, first func(master.StateResult) erro
 		}
 		var state *master.StateResult
 		var event master.Event
-		if err := decodeAs(c.content(), "master.Event", b, func(o *object) { state, event = readOperatorEvent(o, &heartbeat) }); err != nil {
+		if err := wire.DecodeAs(c.content(), "master.Event", b, func(o *wire.Object) { state, event = wire.ReadOperatorEvent(o, &heartbeat) }); err != nil {
 			return err
 		}
 		switch {

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // maxRecord is the largest record that is read. Records of masters are smaller than 4 MiB, unless they contain much data of tasks.
@@ -25,7 +27,7 @@ func readRecord(r *bufio.Reader) ([]byte, error) {
 		digits := strings.TrimSuffix(string(line), "\n")
 		n, err := strconv.ParseUint(digits, 10, 64)
 		if err != nil || n > maxRecord {
-			return nil, fmt.Errorf("%w: a record begins with %.40q; a length of at most %d is expected", ErrMalformed, digits, maxRecord)
+			return nil, fmt.Errorf("%w: a record begins with %.40q; a length of at most %d is expected", wire.ErrMalformed, digits, maxRecord)
 		}
 		if n == 0 {
 			continue

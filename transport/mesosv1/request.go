@@ -14,11 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
-)
 
-const (
-	typeJSON     = "application/json"
-	typeProtobuf = "application/x-protobuf"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // refusal is an error answer: an HTTP status, and a text for people.
@@ -52,11 +49,11 @@ func contentOf(r *http.Request) (string, error) {
 	}
 	content := r.Header.Get("Content-Type")
 	if content == "" {
-		return "", refuse(http.StatusBadRequest, "The header Content-Type is missing: say %s or %s", typeJSON, typeProtobuf)
+		return "", refuse(http.StatusBadRequest, "The header Content-Type is missing: say %s or %s", wire.JSON, wire.Protobuf)
 	}
 	kind, _, err := mime.ParseMediaType(content)
-	if err != nil || kind != typeJSON && kind != typeProtobuf {
-		return "", refuse(http.StatusUnsupportedMediaType, "Content-Type %.80q is not understood: send %s or %s", content, typeJSON, typeProtobuf)
+	if err != nil || kind != wire.JSON && kind != wire.Protobuf {
+		return "", refuse(http.StatusUnsupportedMediaType, "Content-Type %.80q is not understood: send %s or %s", content, wire.JSON, wire.Protobuf)
 	}
 	return kind, nil
 }
@@ -130,19 +127,19 @@ func (s *Server) readError(err error) error {
 func answerType(r *http.Request) (string, error) {
 	accept := strings.Join(r.Header.Values("Accept"), ",")
 	if strings.TrimSpace(accept) == "" {
-		return typeJSON, nil
+		return wire.JSON, nil
 	}
 	answer := ""
 	for kind := range accepted(accept) {
 		switch kind {
-		case typeJSON, "application/*", "*/*":
-			return typeJSON, nil
-		case typeProtobuf:
-			answer = typeProtobuf
+		case wire.JSON, "application/*", "*/*":
+			return wire.JSON, nil
+		case wire.Protobuf:
+			answer = wire.Protobuf
 		}
 	}
 	if answer == "" {
-		return "", refuse(http.StatusNotAcceptable, "The answer cannot be %.80q: accept %s or %s", accept, typeJSON, typeProtobuf)
+		return "", refuse(http.StatusNotAcceptable, "The answer cannot be %.80q: accept %s or %s", accept, wire.JSON, wire.Protobuf)
 	}
 	return answer, nil
 }

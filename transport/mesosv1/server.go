@@ -11,10 +11,8 @@ import (
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
-
-// apiVersion is the version of Mesos that the API follows.
-const apiVersion = "1.12.0"
 
 // Options configures a Server. The zero value serves a master that always leads.
 type Options struct {
@@ -62,7 +60,7 @@ var (
 // Wrap returns the Server of a master that reaches its agents through inner. Only the master may open its port on the Server; other nodes
 // use inner.
 func Wrap(inner transport.Transport, o Options) *Server {
-	o.Version = cmp.Or(o.Version, apiVersion)
+	o.Version = cmp.Or(o.Version, wire.MesosVersion)
 	o.Body = cmp.Or(max(o.Body, 0), 16<<20)
 	o.Streams = cmp.Or(max(o.Streams, 0), 1000)
 	o.ReadTimeout = cmp.Or(max(o.ReadTimeout, 0), 30*time.Second)
@@ -95,8 +93,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case under(path, "/health"):
 		w.WriteHeader(http.StatusOK)
 	case under(path, "/version"):
-		w.Header().Set("Content-Type", typeJSON)
-		_, _ = w.Write(append(appendString([]byte(`{"version":`), s.o.Version), "}\n"...))
+		w.Header().Set("Content-Type", wire.JSON)
+		_, _ = w.Write(append(wire.AppendString([]byte(`{"version":`), s.o.Version), "}\n"...))
 	case path == "/metrics" && s.o.Ask != nil:
 		s.metrics(w, r)
 	case path == "/redirect":

@@ -9,6 +9,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/reservation"
 	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // What a framework without RESERVATION_REFINEMENT sends back is what it was offered, also where the agent has several
@@ -34,9 +35,9 @@ func TestStaticsAreRestored(t *testing.T) {
 		var s statics
 		offers := msg.Offers{Offers: []msg.Offer{{ID: "o", Agent: "a", Resources: offered}}}
 		s.note(offers)
-		text, err := encodeEvent(form{master: &address{}}, offers)
+		text, err := wire.EncodeEvent(wire.Form{Master: &wire.Address{}}, offers)
 		require.NoError(t, err)
-		seen, err := decodeEvent(typeJSON, text)
+		seen, err := wire.DecodeEvent(wire.JSON, text)
 		require.NoError(t, err)
 		back := s.restore(msg.Accept{Offers: []msg.OfferID{"o"}, Operations: []msg.Operation{
 			msg.Launch(msg.TaskInfo{Agent: "a", Resources: seen.(msg.Offers).Offers[0].Resources})}})

@@ -12,6 +12,7 @@ import (
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // Limits of the queue of a subscriber. A subscriber that is too slow is disconnected.
@@ -35,7 +36,7 @@ type stream struct {
 	wake    chan struct{}
 
 	mu    sync.Mutex // for the following fields
-	form  form
+	form  wire.Form
 	queue []event
 	bytes int
 	over  error     // the reason why no more events are queued
@@ -46,10 +47,10 @@ type stream struct {
 // event is a queued event, with the client's format when it was queued.
 type event struct {
 	body msg.Message
-	form form
+	form wire.Form
 }
 
-func newStream(w http.ResponseWriter, principal string, how form, failover time.Duration) *stream {
+func newStream(w http.ResponseWriter, principal string, how wire.Form, failover time.Duration) *stream {
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // never fails
 	return &stream{id: hex.EncodeToString(id[:]), principal: principal, form: how, failover: failover,
@@ -119,7 +120,7 @@ func (s *stream) end(why error, d time.Duration) {
 func (s *stream) adopt(f msg.FrameworkInfo) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.form, s.failover = formOf(f.Capabilities, s.form.master, s.form.content), f.FailoverTimeout
+	s.form, s.failover = wire.FormOf(f.Capabilities, s.form.Master, s.form.Content), f.FailoverTimeout
 }
 
 // wait returns the time that the master waits for the framework after the end of the stream.
@@ -188,7 +189,7 @@ func (s *stream) serve(ctx context.Context, timeout time.Duration, write func(ev
 }
 
 // writeEvent writes an event, encoded with encode.
-func writeEvent(w http.ResponseWriter, e event, encode func(form, msg.Message) ([]byte, error)) error {
+func writeEvent(w http.ResponseWriter, e event, encode func(wire.Form, msg.Message) ([]byte, error)) error {
 	body, bad := encode(e.form, e.body)
 	if bad != nil { // for example an offer that the framework's format of resources cannot express: report it instead of skipping it
 		var err error

@@ -1,4 +1,4 @@
-package mesosv1
+package wire
 
 import (
 	"fmt"
@@ -21,7 +21,7 @@ func names[T interface {
 }
 
 var (
-	taskStates      = names(msg.TaskUnknown)
+	TaskStates      = names(msg.TaskUnknown)
 	operationStates = names(msg.OperationUnknown)
 	sources         = names(msg.SourceExecutor)
 	// reasons are all reasons that clients know. mesos-go ends a stream that has another one.
@@ -34,8 +34,8 @@ var (
 		AGENT_REMOVED_BY_OPERATOR AGENT_REREGISTERED MAX_COMPLETION_TIME_REACHED AGENT_DRAINING`)
 )
 
-// state is an enum whose names are numbered from 0.
-func state[T ~uint8](o *object, name string, v *T, known []string, n need) {
+// State is an enum whose names are numbered from 0.
+func State[T ~uint8](o *Object, name string, v *T, known []string, n need) {
 	s := ""
 	if !o.reading {
 		if int(*v) >= len(known) {
@@ -49,53 +49,53 @@ func state[T ~uint8](o *object, name string, v *T, known []string, n need) {
 	}
 }
 
-func taskStatus(o *object, s *msg.TaskStatus) {
-	id(o, "task_id", &s.Task, must)
-	state(o, "state", &s.State, taskStates, must)
-	state(o, "source", &s.Source, sources, may)
+func taskStatus(o *Object, s *msg.TaskStatus) {
+	ID(o, "task_id", &s.Task, Must)
+	State(o, "state", &s.State, TaskStates, Must)
+	State(o, "source", &s.Source, sources, May)
 	reason(o, &s.Reason)
-	text(o, "message", &s.Message, may)
-	blob(o, "data", &s.Data, may)
-	id(o, "agent_id", &s.Agent, may)
-	id(o, "executor_id", &s.Executor, may)
-	uuid(o, "uuid", &s.UUID, may)
-	seconds(o, "timestamp", &s.Time, may)
-	truth(o, "healthy", &s.Healthy)
-	pointer(o, "check_status", &s.Check, checkStatus)
+	Text(o, "message", &s.Message, May)
+	Blob(o, "data", &s.Data, May)
+	ID(o, "agent_id", &s.Agent, May)
+	ID(o, "executor_id", &s.Executor, May)
+	uuid(o, "uuid", &s.UUID, May)
+	Seconds(o, "timestamp", &s.Time, May)
+	Truth(o, "healthy", &s.Healthy)
+	Pointer(o, "check_status", &s.Check, checkStatus)
 	labels(o, "labels", &s.Labels)
 	if o.reading || s.Container != "" || len(s.Networks) > 0 {
-		message(o, "container_status", may, func(o *object) {
-			id(o, "container_id", &s.Container, may)
-			list(o, "network_infos", &s.Networks, networkInfo)
+		Message(o, "container_status", May, func(o *Object) {
+			ID(o, "container_id", &s.Container, May)
+			List(o, "network_infos", &s.Networks, NetworkInfo)
 		})
 	}
 	if o.reading || !s.Limitation.IsEmpty() {
-		message(o, "limitation", may, func(o *object) { quantities(o, "resources", &s.Limitation) })
+		Message(o, "limitation", May, func(o *Object) { Quantities(o, "resources", &s.Limitation) })
 	}
 	if o.reading || s.UnreachableTime != 0 {
-		message(o, "unreachable_time", may, func(o *object) { number(o, "nanoseconds", &s.UnreachableTime, must) })
+		Message(o, "unreachable_time", May, func(o *Object) { Number(o, "nanoseconds", &s.UnreachableTime, Must) })
 	}
 }
 
-func networkInfo(o *object, n *msg.NetworkInfo) {
-	text(o, "name", &n.Name, may)
-	list(o, "ip_addresses", &n.IPs, func(o *object, ip *string) {
+func NetworkInfo(o *Object, n *msg.NetworkInfo) {
+	Text(o, "name", &n.Name, May)
+	List(o, "ip_addresses", &n.IPs, func(o *Object, ip *string) {
 		protocol := "IPv4"
 		if strings.Contains(*ip, ":") {
 			protocol = "IPv6"
 		}
-		text(o, "protocol", &protocol, may)
-		text(o, "ip_address", ip, may)
+		Text(o, "protocol", &protocol, May)
+		Text(o, "ip_address", ip, May)
 	})
 }
 
-func reason(o *object, r *msg.Reason) {
+func reason(o *Object, r *msg.Reason) {
 	const prefix = "REASON_"
 	name := ""
 	if slices.Contains(reasons, string(*r)) {
 		name = prefix + string(*r)
 	}
-	text(o, "reason", &name, may)
+	Text(o, "reason", &name, May)
 	if o.reading {
 		*r = msg.Reason(strings.TrimPrefix(name, prefix))
 		if !slices.Contains(reasons, string(*r)) {
@@ -104,29 +104,29 @@ func reason(o *object, r *msg.Reason) {
 	}
 }
 
-// truth is a bool that may be unset.
-func truth(o *object, name string, v **bool) {
+// Truth is a bool that may be unset.
+func Truth(o *Object, name string, v **bool) {
 	if o.reading {
-		if o.get(name, may) == nil {
+		if o.Get(name, May) == nil {
 			return
 		}
 		*v = new(bool)
 	}
 	if *v != nil {
-		flag(o, name, *v)
+		Flag(o, name, *v)
 	}
 }
 
 // uuid is 16 bytes.
-func uuid(o *object, name string, v *msg.UUID, n need) {
+func uuid(o *Object, name string, v *msg.UUID, n need) {
 	var b []byte
 	if !v.IsZero() {
 		b = v[:]
-	} else if !o.reading && n == must {
+	} else if !o.reading && n == Must {
 		o.fail("%s is zero: only acknowledge a status that has a uuid", name)
 	}
-	blob(o, name, &b, n)
-	if !o.reading || o.err != nil || len(b) == 0 && n == may {
+	Blob(o, name, &b, n)
+	if !o.reading || o.err != nil || len(b) == 0 && n == May {
 		return
 	}
 	if len(b) != len(v) {
@@ -136,41 +136,41 @@ func uuid(o *object, name string, v *msg.UUID, n need) {
 	*v = msg.UUID(b)
 }
 
-func checkStatus(o *object, s *msg.CheckStatus) {
+func checkStatus(o *Object, s *msg.CheckStatus) {
 	kind := ""
 	if s.Kind != msg.CheckUnknown {
 		kind = s.Kind.String()
 	}
-	enum(o, "type", &kind, checkKinds, may)
+	enum(o, "type", &kind, checkKinds, May)
 	if o.reading {
 		s.Kind = msg.CheckKind(slices.Index(checkKinds, kind) + 1)
 	}
-	result(o, "command", "exit_code", &s.ExitCode, s.Kind == msg.CheckCommand, number[int])
-	result(o, "http", "status_code", &s.HTTPStatus, s.Kind == msg.CheckHTTP, number[int])
-	result(o, "tcp", "succeeded", &s.Connected, s.Kind == msg.CheckTCP, func(o *object, name string, v *bool, _ need) { flag(o, name, v) })
+	result(o, "command", "exit_code", &s.ExitCode, s.Kind == msg.CheckCommand, Number[int])
+	result(o, "http", "status_code", &s.HTTPStatus, s.Kind == msg.CheckHTTP, Number[int])
+	result(o, "tcp", "succeeded", &s.Connected, s.Kind == msg.CheckTCP, func(o *Object, name string, v *bool, _ need) { Flag(o, name, v) })
 }
 
 // result is the result of a check. The object for the check's kind is written even if there is no result yet.
-func result[T any](o *object, kind, name string, v **T, its bool, f func(*object, string, *T, need)) {
+func result[T any](o *Object, kind, name string, v **T, its bool, f func(*Object, string, *T, need)) {
 	if !o.reading && !its {
 		return
 	}
-	message(o, kind, may, func(o *object) {
-		if o.reading && o.get(name, may) != nil {
+	Message(o, kind, May, func(o *Object) {
+		if o.reading && o.Get(name, May) != nil {
 			*v = new(T)
 		}
 		if *v != nil {
-			f(o, name, *v, must)
+			f(o, name, *v, Must)
 		}
 	})
 }
 
-func operationStatus(o *object, s *msg.OperationStatus) {
-	id(o, "operation_id", &s.Operation, may)
-	state(o, "state", &s.State, operationStates, must)
-	text(o, "message", &s.Message, may)
-	id(o, "agent_id", &s.Agent, may)
+func operationStatus(o *Object, s *msg.OperationStatus) {
+	ID(o, "operation_id", &s.Operation, May)
+	State(o, "state", &s.State, operationStates, Must)
+	Text(o, "message", &s.Message, May)
+	ID(o, "agent_id", &s.Agent, May)
 	if o.reading || !s.UUID.IsZero() {
-		message(o, "uuid", may, func(o *object) { uuid(o, "value", &s.UUID, must) })
+		Message(o, "uuid", May, func(o *Object) { uuid(o, "value", &s.UUID, Must) })
 	}
 }

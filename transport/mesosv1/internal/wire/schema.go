@@ -1,4 +1,4 @@
-package mesosv1
+package wire
 
 import (
 	_ "embed"
@@ -11,9 +11,9 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 )
 
-//go:generate go -C mesos/compile run .
+//go:generate go -C ../../mesos/compile run .
 
-//go:embed mesos/descriptors.binpb
+//go:embed descriptors.binpb
 var descriptors []byte
 
 // schema has the messages of mesos/v1/*.proto, with the protobuf number and type of each field.
@@ -30,8 +30,8 @@ var schema = sync.OnceValue(func() *protoregistry.Files {
 	return files
 })
 
-// typeNamed returns a message of the schema, such as "scheduler.Call".
-func typeNamed(name string) protoreflect.MessageDescriptor {
+// TypeNamed returns a message of the schema, such as "scheduler.Call".
+func TypeNamed(name string) protoreflect.MessageDescriptor {
 	d, err := schema().FindDescriptorByName(protoreflect.FullName("mesos.v1." + name))
 	if err != nil {
 		panic(err)

@@ -1,10 +1,9 @@
-package mesosv1
+package wire
 
 import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -20,6 +19,7 @@ import (
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/resource/resourcetest"
 	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/sessiontest"
 )
 
 // filler makes messages: with full every field is set.
@@ -152,7 +152,7 @@ func sample(t *rapid.T, k kind, full bool) msg.Message {
 }
 
 // forms are all that a master writes in.
-var forms = []form{{}, {master: &address{}}, {master: &address{}, multiRole: true, refinement: true}, {master: &address{}, refinement: true}}
+var forms = []Form{{}, {Master: &Address{}}, {Master: &Address{}, MultiRole: true, Refinement: true}, {Master: &Address{}, Refinement: true}}
 
 // apis are the messages of the scheduler API by the name of their type.
 var apis = map[string]map[string]kind{"scheduler.Call": calls, "scheduler.Event": events}
@@ -161,7 +161,7 @@ var apis = map[string]map[string]kind{"scheduler.Call": calls, "scheduler.Event"
 func eachKind(t *testing.T, f func(t *rapid.T, w wire, k kind)) {
 	for api, kinds := range apis {
 		for _, name := range slices.Sorted(maps.Keys(kinds)) {
-			for _, content := range []string{typeJSON, typeProtobuf} {
+			for _, content := range []string{JSON, Protobuf} {
 				if k := kinds[name]; k.message != nil {
 					t.Run(content+" "+api+" "+name, func(t *testing.T) {
 						rapid.Check(t, func(t *rapid.T) { f(t, wire{content, api}, k) })
@@ -175,13 +175,13 @@ func eachKind(t *testing.T, f func(t *rapid.T, w wire, k kind)) {
 // wire is a type of messages in an encoding.
 type wire struct{ content, api string }
 
-func (w wire) encode(how form, m msg.Message) ([]byte, error) {
-	how.content = w.content
-	return encodeAs(w.api, nil, how, func(o *object) { o.tagged(apis[w.api], m) })
+func (w wire) encode(how Form, m msg.Message) ([]byte, error) {
+	how.Content = w.content
+	return EncodeAs(w.api, nil, how, func(o *Object) { o.tagged(apis[w.api], m) })
 }
 
 func (w wire) decode(b []byte) (m msg.Message, err error) {
-	err = decodeAs(w.content, w.api, b, func(o *object) { _, m = o.tagged(apis[w.api], nil) })
+	err = DecodeAs(w.content, w.api, b, func(o *Object) { _, m = o.tagged(apis[w.api], nil) })
 	return m, err
 }
 
@@ -196,7 +196,7 @@ func TestRoundTrip(t *testing.T) {
 		again, err := w.encode(how, back)
 		require.NoError(t, err)
 		require.Equal(t, string(text), string(again))
-		if w.content == typeJSON {
+		if w.content == JSON {
 			require.NotContains(t, string(text), "\n")
 		}
 	})
@@ -273,9 +273,9 @@ func TestReadsLeniently(t *testing.T) {
 			`{"type":"ACCEPT","accept":{"operations":[{"type":"LAUNCH","launch":{"task_infos":[{"name":"","task_id":{"value":"t"},"agent_id":{"value":"a"},"executor":{"executor_id":{"value":"e"},"type":"CUSTOM","command":{"shell":false}},"command":{"shell":true}}]}}]}}`},
 	} {
 		t.Run(c.rule, func(t *testing.T) {
-			got, err := decodeCall(typeJSON, []byte(c.text))
+			got, err := DecodeCall(JSON, []byte(c.text))
 			require.NoError(t, err)
-			text, err := encodeCall(typeJSON, got.framework, got.body)
+			text, err := EncodeCall(JSON, got.Framework, got.Body)
 			require.NoError(t, err)
 			require.Equal(t, c.want, string(text))
 		})
@@ -305,7 +305,7 @@ func TestRefusesToRead(t *testing.T) {
 		`{"type":"REVIVE","revive":{"roles":[1]}}`:                                                              "revive.roles[0]: a string is expected",
 		`{` + strings.Repeat(`"a":0,`, maxMembers) + `"type":"REVIVE"}`:                                         "more than 10000 fields",
 	} {
-		_, err := decodeCall(typeJSON, []byte(text))
+		_, err := DecodeCall(JSON, []byte(text))
 		require.ErrorIs(t, err, ErrMalformed, "%.80s", text)
 		require.ErrorContains(t, err, want, "%.80s", text)
 	}
@@ -322,7 +322,7 @@ func TestRefusesToWrite(t *testing.T) {
 		`revive.roles: "\xff" is not UTF-8`:          msg.Revive{Roles: []role.Name{"\xff"}},
 		`environment.variables[0].value: "\xff" is `: launch(msg.CommandInfo{Value: "cat", Env: []msg.EnvVar{{Name: "A", Value: "\xff"}}}),
 	} {
-		_, err := encodeCall(typeJSON, "F", call)
+		_, err := EncodeCall(JSON, "F", call)
 		require.ErrorIs(t, err, ErrMalformed)
 		require.ErrorContains(t, err, want)
 	}
@@ -331,10 +331,10 @@ func TestRefusesToWrite(t *testing.T) {
 // The calls of docs/http.md §4 are read whole: written again, they have the fields that they had.
 func TestWorkedCalls(t *testing.T) {
 	for _, text := range workedPayloads(t, "Scheduler", `{"framework_id":{"value":"M-0000"},"type"`, `{"type":"SUBSCRIBE",`) {
-		c, err := decodeCall(typeJSON, []byte(text))
+		c, err := DecodeCall(JSON, []byte(text))
 		require.NoError(t, err, text)
-		require.NoError(t, c.refusal)
-		again, err := encodeCall(typeJSON, c.framework, c.body)
+		require.NoError(t, c.Refusal)
+		again, err := EncodeCall(JSON, c.Framework, c.Body)
 		require.NoError(t, err)
 		requireContains(t, text, string(again))
 	}
@@ -343,32 +343,16 @@ func TestWorkedCalls(t *testing.T) {
 // The events of docs/http.md §4 are what a master writes, but for what it adds.
 func TestWorkedEvents(t *testing.T) {
 	for _, text := range workedPayloads(t, "Scheduler", `{"type":"SUBSCRIBED"`, `{"type":"HEARTBEAT"`, `{"type":"OFFERS"`, `{"type":"UPDATE"`, `{"type":"ERROR"`) {
-		m, err := decodeEvent(typeJSON, []byte(text))
+		m, err := DecodeEvent(JSON, []byte(text))
 		require.NoError(t, err, text)
-		again, err := encodeEvent(form{multiRole: true, refinement: true, master: &address{Hostname: "m2", IP: "10.0.0.2", Port: 5050}}, m)
+		again, err := EncodeEvent(Form{MultiRole: true, Refinement: true, Master: &Address{Hostname: "m2", IP: "10.0.0.2", Port: 5050}}, m)
 		require.NoError(t, err)
 		requireContains(t, text, string(again))
 	}
 }
 
-// workedPayloads are the JSON texts of a section of testdata/sessions.md that begin with one of begins.
 func workedPayloads(t *testing.T, section string, begins ...string) []string {
-	page, err := os.ReadFile("testdata/sessions.md")
-	require.NoError(t, err)
-	_, text, _ := strings.Cut(string(page), "\n## "+section+"\n")
-	text, _, _ = strings.Cut(text, "\n## ")
-	var list []string
-	for line := range strings.Lines(text) {
-		for _, begin := range begins {
-			if at := strings.Index(line, begin); at >= 0 {
-				var payload json.RawMessage
-				require.NoError(t, json.NewDecoder(strings.NewReader(line[at:])).Decode(&payload), line)
-				list = append(list, string(payload))
-			}
-		}
-	}
-	require.GreaterOrEqual(t, len(list), len(begins))
-	return list
+	return sessiontest.Payloads(t, "../../testdata/sessions.md", section, begins...)
 }
 
 // requireContains requires that got has every field that want has, with its value.
@@ -413,15 +397,15 @@ func TestOffersInEachForm(t *testing.T) {
 	r := resource.MustParse("cpus:1;mem(web):2")
 	m := msg.Offers{Offers: []msg.Offer{{ID: "o", Framework: "f", Role: "web", Agent: "a", Hostname: "h", Resources: r}}}
 	for _, c := range []struct {
-		how      form
+		how      Form
 		want, no []string
 	}{
-		{form{}, []string{`"role":"*"`, `"role":"web"`}, []string{"allocation_info", "reservations"}},
-		{form{multiRole: true}, []string{`"role":"*"`, `"allocation_info":{"role":"web"},"resources"`, `"allocation_info":{"role":"web"}}`}, []string{"reservations"}},
-		{form{refinement: true}, []string{`"reservations":[{"type":"STATIC","role":"web"}]`}, []string{"allocation_info", `"role":"*"`}},
+		{Form{}, []string{`"role":"*"`, `"role":"web"`}, []string{"allocation_info", "reservations"}},
+		{Form{MultiRole: true}, []string{`"role":"*"`, `"allocation_info":{"role":"web"},"resources"`, `"allocation_info":{"role":"web"}}`}, []string{"reservations"}},
+		{Form{Refinement: true}, []string{`"reservations":[{"type":"STATIC","role":"web"}]`}, []string{"allocation_info", `"role":"*"`}},
 	} {
-		c.how.master = &address{}
-		text, err := encodeEvent(c.how, m)
+		c.how.Master = &Address{}
+		text, err := EncodeEvent(c.how, m)
 		require.NoError(t, err)
 		for _, part := range c.want {
 			require.Contains(t, string(text), part)
@@ -429,7 +413,7 @@ func TestOffersInEachForm(t *testing.T) {
 		for _, part := range c.no {
 			require.NotContains(t, string(text), part)
 		}
-		back, err := decodeEvent(typeJSON, text)
+		back, err := DecodeEvent(JSON, text)
 		require.NoError(t, err)
 		require.Equal(t, r.String(), back.(msg.Offers).Offers[0].Resources.String())
 	}
@@ -444,21 +428,21 @@ func TestRolesOfFrameworks(t *testing.T) {
 		`,"roles":["a","b"],"capabilities":[{"type":"MULTI_ROLE"},{"type":"NEW"}]`: {"a", "b"},
 		`,"role":"a","capabilities":[{"type":"MULTI_ROLE"}]`:                       nil,
 	} {
-		c, err := decodeCall(typeJSON, []byte(`{"type":"SUBSCRIBE","subscribe":{"framework_info":{"user":"u","name":"n"`+fields+`}}}`))
+		c, err := DecodeCall(JSON, []byte(`{"type":"SUBSCRIBE","subscribe":{"framework_info":{"user":"u","name":"n"`+fields+`}}}`))
 		require.NoError(t, err)
 		if want == nil {
-			require.ErrorIs(t, c.refusal, errRoles)
+			require.ErrorIs(t, c.Refusal, errRoles)
 			continue
 		}
-		require.NoError(t, c.refusal)
-		require.Equal(t, want, c.body.(msg.Subscribe).Framework.Roles)
+		require.NoError(t, c.Refusal)
+		require.Equal(t, want, c.Body.(msg.Subscribe).Framework.Roles)
 	}
 }
 
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte(`{"framework_id":{"value":"f"},"type":"ACCEPT","accept":{"offer_ids":[{"value":"o"}],"operations":[{"type":"LAUNCH","launch":{"task_infos":[{"name":"","task_id":{"value":"t"},"agent_id":{"value":"a"},"limits":{"cpus":{"value":"Infinity"}}}]}}]}}`))
 	f.Add([]byte(`{"type":"SUBSCRIBE","subscribe":{"framework_info":{"user":"u","name":"n","failover_timeout":1e9}}}`))
-	f.Fuzz(func(t *testing.T, b []byte) { requireStable(t, typeJSON, b) })
+	f.Fuzz(func(t *testing.T, b []byte) { requireStable(t, JSON, b) })
 }
 
 // requireStable requires that what can be read and written stays the same.
@@ -469,13 +453,13 @@ func requireStable(t *testing.T, content string, b []byte) {
 		if err != nil || m == nil {
 			continue
 		}
-		text, err := w.encode(form{}, m)
+		text, err := w.encode(Form{}, m)
 		if err != nil {
 			continue
 		}
 		m, err = w.decode(text)
 		require.NoError(t, err, "%q", text)
-		again, err := w.encode(form{}, m)
+		again, err := w.encode(Form{}, m)
 		require.NoError(t, err)
 		require.Equal(t, string(text), string(again))
 	}

@@ -1,4 +1,4 @@
-package mesosv1
+package wire
 
 import (
 	"encoding/json"
@@ -11,16 +11,16 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// resources is a list of resources. It is read in any format of docs/http.md §5, and written in the one that the framework understands.
-func resources(o *object, name string, v *resource.Resources) {
-	own(o, name, may, !v.IsEmpty(), func(b []byte) (err error) {
+// Resources is a list of resources. It is read in any format of docs/http.md §5, and written in the one that the framework understands.
+func Resources(o *Object, name string, v *resource.Resources) {
+	Own(o, name, May, !v.IsEmpty(), func(b []byte) (err error) {
 		*v, err = resource.DecodeJSON(asList(b))
 		return o.sense(name, err)
-	}, func() ([]byte, error) { return v.AppendJSON(nil, o.form.resources()) })
+	}, func() ([]byte, error) { return v.AppendJSON(nil, o.Form.resources()) })
 }
 
 // sense stores an error about resources with a valid format but invalid content. See codec.unfit.
-func (o *object) sense(name string, err error) error {
+func (o *Object) sense(name string, err error) error {
 	if err == nil || errors.Is(err, resource.ErrSyntax) || errors.Is(err, resource.ErrNotNumber) {
 		return err
 	}
@@ -38,35 +38,35 @@ func asList(b []byte) []byte {
 	return b
 }
 
-// formOf returns the format of messages for a framework.
-func formOf(c msg.Capabilities, master *address, content string) form {
-	return form{content: content, multiRole: c.MultiRole, refinement: c.ReservationRefinement, master: master}
+// FormOf returns the format of messages for a framework.
+func FormOf(c msg.Capabilities, master *Address, content string) Form {
+	return Form{Content: content, MultiRole: c.MultiRole, Refinement: c.ReservationRefinement, Master: master}
 }
 
-func (f form) resources() resource.Form {
+func (f Form) resources() resource.Form {
 	switch {
-	case f.operator:
+	case f.Operator:
 		return resource.Endpoint
-	case f.master == nil || f.refinement:
+	case f.Master == nil || f.Refinement:
 		return resource.PostRefinement // a master reads all formats
 	}
 	return resource.PreRefinement
 }
 
 // allocated returns r as an offer to the role shows it.
-func (f form) allocated(r resource.Resources, n role.Name) resource.Resources {
-	if !f.multiRole || n == "" {
+func (f Form) allocated(r resource.Resources, n role.Name) resource.Resources {
+	if !f.MultiRole || n == "" {
 		return r
 	}
 	return r.Allocate(n)
 }
 
 // amountsByName is a map from names to amounts.
-func amountsByName(o *object, name string, there bool, v interface {
+func amountsByName(o *Object, name string, there bool, v interface {
 	json.Marshaler
 	json.Unmarshaler
 }) {
-	own(o, name, may, there, func(b []byte) error { return readAmounts(b, v) }, v.MarshalJSON)
+	Own(o, name, May, there, func(b []byte) error { return readAmounts(b, v) }, v.MarshalJSON)
 }
 
 // readAmounts reads {"value": n}, as in Mesos. It refuses plain numbers, which package resource would also accept.
@@ -85,9 +85,9 @@ func readAmounts(b []byte, v json.Unmarshaler) (err error) {
 	return err
 }
 
-// quantities is a list of amounts in the format of resources.
-func quantities(o *object, name string, v *resource.Quantities) {
-	own(o, name, may, !v.IsEmpty(), func(b []byte) error {
+// Quantities is a list of amounts in the format of resources.
+func Quantities(o *Object, name string, v *resource.Quantities) {
+	Own(o, name, May, !v.IsEmpty(), func(b []byte) error {
 		r, err := resource.DecodeJSON(asList(b), resource.ForeignNames())
 		*v = r.Quantities()
 		return err
@@ -100,42 +100,42 @@ func quantities(o *object, name string, v *resource.Quantities) {
 		if err != nil {
 			return nil, err
 		}
-		return r.AppendJSON(nil, o.form.resources())
+		return r.AppendJSON(nil, o.Form.resources())
 	})
 }
 
 // single is one resource.
-func single(o *object, name string, v *resource.Resource) {
-	own(o, name, must, true, func(b []byte) error { return o.sense(name, v.UnmarshalJSON(b)) }, func() ([]byte, error) { return v.AppendJSON(nil, o.form.resources()) })
+func single(o *Object, name string, v *resource.Resource) {
+	Own(o, name, Must, true, func(b []byte) error { return o.sense(name, v.UnmarshalJSON(b)) }, func() ([]byte, error) { return v.AppendJSON(nil, o.Form.resources()) })
 }
 
-func attributes(o *object, name string, v *resource.Attributes) {
-	own(o, name, may, v.Len() > 0, func(b []byte) error { return v.UnmarshalJSON(asList(b)) }, v.MarshalJSON)
+func attributes(o *Object, name string, v *resource.Attributes) {
+	Own(o, name, May, v.Len() > 0, func(b []byte) error { return v.UnmarshalJSON(asList(b)) }, v.MarshalJSON)
 }
 
-func labels(o *object, name string, v *[]resource.Label) {
+func labels(o *Object, name string, v *[]resource.Label) {
 	if o.reading || len(*v) > 0 {
-		message(o, name, may, func(o *object) {
-			list(o, "labels", v, func(o *object, l *resource.Label) {
-				text(o, "key", &l.Key, must)
-				optional(o, "value", &l.Value)
+		Message(o, name, May, func(o *Object) {
+			List(o, "labels", v, func(o *Object, l *resource.Label) {
+				Text(o, "key", &l.Key, Must)
+				Optional(o, "value", &l.Value)
 			})
 		})
 	}
 }
 
-// optional is a string that may be absent or empty.
-func optional(o *object, name string, v **string) {
-	o.value(name, may, *v != nil, func(b []byte) error {
+// Optional is a string that may be absent or empty.
+func Optional(o *Object, name string, v **string) {
+	o.value(name, May, *v != nil, func(b []byte) error {
 		s, err := quoted(b)
 		*v = &s
 		return err
 	}, func() { o.quote(name, **v) })
 }
 
-// limits are the limits of a task; "Infinity" means no limit.
-func limits(o *object, name string, v *resource.Limits, unlimited *[]string) {
-	own(o, name, may, v.Len()+len(*unlimited) > 0, func(b []byte) error {
+// Limits are the limits of a task; "Infinity" means no limit.
+func Limits(o *Object, name string, v *resource.Limits, unlimited *[]string) {
+	Own(o, name, May, v.Len()+len(*unlimited) > 0, func(b []byte) error {
 		if b[0] != '{' {
 			return fmt.Errorf("an object is expected, not %.40s", b)
 		}
@@ -162,7 +162,7 @@ func limits(o *object, name string, v *resource.Limits, unlimited *[]string) {
 			if len(b) > 1 {
 				b = append(b, ',')
 			}
-			b = append(appendString(b, name), `:{"value":"Infinity"}`...)
+			b = append(AppendString(b, name), `:{"value":"Infinity"}`...)
 		}
 		return append(b, '}'), nil
 	})
@@ -183,9 +183,9 @@ func endless(b []byte) bool {
 	return found
 }
 
-// opaque is an object that is passed on unchanged.
-func opaque(o *object, name string, v *msg.Opaque) {
-	o.value(name, may, *v != "", func(b []byte) (err error) {
+// Opaque is an object that is passed on unchanged.
+func Opaque(o *Object, name string, v *msg.Opaque) {
+	o.value(name, May, *v != "", func(b []byte) (err error) {
 		*v, err = msg.NewOpaque(b)
 		return err
 	}, func() { o.out = append(o.out, *v...) })

@@ -1,4 +1,4 @@
-package mesosv1
+package wire
 
 import (
 	"fmt"
@@ -15,6 +15,7 @@ import (
 
 // The descriptors that are embedded have just the fields and enums of the .proto files.
 func TestDescriptorsAreCurrent(t *testing.T) {
+	t.Chdir("../..")
 	names, err := filepath.Glob("mesos/v1/*.proto")
 	require.NoError(t, err)
 	field := regexp.MustCompile(`(?:(optional|required|repeated|map<string,) ([\w.]+)>? )?(\w+) = (\d+)(?: \[default = [^]]+\])?;`)

@@ -1,4 +1,4 @@
-package mesosv1
+package wire
 
 import (
 	"bytes"
@@ -98,8 +98,8 @@ func unquoted(b []byte) []byte {
 	return []byte(s)
 }
 
-// appendString writes a string. It replaces invalid UTF-8, because JSON cannot hold it.
-func appendString[S ~string | ~[]byte](b []byte, s S) []byte {
+// AppendString writes a string. It replaces invalid UTF-8, because JSON cannot hold it.
+func AppendString[S ~string | ~[]byte](b []byte, s S) []byte {
 	plain := true
 	for i := range len(s) {
 		if c := s[i]; c < 0x20 || c == '"' || c == '\\' || c >= 0x7f {

@@ -1,4 +1,4 @@
-package mesosv1
+package wire
 
 import (
 	"fmt"
@@ -92,7 +92,7 @@ func sized(out []byte, start int) []byte {
 }
 
 // field returns a field that was read from protobuf, and false if it is unset.
-func (o *object) field(name string) (wireField, bool) {
+func (o *Object) field(name string) (wireField, bool) {
 	for _, w := range o.fields {
 		if string(w.Name()) == name {
 			return w, true
@@ -102,7 +102,7 @@ func (o *object) field(name string) (wireField, bool) {
 }
 
 // translated returns the JSON value of a field that was read from protobuf, or nil if it is unset.
-func (o *object) translated(name string) []byte {
+func (o *Object) translated(name string) []byte {
 	w, ok := o.field(name)
 	if !ok {
 		return nil
@@ -116,7 +116,7 @@ func (o *object) translated(name string) []byte {
 }
 
 // typeOf returns the field of the schema with this name, or nil after an error.
-func (o *object) typeOf(name string) protoreflect.FieldDescriptor {
+func (o *Object) typeOf(name string) protoreflect.FieldDescriptor {
 	f := o.is.Fields().ByName(protoreflect.Name(name))
 	if f == nil {
 		o.fail("%s has no field %s in protobuf", o.is.FullName(), name)
@@ -125,7 +125,7 @@ func (o *object) typeOf(name string) protoreflect.FieldDescriptor {
 }
 
 // put writes a field. The function write writes its value in JSON.
-func (o *object) put(name string, write func()) {
+func (o *Object) put(name string, write func()) {
 	if o.is == nil {
 		o.key(name)
 		write()
@@ -147,7 +147,7 @@ func (o *object) put(name string, write func()) {
 }
 
 // nest writes a message inside o in protobuf.
-func (o *object) nest(name string, item int, f func(*object)) {
+func (o *Object) nest(name string, item int, f func(*Object)) {
 	t := o.typeOf(name)
 	if o.err != nil {
 		return

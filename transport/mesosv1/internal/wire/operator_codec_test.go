@@ -1,4 +1,4 @@
-package mesosv1
+package wire
 
 import (
 	"reflect"
@@ -15,7 +15,7 @@ import (
 )
 
 // roundTrip draws values of a type, and writes them in both encodings. Reading and writing again must give the same bytes.
-func roundTrip(t *testing.T, api, name string, of reflect.Type, fields func(*object, any) any) {
+func roundTrip(t *testing.T, api, name string, of reflect.Type, fields func(*Object, any) any) {
 	t.Run(api+" "+name, rapid.MakeCheck(func(t *rapid.T) {
 		v := reflect.New(of).Elem()
 		filler{t, rapid.Bool().Draw(t, "full")}.fill(v)
@@ -29,14 +29,14 @@ func roundTrip(t *testing.T, api, name string, of reflect.Type, fields func(*obj
 		case *master.StateResult:
 			complete(x.Frameworks.Completed)
 		}
-		for _, content := range []string{typeJSON, typeProtobuf} {
+		for _, content := range []string{JSON, Protobuf} {
 			write := func(x any) []byte {
-				b, err := encodeAs(api, nil, form{content: content, multiRole: true, operator: true, master: &address{}}, func(o *object) { fields(o, x) })
+				b, err := EncodeAs(api, nil, Form{Content: content, MultiRole: true, Operator: true, Master: &Address{}}, func(o *Object) { fields(o, x) })
 				require.NoError(t, err)
 				return b
 			}
 			first, back := write(v.Interface()), any(nil)
-			require.NoError(t, decodeAs(content, api, first, func(o *object) { back = fields(o, nil) }), "%q", first)
+			require.NoError(t, DecodeAs(content, api, first, func(o *Object) { back = fields(o, nil) }), "%q", first)
 			require.Equal(t, string(first), string(write(back)))
 		}
 	}))
@@ -51,15 +51,15 @@ func complete(frameworks []master.FrameworkReport) {
 func TestOperatorRoundTrip(t *testing.T) {
 	for name, k := range operatorCalls {
 		field := strings.ToLower(name)
-		if k.answer != nil {
+		if k.Answer != nil {
 			var empty master.Result
-			_ = decode([]byte("{}"), func(o *object) { empty = k.answer(o, field, nil) }) // only its type is needed
-			roundTrip(t, "master.Response", name, reflect.TypeOf(empty), func(o *object, x any) any {
+			_ = Decode([]byte("{}"), func(o *Object) { empty = k.Answer(o, field, nil) }) // only its type is needed
+			roundTrip(t, "master.Response", name, reflect.TypeOf(empty), func(o *Object, x any) any {
 				r, _ := x.(master.Result)
-				return k.answer(o, field, r)
+				return k.Answer(o, field, r)
 			})
 		} else if k.of != nil {
-			roundTrip(t, "master.Call", name, k.of, func(o *object, x any) any {
+			roundTrip(t, "master.Call", name, k.of, func(o *Object, x any) any {
 				call, _ := x.(msg.OperatorCall)
 				if op, ok := x.(reservation.Op); ok {
 					call = msg.ChangeAgent{Agent: "a", Op: op}
@@ -68,10 +68,10 @@ func TestOperatorRoundTrip(t *testing.T) {
 			})
 		}
 	}
-	for _, k := range operatorEvents {
-		roundTrip(t, "master.Event", k.kind, k.of, func(o *object, x any) any {
+	for _, k := range OperatorEvents {
+		roundTrip(t, "master.Event", k.Kind, k.Of, func(o *Object, x any) any {
 			e, _ := x.(master.Event)
-			message(o, strings.ToLower(k.kind), must, func(o *object) { e = k.fields(o, e) })
+			Message(o, strings.ToLower(k.Kind), Must, func(o *Object) { e = k.Fields(o, e) })
 			return e
 		})
 	}

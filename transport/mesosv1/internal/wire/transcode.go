@@ -1,4 +1,4 @@
-package mesosv1
+package wire
 
 import (
 	"encoding/base64"
@@ -56,7 +56,7 @@ func appendValue(out []byte, f protoreflect.FieldDescriptor, b []byte, depth int
 		if !utf8.Valid(b) {
 			return nil, errors.New("it is not UTF-8")
 		}
-		return appendString(out, b), nil
+		return AppendString(out, b), nil
 	case protoreflect.BytesKind:
 		return append(base64.StdEncoding.AppendEncode(append(out, '"'), b), '"'), nil
 	case protoreflect.DoubleKind:
@@ -68,7 +68,7 @@ func appendValue(out []byte, f protoreflect.FieldDescriptor, b []byte, depth int
 		return strconv.AppendBool(out, n != 0), nil
 	case protoreflect.EnumKind:
 		if v := f.Enum().Values().ByNumber(protoreflect.EnumNumber(n)); v != nil {
-			return appendString(out, v.Name()), nil
+			return AppendString(out, v.Name()), nil
 		}
 		return append(out, "null"...), nil
 	case protoreflect.Int32Kind, protoreflect.Int64Kind:
@@ -91,7 +91,7 @@ func appendObject(out []byte, t protoreflect.MessageDescriptor, b []byte, depth 
 		if i > 0 {
 			out = append(out, ',')
 		}
-		out = append(appendString(out, w.Name()), ':')
+		out = append(AppendString(out, w.Name()), ':')
 		if out, err = w.appendJSON(out, depth); err != nil {
 			return nil, fmt.Errorf("%s: %w", w.Name(), err)
 		}

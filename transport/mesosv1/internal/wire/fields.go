@@ -1,4 +1,4 @@
-package mesosv1
+package wire
 
 import (
 	"encoding/base64"
@@ -12,8 +12,8 @@ import (
 
 // Each function of this file is for one kind of field. It reads a field into v, or writes v.
 
-// text is a string.
-func text[S ~string](o *object, name string, v *S, n need) {
+// Text is a string.
+func Text[S ~string](o *Object, name string, v *S, n need) {
 	o.value(name, n, *v != "", func(b []byte) error {
 		s, err := quoted(b)
 		*v = S(s)
@@ -31,25 +31,25 @@ func quoted(b []byte) (string, error) {
 
 // quote writes the string s of a field. JSON cannot hold invalid UTF-8. In a client this is an error, because the master would run another
 // command. A master replaces it, because it passes on texts of tasks.
-func (o *object) quote(name, s string) {
-	if o.form.master == nil && !utf8.ValidString(s) {
+func (o *Object) quote(name, s string) {
+	if o.Form.Master == nil && !utf8.ValidString(s) {
 		o.at(name, -1, func() { o.fail("%.80q is not UTF-8; all strings in a message must be UTF-8", s) })
 		return
 	}
-	o.out = appendString(o.out, s)
+	o.out = AppendString(o.out, s)
 }
 
-// id is an id in its object: {"value":"…"}.
-func id[S ~string](o *object, name string, v *S, n need) {
-	if o.reading || *v != "" || n == must {
-		message(o, name, n, func(o *object) { text(o, "value", v, must) })
+// ID is an id in its object: {"value":"…"}.
+func ID[S ~string](o *Object, name string, v *S, n need) {
+	if o.reading || *v != "" || n == Must {
+		Message(o, name, n, func(o *Object) { Text(o, "value", v, Must) })
 	}
 }
 
 // enum is one name of a list. An unknown name counts as unset.
-func enum(o *object, name string, v *string, known []string, n need) {
+func enum(o *Object, name string, v *string, known []string, n need) {
 	read := *v
-	text(o, name, &read, n)
+	Text(o, name, &read, n)
 	if !o.reading || o.err != nil {
 		return
 	}
@@ -59,14 +59,14 @@ func enum(o *object, name string, v *string, known []string, n need) {
 			*v = k
 		}
 	}
-	if *v == "" && n == must {
+	if *v == "" && n == Must {
 		o.at(name, -1, func() { o.fail("%.40q is not one of %s", read, strings.Join(known, ", ")) })
 	}
 }
 
-// flag is a bool. It is always written, even if it is false.
-func flag(o *object, name string, v *bool) {
-	o.value(name, may, true, func(b []byte) error {
+// Flag is a bool. It is always written, even if it is false.
+func Flag(o *Object, name string, v *bool) {
+	o.value(name, May, true, func(b []byte) error {
 		x, err := truthOf(b)
 		*v = x
 		return err
@@ -82,8 +82,8 @@ func truthOf(b []byte) (bool, error) {
 	return x, nil
 }
 
-// number is a whole number of at most so many bits.
-func number[N ~int | ~int32 | ~int64 | ~uint32](o *object, name string, v *N, n need) {
+// Number is a whole number of at most so many bits.
+func Number[N ~int | ~int32 | ~int64 | ~uint32](o *Object, name string, v *N, n need) {
 	o.value(name, n, *v != 0, func(b []byte) error {
 		x, err := whole(b)
 		if err == nil && int64(N(x)) != x {
@@ -94,8 +94,8 @@ func number[N ~int | ~int32 | ~int64 | ~uint32](o *object, name string, v *N, n 
 	}, func() { o.out = strconv.AppendInt(o.out, int64(*v), 10) })
 }
 
-// blob is a byte string in base64.
-func blob(o *object, name string, v *[]byte, n need) {
+// Blob is a byte string in base64.
+func Blob(o *Object, name string, v *[]byte, n need) {
 	o.value(name, n, *v != nil, func(b []byte) (err error) {
 		if b[0] != '"' {
 			return fmt.Errorf("base64 in a string is expected, not %.40s", b)
@@ -109,8 +109,8 @@ func blob(o *object, name string, v *[]byte, n need) {
 	})
 }
 
-// message is a message inside o. f lists its fields. Before writing, the caller must check that there is something to write.
-func message(o *object, name string, n need, f func(*object)) {
+// Message is a message inside o. f lists its fields. Before writing, the caller must check that there is something to write.
+func Message(o *Object, name string, n need, f func(*Object)) {
 	switch {
 	case o.is == nil:
 		o.value(name, n, true, func(b []byte) error {
@@ -131,12 +131,12 @@ func message(o *object, name string, n need, f func(*object)) {
 	}
 }
 
-// pointer is an object that may be absent.
-func pointer[T any](o *object, name string, v **T, f func(*object, *T)) {
+// Pointer is an object that may be absent.
+func Pointer[T any](o *Object, name string, v **T, f func(*Object, *T)) {
 	if !o.reading && *v == nil {
 		return
 	}
-	message(o, name, may, func(o *object) {
+	Message(o, name, May, func(o *Object) {
 		if *v == nil {
 			*v = new(T)
 		}
@@ -144,16 +144,16 @@ func pointer[T any](o *object, name string, v **T, f func(*object, *T)) {
 	})
 }
 
-// list is a list of messages. In JSON a single object counts as a list with one item.
-func list[T any](o *object, name string, v *[]T, f func(*object, *T)) {
+// List is a list of messages. In JSON a single object counts as a list with one item.
+func List[T any](o *Object, name string, v *[]T, f func(*Object, *T)) {
 	one := func(t protoreflect.MessageDescriptor, i int, b []byte) {
 		var x T
-		o.at(name, i, func() { o.inner(t, b, func(o *object) { f(o, &x) }) })
+		o.at(name, i, func() { o.inner(t, b, func(o *Object) { f(o, &x) }) })
 		*v = append(*v, x)
 	}
 	switch {
 	case o.is == nil:
-		o.value(name, may, len(*v) > 0, func(b []byte) error {
+		o.value(name, May, len(*v) > 0, func(b []byte) error {
 			return each(b, func(i int, b []byte) { one(nil, i, b) }, o.codec)
 		}, func() {
 			o.out = append(o.out, '[')
@@ -161,13 +161,13 @@ func list[T any](o *object, name string, v *[]T, f func(*object, *T)) {
 				if i > 0 {
 					o.out = append(o.out, ',')
 				}
-				o.at(name, i, func() { o.inner(nil, nil, func(o *object) { f(o, &(*v)[i]) }) })
+				o.at(name, i, func() { o.inner(nil, nil, func(o *Object) { f(o, &(*v)[i]) }) })
 			}
 			o.out = append(o.out, ']')
 		})
 	case !o.reading:
 		for i := range *v {
-			o.nest(name, i, func(o *object) { f(o, &(*v)[i]) })
+			o.nest(name, i, func(o *Object) { f(o, &(*v)[i]) })
 		}
 	default:
 		w, ok := o.field(name)
@@ -180,9 +180,9 @@ func list[T any](o *object, name string, v *[]T, f func(*object, *T)) {
 	}
 }
 
-// texts is a list of strings.
-func texts[S ~string](o *object, name string, v *[]S) {
-	o.value(name, may, len(*v) > 0, func(b []byte) error {
+// Texts is a list of strings.
+func Texts[S ~string](o *Object, name string, v *[]S) {
+	o.value(name, May, len(*v) > 0, func(b []byte) error {
 		return each(b, func(i int, b []byte) {
 			s, err := quoted(b)
 			if err != nil {
@@ -203,8 +203,8 @@ func texts[S ~string](o *object, name string, v *[]S) {
 }
 
 // ids is a list of ids.
-func ids[S ~string](o *object, name string, v *[]S) {
-	list(o, name, v, func(o *object, s *S) { text(o, "value", s, must) })
+func ids[S ~string](o *Object, name string, v *[]S) {
+	List(o, name, v, func(o *Object, s *S) { Text(o, "value", s, Must) })
 }
 
 // each calls f for all items of a list that are not null. It stops after an error.
@@ -227,8 +227,8 @@ func each(b []byte, f func(i int, b []byte), c *codec) error {
 	return nil
 }
 
-// own is a value with its own JSON functions.
-func own(o *object, name string, n need, there bool, read func([]byte) error, write func() ([]byte, error)) {
+// Own is a value with its own JSON functions.
+func Own(o *Object, name string, n need, there bool, read func([]byte) error, write func() ([]byte, error)) {
 	o.value(name, n, there, read, func() {
 		b, err := write()
 		if err != nil {
@@ -240,8 +240,8 @@ func own(o *object, name string, n need, there bool, read func([]byte) error, wr
 }
 
 // numbers is a list of whole numbers.
-func numbers(o *object, name string, v *[]int) {
-	o.value(name, may, len(*v) > 0, func(b []byte) error {
+func numbers(o *Object, name string, v *[]int) {
+	o.value(name, May, len(*v) > 0, func(b []byte) error {
 		return each(b, func(i int, b []byte) {
 			n, err := whole(b)
 			if err != nil || int64(int(n)) != n {

@@ -1,4 +1,4 @@
-package mesosv1
+package wire
 
 import (
 	"fmt"
@@ -84,8 +84,8 @@ func appendSeconds(b []byte, n int64) []byte {
 	return append(append(b, '.'), fraction...)
 }
 
-// seconds is a double of seconds, a time or a duration.
-func seconds[N ~int64](o *object, name string, v *N, n need) {
+// Seconds is a double of seconds, a time or a duration.
+func Seconds[N ~int64](o *Object, name string, v *N, n need) {
 	o.value(name, n, *v != 0, func(b []byte) error {
 		x, err := nanoseconds(b)
 		*v = N(x)
@@ -94,18 +94,18 @@ func seconds[N ~int64](o *object, name string, v *N, n need) {
 }
 
 // wait is a double of seconds. A written 0 becomes the shortest time, because 0 means the default in package msg.
-func wait(o *object, name string, v *time.Duration) {
-	seconds(o, name, v, may)
-	if o.reading && *v == 0 && o.get(name, may) != nil {
+func wait(o *Object, name string, v *time.Duration) {
+	Seconds(o, name, v, May)
+	if o.reading && *v == 0 && o.Get(name, May) != nil {
 		*v = 1
 	}
 }
 
 // span is a DurationInfo. A written 0 becomes the shortest time, because 0 means the default in package msg.
-func span(o *object, name string, v *time.Duration) {
+func span(o *Object, name string, v *time.Duration) {
 	if o.reading || *v != 0 {
-		message(o, name, may, func(o *object) {
-			number(o, "nanoseconds", v, must)
+		Message(o, name, May, func(o *Object) {
+			Number(o, "nanoseconds", v, Must)
 			if o.reading && *v == 0 {
 				*v = 1
 			}

@@ -1,4 +1,6 @@
-package mesosv1
+// Package wire is the codec of the Mesos v1 API: it converts the messages of package msg from and to JSON and protobuf. Each message has
+// one function that lists its fields, for reading and writing. The functions for fields are exported for the routes that list their own.
+package wire
 
 import (
 	"cmp"
@@ -13,6 +15,12 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
+// The content types of the two encodings.
+const (
+	JSON     = "application/json"
+	Protobuf = "application/x-protobuf"
+)
+
 // ErrMalformed means that a text is not a valid message of the API.
 var ErrMalformed = errors.New("malformed message")
 
@@ -23,7 +31,7 @@ const maxMembers = 10_000
 // is used for reading and writing, and for both encodings, so each field is described only once.
 type codec struct {
 	reading bool
-	form    form   // for writing
+	Form    Form   // for writing
 	out     []byte // written so far
 	token   []byte // buffer for a value that is converted between JSON and protobuf
 	path    []step // current position in the message, for errors
@@ -40,13 +48,13 @@ type codec struct {
 	refused []msg.Message // events about the tasks and operations that are left out because of unfit
 }
 
-// form is the format of messages for a client (docs/http.md §5, §6).
-type form struct {
-	content    string   // typeJSON or typeProtobuf; "": JSON
-	multiRole  bool     // offers carry their role
-	refinement bool     // reservations are lists
-	operator   bool     // resources have the form for operators
-	master     *address // address of the master for clients; nil: a client writes the message
+// Form is the format of messages for a client (docs/http.md §5, §6).
+type Form struct {
+	Content    string   // typeJSON or typeProtobuf; "": JSON
+	MultiRole  bool     // offers carry their role
+	Refinement bool     // reservations are lists
+	Operator   bool     // resources have the form for operators
+	Master     *Address // address of the master for clients; nil: a client writes the message
 }
 
 type step struct {
@@ -54,8 +62,8 @@ type step struct {
 	item int // of a list, -1: none
 }
 
-// object is a message that is being read or written.
-type object struct {
+// Object is a message that is being read or written.
+type Object struct {
 	*codec
 	is      protoreflect.MessageDescriptor // protobuf type; nil: the message is in JSON
 	fields  []wireField                    // read from protobuf
@@ -69,18 +77,18 @@ type member struct{ name, value []byte }
 type need bool
 
 const (
-	may  need = false
-	must need = true
+	May  need = false
+	Must need = true
 )
 
-// decode reads one message in JSON.
-func decode(b []byte, f func(*object)) error { return decodeAs(typeJSON, "", b, f) }
+// Decode reads one message in JSON.
+func Decode(b []byte, f func(*Object)) error { return DecodeAs(JSON, "", b, f) }
 
-// decodeAs reads one message. content is typeJSON or typeProtobuf. name is the name of its type for typeNamed.
-func decodeAs(content, name string, b []byte, f func(*object)) error {
+// DecodeAs reads one message. content is typeJSON or typeProtobuf. name is the name of its type for typeNamed.
+func DecodeAs(content, name string, b []byte, f func(*Object)) error {
 	c := &codec{reading: true}
-	if content == typeProtobuf {
-		c.inner(typeNamed(name), b, f)
+	if content == Protobuf {
+		c.inner(TypeNamed(name), b, f)
 		return cmp.Or(c.err, c.unfit)
 	}
 	if !utf8.Valid(b) {
@@ -95,29 +103,29 @@ func decodeAs(content, name string, b []byte, f func(*object)) error {
 	return cmp.Or(c.err, c.unfit)
 }
 
-// encode appends one message to b in JSON.
-func encode(b []byte, how form, f func(*object)) ([]byte, error) {
-	how.content = typeJSON
-	return encodeAs("", b, how, f)
+// Encode appends one message to b in JSON.
+func Encode(b []byte, how Form, f func(*Object)) ([]byte, error) {
+	how.Content = JSON
+	return EncodeAs("", b, how, f)
 }
 
-// encodeAs appends one message to b. name is the name of its type for typeNamed.
-func encodeAs(name string, b []byte, how form, f func(*object)) ([]byte, error) {
-	c := &codec{form: how, out: b}
+// EncodeAs appends one message to b. name is the name of its type for typeNamed.
+func EncodeAs(name string, b []byte, how Form, f func(*Object)) ([]byte, error) {
+	c := &codec{Form: how, out: b}
 	var t protoreflect.MessageDescriptor
-	if how.content == typeProtobuf {
-		t = typeNamed(name)
+	if how.Content == Protobuf {
+		t = TypeNamed(name)
 	}
 	c.inner(t, nil, f)
 	return c.out, c.err
 }
 
 // inner reads the message b of type t, or writes one. t is nil for JSON.
-func (c *codec) inner(t protoreflect.MessageDescriptor, b []byte, f func(*object)) {
+func (c *codec) inner(t protoreflect.MessageDescriptor, b []byte, f func(*Object)) {
 	if c.err != nil {
 		return
 	}
-	o := object{codec: c, is: t}
+	o := Object{codec: c, is: t}
 	switch {
 	case c.reading:
 		fields, members := len(c.openFields), len(c.openMembers)
@@ -135,7 +143,7 @@ func (c *codec) inner(t protoreflect.MessageDescriptor, b []byte, f func(*object
 }
 
 // split finds the fields of the message b.
-func (o *object) split(b []byte) {
+func (o *Object) split(b []byte) {
 	if o.is != nil {
 		start := len(o.openFields)
 		all, err := split(o.openFields, o.is, b)
@@ -203,9 +211,9 @@ func (c *codec) at(name string, item int, f func()) {
 	c.path = c.path[:len(c.path)-1]
 }
 
-// get returns the JSON value of a field, or nil if the field is unset or null. If a field occurs twice, the last one counts. A value from
+// Get returns the JSON value of a field, or nil if the field is unset or null. If a field occurs twice, the last one counts. A value from
 // protobuf is valid until the next call.
-func (o *object) get(name string, n need) []byte {
+func (o *Object) Get(name string, n need) []byte {
 	if o.err != nil {
 		return nil
 	}
@@ -225,30 +233,30 @@ func (o *object) get(name string, n need) []byte {
 	return nil
 }
 
-func (o *object) missing(name string, n need) {
-	if n == must {
+func (o *Object) missing(name string, n need) {
+	if n == Must {
 		o.fail("the field %q is missing", name)
 	}
 }
 
 // key begins a field that is written in JSON.
-func (o *object) key(name string) {
+func (o *Object) key(name string) {
 	if o.any {
 		o.out = append(o.out, ',')
 	}
 	o.any = true
-	o.out = append(appendString(o.out, name), ':')
+	o.out = append(AppendString(o.out, name), ':')
 }
 
 // value reads a field with read if the field is set, or writes it with write if there is set or the field is required.
-func (o *object) value(name string, n need, there bool, read func(b []byte) error, write func()) {
+func (o *Object) value(name string, n need, there bool, read func(b []byte) error, write func()) {
 	if !o.reading {
-		if there || n == must {
+		if there || n == Must {
 			o.put(name, write)
 		}
 		return
 	}
-	b := o.get(name, n)
+	b := o.Get(name, n)
 	if b == nil {
 		return
 	}

@@ -1,4 +1,4 @@
-package mesosv1
+package wire
 
 import (
 	"encoding/base64"
@@ -76,19 +76,19 @@ func genericValue(f protoreflect.FieldDescriptor, v protoreflect.Value) any {
 // no unknown field. What they write is read.
 func TestProtobufIsTheSame(t *testing.T) {
 	eachKind(t, func(t *rapid.T, w wire, k kind) {
-		if w.content != typeProtobuf {
+		if w.content != Protobuf {
 			return
 		}
 		how, m := rapid.SampledFrom(forms).Draw(t, "form"), sample(t, k, false)
 		b, err := w.encode(how, m)
 		require.NoError(t, err)
 		asJSON := func(m msg.Message) (x map[string]any) {
-			text, err := wire{typeJSON, w.api}.encode(how, m)
+			text, err := wire{JSON, w.api}.encode(how, m)
 			require.NoError(t, err)
 			require.NoError(t, json.Unmarshal(text, &x))
 			return x
 		}
-		other := dynamicpb.NewMessage(typeNamed(w.api))
+		other := dynamicpb.NewMessage(TypeNamed(w.api))
 		require.NoError(t, proto.Unmarshal(b, other))
 		require.Equal(t, asJSON(m), generic(other))
 
@@ -119,9 +119,9 @@ func TestReadsProtobufLeniently(t *testing.T) {
 		{"an operation that nobody knows", field(2, 3) + field(4, field(2, field(1, 99))), `{"type":"ACCEPT","accept":{"operations":[{}]}}`},
 	} {
 		t.Run(c.rule, func(t *testing.T) {
-			got, err := decodeCall(typeProtobuf, []byte(c.text))
+			got, err := DecodeCall(Protobuf, []byte(c.text))
 			require.NoError(t, err)
-			text, err := encodeCall(typeJSON, got.framework, got.body)
+			text, err := EncodeCall(JSON, got.Framework, got.Body)
 			require.NoError(t, err)
 			require.Equal(t, c.want, string(text))
 		})
@@ -143,7 +143,7 @@ func TestRefusesToReadProtobuf(t *testing.T) {
 		field(2, kill) + field(6, "") + field(6, ""):                                                      `the field "kill" is there twice`,
 		field(2, acknowledge) + field(8, field(1, field(1, "a"))+field(2, field(1, "t"))+field(3, "abc")): "acknowledge.uuid: 3 bytes",
 	} {
-		_, err := decodeCall(typeProtobuf, []byte(text))
+		_, err := DecodeCall(Protobuf, []byte(text))
 		require.ErrorIs(t, err, ErrMalformed, "%q", text)
 		require.ErrorContains(t, err, want, "%q", text)
 	}
@@ -156,7 +156,7 @@ func TestDepthOfProtobuf(t *testing.T) {
 		id = field(1, "c") + field(2, id)
 	}
 	translate := func(id string) error {
-		fields, err := split(nil, typeNamed("ContainerStatus"), []byte(field(4, id)))
+		fields, err := split(nil, TypeNamed("ContainerStatus"), []byte(field(4, id)))
 		require.NoError(t, err)
 		_, err = fields[0].appendJSON(nil, 0)
 		return err
@@ -173,7 +173,7 @@ func TestPackedLists(t *testing.T) {
 		field(4, "") + field(4, "\x80\x01"): "[null,128]",
 		field(4, "\x01\x80"):                "",
 	} {
-		fields, err := split(nil, typeNamed("HealthCheck.HTTPCheckInfo"), []byte(text))
+		fields, err := split(nil, TypeNamed("HealthCheck.HTTPCheckInfo"), []byte(text))
 		require.NoError(t, err)
 		got, err := fields[0].appendJSON(nil, 0)
 		require.Equal(t, want == "", err != nil, "%q: %v", text, err)
@@ -183,11 +183,11 @@ func TestPackedLists(t *testing.T) {
 
 func FuzzDecodeProtobuf(f *testing.F) {
 	for _, m := range hot {
-		b, err := wire{typeProtobuf, "scheduler.Call"}.encode(form{}, m)
+		b, err := wire{Protobuf, "scheduler.Call"}.encode(Form{}, m)
 		require.NoError(f, err)
 		f.Add(b)
 	}
-	f.Fuzz(func(t *testing.T, b []byte) { requireStable(t, typeProtobuf, b) })
+	f.Fuzz(func(t *testing.T, b []byte) { requireStable(t, Protobuf, b) })
 }
 
 // hot are the calls that a busy scheduler makes for each task.
@@ -200,10 +200,10 @@ var hot = []msg.Message{
 
 func BenchmarkDecodeCall(b *testing.B) {
 	for _, m := range hot {
-		for _, content := range []string{typeJSON, typeProtobuf} {
+		for _, content := range []string{JSON, Protobuf} {
 			b.Run(fmt.Sprintf("%T/%s", m, content), func(b *testing.B) {
 				w := wire{content, "scheduler.Call"}
-				text, err := w.encode(form{}, m)
+				text, err := w.encode(Form{}, m)
 				require.NoError(b, err)
 				b.SetBytes(int64(len(text)))
 				for b.Loop() {

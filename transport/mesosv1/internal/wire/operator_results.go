@@ -1,0 +1,135 @@
+package wire
+
+import (
+	"cmp"
+	"strconv"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+// MesosVersion is the version of Mesos that the API follows.
+const MesosVersion = "1.12.0"
+
+// The functions of this file list the fields of answers to operators (docs/http.md §1).
+
+func VersionResult(o *Object, r *master.VersionResult) {
+	r.Version = cmp.Or(r.Version, MesosVersion)
+	Message(o, "version_info", Must, func(o *Object) { Text(o, "version", &r.Version, Must) })
+}
+
+func masterResult(o *Object, r *master.MasterResult) {
+	Message(o, "master_info", May, func(o *Object) { masterInfo(o, &r.Info) })
+	Seconds(o, "start_time", &r.Started, May)
+	Seconds(o, "elected_time", &r.Elected, May)
+}
+
+func stateResult(o *Object, r *master.StateResult) {
+	Message(o, "get_tasks", May, func(o *Object) { tasksResult(o, &r.Tasks) })
+	Message(o, "get_executors", May, func(o *Object) { executorsResult(o, &r.Executors) })
+	Message(o, "get_frameworks", May, func(o *Object) { frameworksResult(o, &r.Frameworks) })
+	Message(o, "get_agents", May, func(o *Object) { agentsResult(o, &r.Agents) })
+}
+
+func agentsResult(o *Object, r *master.AgentsResult) {
+	List(o, "agents", &r.Agents, agentRow)
+	List(o, "recovered_agents", &r.Recovered, func(o *Object, a *master.RecoveredRow) { AgentInfo(o, &a.Info) })
+}
+
+func frameworksResult(o *Object, r *master.FrameworksResult) {
+	List(o, "frameworks", &r.Frameworks, frameworkRow)
+	List(o, "completed_frameworks", &r.Completed, func(o *Object, f *master.FrameworkReport) {
+		row := master.FrameworkRow{FrameworkReport: *f}
+		frameworkRow(o, &row)
+		if o.reading {
+			*f = row.FrameworkReport
+			f.State = master.FrameworkCompleted
+		}
+	})
+}
+
+func executorsResult(o *Object, r *master.ExecutorsResult) {
+	List(o, "executors", &r.Executors, func(o *Object, e *master.ExecutorReport) {
+		Message(o, "executor_info", Must, func(o *Object) { ExecutorInfo(o, &e.Info) })
+		ID(o, "agent_id", &e.Agent, Must)
+	})
+}
+
+func tasksResult(o *Object, r *master.TasksResult) {
+	List(o, "tasks", &r.Tasks, TaskRow)
+	List(o, "completed_tasks", &r.Completed, TaskRow)
+	List(o, "unreachable_tasks", &r.Unreachable, TaskRow)
+}
+
+func quotaResult(o *Object, r *master.QuotaResult) {
+	Message(o, "status", Must, func(o *Object) { List(o, "configs", &r.Configs, QuotaConfig) })
+}
+
+func maintenanceResult(o *Object, r *master.MaintenanceStatusResult) {
+	Message(o, "status", Must, func(o *Object) { MaintenanceStatus(o, r) })
+}
+
+func MaintenanceStatus(o *Object, r *master.MaintenanceStatusResult) {
+	List(o, "draining_machines", &r.Draining, func(o *Object, m *master.DrainingMachine) {
+		Message(o, "id", Must, func(o *Object) { MachineID(o, &m.ID) })
+		List(o, "statuses", &m.Answers, inverseAnswer)
+	})
+	List(o, "down_machines", &r.Down, MachineID)
+}
+
+func inverseAnswer(o *Object, a *master.InverseAnswer) {
+	names := []string{offer.NoAnswer: "UNKNOWN", offer.Accepted: "ACCEPT", offer.Declined: "DECLINE"}
+	State(o, "status", &a.Answer, names, Must)
+	ID(o, "framework_id", &a.Framework, Must)
+	TimeInfo(o, "timestamp", &a.At, Must)
+}
+
+func FlagRow(o *Object, f *master.Flag) {
+	Text(o, "name", &f.Name, Must)
+	Text(o, "value", &f.Value, May)
+}
+
+func Metric(o *Object, m *master.Metric) {
+	Text(o, "name", &m.Name, Must)
+	Double(o, "value", &m.Value)
+}
+
+func roleRow(o *Object, r *offer.RoleReport) {
+	Text(o, "name", &r.Role, Must)
+	Double(o, "weight", &r.Weight)
+	ids(o, "frameworks", &r.Frameworks)
+	Quantities(o, "resources", &r.Allocated)
+}
+
+// TimeInfo is a time; 0 means unknown.
+func TimeInfo(o *Object, name string, t *offer.Time, n need) {
+	if o.reading || *t != 0 || n == Must {
+		Message(o, name, n, func(o *Object) { Number(o, "nanoseconds", t, Must) })
+	}
+}
+
+// Double is a number that need not be a multiple of 0.001.
+func Double(o *Object, name string, v *float64) {
+	o.value(name, Must, true, func(b []byte) error {
+		s, err := digits(b)
+		if err == nil {
+			*v, err = strconv.ParseFloat(s, 64)
+		}
+		return err
+	}, func() { o.out = strconv.AppendFloat(o.out, *v, 'f', -1, 64) })
+}
+
+func operationRow(o *Object, p *master.OperationReport) {
+	op := msg.Operation{ID: p.ID, Do: msg.Change{Op: p.Op}}
+	latest := msg.OperationStatus{Operation: p.ID, State: p.State, Message: p.Message, Agent: p.Agent}
+	ID(o, "framework_id", &p.Framework, May)
+	ID(o, "agent_id", &p.Agent, May)
+	Message(o, "info", Must, func(o *Object) { operation(o, &op) })
+	Message(o, "latest_status", Must, func(o *Object) { operationStatus(o, &latest) })
+	Message(o, "uuid", Must, func(o *Object) { uuid(o, "value", &p.UUID, Must) })
+	if o.reading {
+		change, _ := op.Do.(msg.Change)
+		p.ID, p.Op, p.State, p.Message = op.ID, change.Op, latest.State, latest.Message
+	}
+}

@@ -1,0 +1,45 @@
+package sandbox
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+)
+
+// GiveVolume makes a user the owner of a volume's directory, and closes it to all others. Files in it keep their owner. Earlier owners of a
+// shared volume keep their access, because their tasks may still run. That needs a file system with access control lists.
+func GiveVolume(dir string, uid, gid int, shared bool) error {
+	dir, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		return err
+	}
+	info, err := os.Stat(dir)
+	if err != nil {
+		return err
+	}
+	if roles := filepath.Dir(filepath.Dir(dir)); filepath.Base(roles) == "roles" { // not a mounted disk
+		OpenPath(filepath.Dir(roles), dir)
+	}
+	var users []int
+	if shared {
+		users = guests(dir)
+		if was := Owner(info); was != uid && was > 0 && !slices.Contains(users, was) {
+			users = append(users, was)
+		}
+	}
+	if err := os.Chown(dir, uid, gid); err != nil {
+		return err
+	}
+	if !setGuests(dir, users) {
+		_ = os.Chmod(dir, Private) // an error: the file system has no modes
+	}
+	return nil
+}
+
+// MakeVolume is MakePrivate for a volume. It keeps the access of the users who share it.
+func MakeVolume(dir string) error {
+	if len(guests(dir)) > 0 {
+		return nil
+	}
+	return MakePrivate(dir)
+}

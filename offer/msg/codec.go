@@ -25,6 +25,7 @@ var (
 )
 
 // CodecBounds limit one message that is written or read (docs/design.md §4). A field that is 0 or negative means its default.
+// A message may also take at most 96 MiB of memory when it is read, or six times Bytes if that is more.
 type CodecBounds struct {
 	Bytes   int // length of its text; 16 MiB by default
 	Members int // elements of all its lists and maps together; 524,288 by default. Short elements need much more memory than text.
@@ -59,7 +60,9 @@ func boundsOf(list []CodecBounds) CodecBounds {
 //
 // Marshal does not change the message. The error wraps ErrType, ErrMessageBound, or ErrMessage for values that JSON cannot hold,
 // such as invalid UTF-8 or NaN.
-func Marshal(m Message, bounds ...CodecBounds) ([]byte, error) { return marshal(messages, m, bounds) }
+func Marshal(m Message, bounds ...CodecBounds) ([]byte, error) {
+	return marshal(messages, m, bounds, true)
+}
 
 // Unmarshal reads text that Marshal wrote, in this version or a later one: unknown fields are ignored. The message shares no memory
 // with b. Fields may be in any order, and missing ones are zero.
@@ -75,7 +78,7 @@ func Unmarshal(b []byte, bounds ...CodecBounds) (Message, error) {
 // The message of an Envelope is in "body", and errors are written as their text. So the inputs of a machine can be recorded and
 // replayed.
 func MarshalInput(in Input, bounds ...CodecBounds) ([]byte, error) {
-	return marshal(inputs, in, bounds)
+	return marshal(inputs, in, bounds, false)
 }
 
 // UnmarshalInput reads text that MarshalInput wrote. Other than Unmarshal it refuses unknown fields, because a replay without them
@@ -135,8 +138,8 @@ var sets = map[reflect.Type]set{
 	reflect.TypeFor[reservation.Op](): operations,
 }
 
-func marshal(s set, x any, bounds []CodecBounds) ([]byte, error) {
-	w := writer{bounds: boundsOf(bounds)}
+func marshal(s set, x any, bounds []CodecBounds, forLink bool) ([]byte, error) {
+	w := writer{bounds: boundsOf(bounds), memory: memory{limited: forLink}}
 	w.b = fmt.Appendf(w.b, `{"v":%d,`, CodecVersion)
 	if err := w.tagged(s, reflect.ValueOf(x)); err != nil {
 		return nil, err

@@ -18,6 +18,8 @@ type reader struct {
 	*strictjson.Decoder
 	bounds  CodecBounds
 	members int
+	memory  memory
+	item    uintptr // size of an item of the list that is being counted
 }
 
 func unmarshal[I any](s set, b []byte, bounds []CodecBounds, lenient bool) (I, error) {
@@ -26,6 +28,7 @@ func unmarshal[I any](s set, b []byte, bounds []CodecBounds, lenient bool) (I, e
 	if len(b) > r.bounds.Bytes {
 		return none, fmt.Errorf("%w: %d bytes; at most %d are allowed", ErrMessageBound, len(b), r.bounds.Bytes)
 	}
+	r.memory.limited = lenient // inputs come from tapes, which open whole
 	r.Decoder = strictjson.New(b)
 	r.Exact, r.Lenient, r.Fields = true, lenient, fields
 	r.Own, r.Count = r.own, r.count
@@ -84,21 +87,33 @@ func (r *reader) count(int) error {
 	if r.members++; r.members > r.bounds.Members {
 		return fmt.Errorf("%w: more than %d members of lists and maps", ErrMessageBound, r.bounds.Members)
 	}
-	return nil
+	return r.memory.add(r.item, r.bounds)
 }
 
 // own reads v if its type has a special form.
 func (r *reader) own(v reflect.Value) (bool, error) {
 	t := v.Type()
+	switch t.Kind() {
+	case reflect.Slice, reflect.Map:
+		r.item = t.Elem().Size()
+	case reflect.Pointer:
+		if err := r.memory.add(t.Elem().Size(), r.bounds); err != nil {
+			return true, err
+		}
+	}
 	switch {
 	case t == uuidType:
 		return true, r.uuid(v)
 	case ownForm[t]:
 		text, err := r.Raw()
+		b := []byte(text)
+		if err == nil {
+			err = r.memory.addOwnForm(b, r.bounds)
+		}
 		if err != nil {
 			return true, err
 		}
-		return true, resource.UnmarshalStored([]byte(text), v.Addr().Interface().(json.Unmarshaler))
+		return true, resource.UnmarshalStored(b, v.Addr().Interface().(json.Unmarshaler))
 	case names[t] != nil:
 		return true, r.name(v)
 	case r.Peek() == 'n' && (t.Kind() < reflect.Array || t.Kind() == reflect.String):

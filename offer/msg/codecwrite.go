@@ -2,6 +2,7 @@ package msg
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
@@ -20,6 +21,7 @@ type writer struct {
 	b       []byte
 	bounds  CodecBounds
 	members int
+	memory  memory
 }
 
 func (w *writer) fits() error {
@@ -29,12 +31,12 @@ func (w *writer) fits() error {
 	return nil
 }
 
-// member counts an element of a list or map.
-func (w *writer) member() error {
+// member counts an element of the list or map v.
+func (w *writer) member(v reflect.Value) error {
 	if w.members++; w.members > w.bounds.Members {
 		return fmt.Errorf("%w: more than %d members of lists and maps; send less at once", ErrMessageBound, w.bounds.Members)
 	}
-	return w.fits()
+	return cmp.Or(w.memory.add(v.Type().Elem().Size(), w.bounds), w.fits())
 }
 
 // tagged writes the value of an interface, without the opening brace.
@@ -128,7 +130,7 @@ func (w *writer) own(v reflect.Value) error {
 		}
 	}
 	w.b = append(w.b, text...)
-	return nil
+	return w.memory.addOwnForm(text, w.bounds)
 }
 
 func (w *writer) text(s string) error {
@@ -177,7 +179,7 @@ func (w *writer) list(v reflect.Value) error {
 		if i > 0 {
 			w.b = append(w.b, ',')
 		}
-		if err := w.member(); err != nil {
+		if err := w.member(v); err != nil {
 			return err
 		}
 		if err := w.value(v.Index(i)); err != nil {
@@ -201,7 +203,7 @@ func (w *writer) table(v reflect.Value) error {
 		if i > 0 {
 			w.b = append(w.b, ',')
 		}
-		if err := w.member(); err != nil {
+		if err := w.member(v); err != nil {
 			return err
 		}
 		if err := w.text(k.String()); err != nil {
@@ -225,7 +227,7 @@ func (w *writer) inner(v reflect.Value) error {
 	case v.Type() == errorType:
 		return w.text(v.Interface().(error).Error())
 	case v.Kind() == reflect.Pointer:
-		return w.value(v.Elem())
+		return cmp.Or(w.memory.add(v.Type().Elem().Size(), w.bounds), w.value(v.Elem()))
 	}
 	w.b = append(w.b, '{')
 	return w.tagged(sets[v.Type()], v.Elem())

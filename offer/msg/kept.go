@@ -67,7 +67,9 @@ func (KeptUpdate) isKept()    {}
 func (KeptOperation) isKept() {}
 
 // MarshalKept writes a value of a checkpoint in the form of Marshal.
-func MarshalKept(k Kept, bounds ...CodecBounds) ([]byte, error) { return marshal(kept, k, bounds) }
+func MarshalKept(k Kept, bounds ...CodecBounds) ([]byte, error) {
+	return marshal(kept, k, bounds, false)
+}
 
 // UnmarshalKept reads text that MarshalKept wrote. Like UnmarshalInput it refuses unknown fields, because the agent would lose them
 // when it writes the value again.

@@ -86,7 +86,7 @@ type agentCall struct {
 
 func decodeAgentCall(content string, b []byte) (c agentCall, err error) {
 	c.length = MaxRead
-	err = wire.DecodeAs(content, "agent.Call", b, c.fields)
+	err = wire.DecodeRequest(content, "agent.Call", b, c.fields)
 	return c, err
 }
 

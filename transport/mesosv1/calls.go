@@ -40,6 +40,10 @@ func (s *Server) scheduler(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// hintsHeader in the answer to SUBSCRIBE says that the master takes SET_HINT. It is no capability in MasterInfo, because some clients end
+// a stream that has an unknown one.
+const hintsHeader = "Proffer-Hints"
+
 // subscribe serves a subscription until it ends. It returns an error if the subscription did not begin.
 func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c wire.SchedulerCall) error {
 	content, err := answerType(r)
@@ -62,6 +66,7 @@ func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c wi
 	stream := newStream(w, principal, how, first.Framework.FailoverTimeout)
 	begin := func() error {
 		w.Header().Set("Mesos-Stream-Id", stream.id)
+		w.Header().Set(hintsHeader, "1")
 		return beginRecords(w, r, content)
 	}
 	if c.Refusal != nil {

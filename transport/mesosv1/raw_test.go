@@ -53,7 +53,7 @@ const (
 const (
 	accepted = `HTTP/1\.1 202 Accepted\r\nDate: .*\r\nContent-Length: 0\r\n(?:Connection: close\r\n)?\r\n`
 	opened   = `^HTTP/1\.1 200 OK\r\nCache-Control: no-store\r\nConnection: close\r\nContent-Type: application/json\r\n` +
-		`Mesos-Stream-Id: \w+\r\nDate: .*\r\nTransfer-Encoding: chunked\r\n\r\n`
+		`Mesos-Stream-Id: \w+\r\nProffer-Hints: 1\r\nDate: .*\r\nTransfer-Encoding: chunked\r\n\r\n`
 	record       = `[0-9a-f]+\r\n\d+\n` // the sizes of a chunk, and of the record that fills it
 	last         = `\r\n0\r\n\r\n$`
 	isSubscribed = opened + record + `{"type":"SUBSCRIBED"`

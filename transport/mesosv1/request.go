@@ -35,6 +35,8 @@ func answerError(w http.ResponseWriter, err error) {
 	status := http.StatusBadRequest
 	if r := (*refusal)(nil); errors.As(err, &r) {
 		status = r.status
+	} else if errors.Is(err, wire.ErrTooMany) {
+		status = http.StatusRequestEntityTooLarge
 	}
 	if status == http.StatusMethodNotAllowed {
 		w.Header().Set("Allow", http.MethodPost)
@@ -64,40 +66,65 @@ func readCall[C any](s *Server, w http.ResponseWriter, r *http.Request, decode f
 	if err != nil {
 		return c, err
 	}
-	body, err := s.readBody(w, r)
-	if err != nil {
-		return c, err
-	}
-	return decode(content, body)
+	err = s.withBody(w, r, func(body []byte) error {
+		c, err = decode(content, body)
+		return err
+	})
+	return c, err
 }
 
-// readBody reads a whole body. Only then can the server notice that the client has gone.
-func (s *Server) readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+// readBody reads the body of a legacy request: JSON, or a form with JSON in it. It has no free text, so each comma begins a value.
+func (s *Server) readBody(w http.ResponseWriter, r *http.Request) (body []byte, err error) {
+	err = s.withBody(w, r, func(b []byte) error {
+		if bytes.Count(b, []byte(","))+bytes.Count(b, []byte("%2C"))+bytes.Count(b, []byte("%2c")) > wire.MaxValues {
+			return refuse(http.StatusRequestEntityTooLarge, "The call has more than %d values: split it", wire.MaxValues)
+		}
+		body = b
+		return nil
+	})
+	return body, err
+}
+
+// largeCall is the size from which calls are decoded one at a time, so that many of them at once need no more memory than one.
+const largeCall = 256 << 10
+
+// largeCallTurn has a value while this process decodes a large call.
+var largeCallTurn = make(chan struct{}, 1)
+
+// withBody calls use with the unpacked body. It receives the whole body first: only then can the server notice that the client has gone,
+// and a slow client holds up no other.
+func (s *Server) withBody(w http.ResponseWriter, r *http.Request, use func([]byte) error) error {
+	encoding := strings.ToLower(r.Header.Get("Content-Encoding"))
+	if encoding != "" && encoding != "identity" && encoding != "gzip" {
+		return refuse(http.StatusUnsupportedMediaType, "Content-Encoding %.80q is not understood: send gzip or none", encoding)
+	}
 	control := http.NewResponseController(w)
 	_ = control.SetReadDeadline(time.Now().Add(s.o.ReadTimeout)) // a ResponseWriter that cannot has no slow client
-	limited := http.MaxBytesReader(w, r.Body, s.o.Body)
-	body, err := s.unpack(r.Header.Get("Content-Encoding"), limited)
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, s.o.Body))
 	if err != nil {
-		return nil, err
-	}
-	if _, err := io.Copy(io.Discard, limited); err != nil {
-		return nil, s.readError(err)
+		return s.readError(err)
 	}
 	_ = control.SetReadDeadline(time.Time{})
-	return body, nil
+	if encoding == "gzip" || len(body) >= largeCall {
+		select {
+		case largeCallTurn <- struct{}{}:
+			defer func() { <-largeCallTurn }()
+		case <-r.Context().Done():
+			return s.readError(r.Context().Err())
+		}
+	}
+	if encoding == "gzip" {
+		if body, err = s.unzip(body); err != nil {
+			return err
+		}
+	}
+	return use(body)
 }
 
-func (s *Server) unpack(encoding string, body io.Reader) ([]byte, error) {
-	switch strings.ToLower(encoding) {
-	case "", "identity":
-	case "gzip":
-		z, err := gzip.NewReader(body)
-		if err != nil {
-			return nil, s.readError(err)
-		}
-		body = z
-	default:
-		return nil, refuse(http.StatusUnsupportedMediaType, "Content-Encoding %.80q is not understood: send gzip or none", encoding)
+func (s *Server) unzip(zipped []byte) ([]byte, error) {
+	body, err := gzip.NewReader(bytes.NewReader(zipped))
+	if err != nil {
+		return nil, s.readError(err)
 	}
 	b, err := io.ReadAll(io.LimitReader(body, s.o.Body+1))
 	if err != nil {

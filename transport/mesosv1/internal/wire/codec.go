@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -236,6 +237,16 @@ func (o *Object) Get(name string, n need) []byte {
 func (o *Object) missing(name string, n need) {
 	if n == Must {
 		o.fail("the field %q is missing", name)
+	}
+}
+
+// Only fails if a JSON object that is read has a field that is not among names. Use it where an absent field removes something, so that a
+// misspelt name would do harm.
+func (o *Object) Only(names ...string) {
+	for _, m := range o.members {
+		if !slices.Contains(names, string(m.name)) {
+			o.fail("unknown field %.40q; the fields are: %s", m.name, strings.Join(names, ", "))
+		}
 	}
 }
 

@@ -288,7 +288,7 @@ func TestRefusesToRead(t *testing.T) {
 		``:                                       "not JSON",
 		`{"type":"TEARDOWN"`:                     "not JSON",
 		`{"type":"TEARDOWN"} x`:                  "not JSON",
-		deep:                                     "not JSON",
+		deep:                                     "nested more than",
 		"{\"type\":\"\xff\"}":                    "not UTF-8",
 		`[]`:                                     "an object is expected",
 		`{}`:                                     `"type" is missing`,

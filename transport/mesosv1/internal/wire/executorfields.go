@@ -92,7 +92,7 @@ func (c *ExecutorCall) Encode(content string) ([]byte, error) {
 }
 
 func DecodeExecutorCall(content string, b []byte) (c ExecutorCall, err error) {
-	if err = DecodeAs(content, "executor.Call", b, c.fields); err != nil {
+	if err = DecodeRequest(content, "executor.Call", b, c.fields); err != nil {
 		return c, err
 	}
 	switch m := c.Body.(type) {

@@ -125,7 +125,7 @@ func CallOf(call msg.OperatorCall) (OperatorCall, error) {
 }
 
 func DecodeOperatorCall(content string, b []byte) (c OperatorCall, err error) {
-	err = DecodeAs(content, "master.Call", b, func(o *Object) {
+	err = DecodeRequest(content, "master.Call", b, func(o *Object) {
 		if Text(o, "type", &c.Kind, Must); o.err != nil {
 			return
 		}

@@ -30,7 +30,7 @@ func of[M msg.Message](field string, n need, f func(*Object, *M)) kind {
 	}}
 }
 
-// calls are the calls of schedulers (docs/http.md §1). REQUEST is accepted and ignored, as in Mesos.
+// calls are the calls of schedulers (docs/http.md §1). REQUEST is accepted and ignored, as in Mesos. Only Proffer has SET_HINT.
 var calls = map[string]kind{
 	"SUBSCRIBE":                    of("subscribe", Must, subscribe),
 	"TEARDOWN":                     of[msg.Teardown]("", May, nil),
@@ -44,6 +44,7 @@ var calls = map[string]kind{
 	"RECONCILE":                    of("reconcile", Must, func(o *Object, m *msg.Reconcile) { List(o, "tasks", &m.Tasks, taskRef) }),
 	"MESSAGE":                      of("message", Must, func(o *Object, m *msg.ToExecutor) { executorMessage(o, &m.Executor, &m.Data) }),
 	"REQUEST":                      {},
+	"SET_HINT":                     of("set_hint", Must, setHint),
 	"ACCEPT_INVERSE_OFFERS":        of("accept_inverse_offers", Must, func(o *Object, m *msg.AcceptInverse) { answer(o, "inverse_offer_ids", &m.Offers, &m.Filters) }),
 	"DECLINE_INVERSE_OFFERS":       of("decline_inverse_offers", Must, func(o *Object, m *msg.DeclineInverse) { answer(o, "inverse_offer_ids", &m.Offers, &m.Filters) }),
 	"ACKNOWLEDGE_OPERATION_STATUS": of("acknowledge_operation_status", Must, acknowledgeOperation),
@@ -93,7 +94,7 @@ type SchedulerCall struct {
 }
 
 func DecodeCall(content string, b []byte) (c SchedulerCall, err error) {
-	err = DecodeAs(content, "scheduler.Call", b, func(o *Object) {
+	err = DecodeRequest(content, "scheduler.Call", b, func(o *Object) {
 		frameworkID(o, "framework_id", &c.Framework)
 		c.Kind, c.Body = o.tagged(calls, nil)
 		c.Refusal, c.Refused = o.refusal, o.refused
@@ -176,6 +177,15 @@ func answer(o *Object, name string, offers *[]msg.OfferID, f *msg.Filters) {
 			return
 		}
 		o.put("refuse_seconds", func() { o.out = appendSeconds(o.out, int64(refuse)) })
+	})
+}
+
+func setHint(o *Object, m *msg.SetHint) {
+	Text(o, "role", &m.Role, Must)
+	o.Only("role", "hint")
+	Pointer(o, "hint", &m.Hint, func(o *Object, h *offer.Hint) {
+		amountsByName(o, "unit", !h.Unit.IsEmpty(), &h.Unit)
+		Number(o, "count", &h.Count, Must)
 	})
 }
 

@@ -14,9 +14,6 @@ import (
 
 // The functions of this file use the schema to translate values between protobuf and the JSON of docs/http.md §5.
 
-// maxDepth limits the depth of nested messages, as protobuf's own libraries do.
-const maxDepth = 100
-
 // appendJSON writes all values of w as JSON.
 func (w wireField) appendJSON(out []byte, depth int) ([]byte, error) {
 	begin, end := "", ""

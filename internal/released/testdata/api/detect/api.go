@@ -15,6 +15,8 @@ type CgroupProber interface {
 
 func CheckSources(r resource.Resources) error { panic(0) }
 
+func CheckSourcesIn(workDir string, r resource.Resources) error { panic(0) }
+
 var ErrDevices error
 
 var ErrNotMountPoint error
@@ -131,6 +133,15 @@ type Result struct {
 	Attributes resource.Attributes
 	Failed     []ProbeFailure
 	Measured   []Measurement
+	Warnings   []Warning
 }
 
 func System() Prober { panic(0) }
+
+type Warning struct {
+	Stated   string
+	Meant    string
+	Detected resource.Resources
+}
+
+func (Warning) String() string { panic(0) }

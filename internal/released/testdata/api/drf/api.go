@@ -74,6 +74,8 @@ func (*Slim) Add(d *Vec) { panic(0) }
 
 func (*Slim) Sub(d *Vec) { panic(0) }
 
+func (*Slim) AddSigned(d *Vec, sign int) { panic(0) }
+
 func (*Slim) IsZero() bool { panic(0) }
 
 func (*Slim) Equal(d *Vec) bool { panic(0) }

@@ -17,8 +17,6 @@ type Accept struct {
 
 func (Accept) do(a *Allocator, now Time) error { panic(0) }
 
-func (Accept) op() string { panic(0) }
-
 const Accepted Answer = 1
 
 type AddAgent struct {
@@ -27,15 +25,11 @@ type AddAgent struct {
 
 func (AddAgent) do(a *Allocator, now Time) error { panic(0) }
 
-func (AddAgent) op() string { panic(0) }
-
 type AddFramework struct {
 	Framework FrameworkSpec "json:\"framework\""
 }
 
 func (AddFramework) do(a *Allocator, now Time) error { panic(0) }
-
-func (AddFramework) op() string { panic(0) }
 
 type Agent struct{ _ struct{} }
 
@@ -80,27 +74,27 @@ type Allocation struct {
 
 type Allocator struct{ _ [0]func() }
 
-func (*Allocator) CheckAgent(s AgentSpec) error { panic(0) }
-
-func (*Allocator) CheckWeights(ws []role.Weight) error { panic(0) }
-
-func (*Allocator) CheckQuota(cs []quota.Config, force bool) error { panic(0) }
-
 func (*Allocator) AddAgent(now Time, s AgentSpec) error { panic(0) }
+
+func (*Allocator) CheckAgent(s AgentSpec) error { panic(0) }
 
 func (*Allocator) UpdateAgent(now Time, id AgentID, total resource.Resources) error { panic(0) }
 
 func (*Allocator) SetAttributes(now Time, id AgentID, at resource.Attributes) error { panic(0) }
 
+func (*Allocator) SetHostname(now Time, id AgentID, hostname string) error { panic(0) }
+
+func (*Allocator) SetDomain(now Time, id AgentID, region string, zone string) error { panic(0) }
+
 func (*Allocator) SetAgentActive(now Time, id AgentID, on bool) error { panic(0) }
 
 func (*Allocator) RemoveAgent(now Time, id AgentID) error { panic(0) }
 
+func (*Allocator) EvictAgent(now Time, id AgentID) (ran []Use, err error) { panic(0) }
+
 func (*Allocator) Whitelist(now Time, hostnames []string) error { panic(0) }
 
 func (*Allocator) Stats() Stats { panic(0) }
-
-func (*Allocator) Outstanding(id OfferID) (Offer, bool) { panic(0) }
 
 func (*Allocator) Accept(now Time, ids []OfferID, ops []reservation.Op, used resource.Resources, f Filter) (Allocation, error) {
 	panic(0)
@@ -128,6 +122,8 @@ func (*Allocator) Explain(f FrameworkID, r role.Name, g AgentID) Verdict { panic
 
 func (*Allocator) Fork() *Allocator { panic(0) }
 
+func (*Allocator) ForkWith(p Policy) *Allocator { panic(0) }
+
 func (*Allocator) AddFramework(now Time, s FrameworkSpec) error { panic(0) }
 
 func (*Allocator) UpdateFramework(now Time, s FrameworkSpec) error { panic(0) }
@@ -144,9 +140,13 @@ func (*Allocator) SetHint(now Time, f FrameworkID, r role.Name, h *Hint) error {
 
 func (*Allocator) Hoarding(now Time) []Hoard { panic(0) }
 
-func (*Allocator) SetHostname(now Time, id AgentID, hostname string) error { panic(0) }
+func (*Allocator) SetUnavailability(now Time, id AgentID, w Window) error { panic(0) }
 
-func (*Allocator) SetDomain(now Time, id AgentID, region string, zone string) error { panic(0) }
+func (*Allocator) AnswerInverse(now Time, o InverseOffer, accept bool, f Filter) (counted bool, err error) {
+	panic(0)
+}
+
+func (*Allocator) Unavailability(id AgentID) (UnavailabilityReport, bool) { panic(0) }
 
 func (*Allocator) Measure(m Meter) { panic(0) }
 
@@ -160,9 +160,13 @@ func (*Allocator) QuotaMetrics(r role.Name, name string) (QuotaRow, bool) { pani
 
 func (*Allocator) ClientMetrics(f FrameworkID, r role.Name) (ClientMetrics, bool) { panic(0) }
 
+func (*Allocator) Outstanding(id OfferID) (Offer, bool) { panic(0) }
+
 func (*Allocator) ReclaimGuarantees() Reclaim { panic(0) }
 
 func (*Allocator) ReclaimShares(wishes ...Wish) (Reclaim, error) { panic(0) }
+
+func (*Allocator) Answer(now Time, r Reply, ids ...OfferID) (Allocation, error) { panic(0) }
 
 func (*Allocator) Roles() []RoleReport { panic(0) }
 
@@ -182,21 +186,19 @@ func (*Allocator) Resume(now Time) { panic(0) }
 
 func (*Allocator) Recover(now Time, expected int, cs []quota.Config) error { panic(0) }
 
-func (*Allocator) NextDeadline() (Time, bool) { panic(0) }
+func (*Allocator) GiveUp(now Time, agents int) { panic(0) }
+
+func (*Allocator) NextDeadline() (first Time, any bool) { panic(0) }
 
 func (*Allocator) Poll(now Time, out *Batch) { panic(0) }
 
 func (*Allocator) SetWeights(now Time, ws []role.Weight) error { panic(0) }
 
+func (*Allocator) CheckWeights(ws []role.Weight) error { panic(0) }
+
 func (*Allocator) SetQuota(now Time, cs []quota.Config, force bool) error { panic(0) }
 
-func (*Allocator) SetUnavailability(now Time, id AgentID, w Window) error { panic(0) }
-
-func (*Allocator) AnswerInverse(now Time, o InverseOffer, accept bool, f Filter) (counted bool, err error) {
-	panic(0)
-}
-
-func (*Allocator) Unavailability(id AgentID) (UnavailabilityReport, bool) { panic(0) }
+func (*Allocator) CheckQuota(cs []quota.Config, force bool) error { panic(0) }
 
 func (*Allocator) WhatIf(now Time, changes func(*Allocator) error) (Difference, error) { panic(0) }
 
@@ -211,8 +213,6 @@ type AnswerInverse struct {
 }
 
 func (AnswerInverse) do(a *Allocator, now Time) error { panic(0) }
-
-func (AnswerInverse) op() string { panic(0) }
 
 type AskReport struct {
 	Framework FrameworkID
@@ -252,6 +252,8 @@ const ByHostname Selector = 1
 
 const ByRegion Selector = 2
 
+func ByUnits() Policy { panic(0) }
+
 const ByZone Selector = 3
 
 type Capability uint32
@@ -275,8 +277,6 @@ type Charge struct {
 
 func (Charge) do(a *Allocator, now Time) error { panic(0) }
 
-func (Charge) op() string { panic(0) }
-
 type Client struct{ _ struct{} }
 
 func (Client) Framework() FrameworkID { panic(0) }
@@ -296,11 +296,11 @@ type ClientMetrics struct {
 	AtLimit     bool
 	Share       float64
 	WhyNot      [18]uint64
+	Withheld    [6]uint64
 }
 
 type Command interface {
 	do(a *Allocator, now Time) error
-	op() string
 }
 
 type Config struct {
@@ -349,8 +349,6 @@ type Convert struct {
 
 func (Convert) do(a *Allocator, now Time) error { panic(0) }
 
-func (Convert) op() string { panic(0) }
-
 type Cycle struct{ _ struct{} }
 
 func (*Cycle) FillGuarantees(g Agent) { panic(0) }
@@ -358,6 +356,10 @@ func (*Cycle) FillGuarantees(g Agent) { panic(0) }
 func (*Cycle) ShareOut(g Agent) { panic(0) }
 
 func (*Cycle) Agents() iter.Seq[Agent] { panic(0) }
+
+func (*Cycle) Agent(id AgentID) (Agent, bool) { panic(0) }
+
+func (*Cycle) Client(f FrameworkID, r role.Name) (Client, bool) { panic(0) }
 
 func (*Cycle) Clients(g Agent) iter.Seq[Client] { panic(0) }
 
@@ -371,8 +373,6 @@ type Decline struct {
 }
 
 func (Decline) do(a *Allocator, now Time) error { panic(0) }
-
-func (Decline) op() string { panic(0) }
 
 const Declined Answer = 2
 
@@ -484,15 +484,23 @@ const GateCutTooSmall Gate = 9
 
 const GateHeadroom Gate = 15
 
+const GateHeld Gate = 18
+
 const GateHint Gate = 12
 
 const GateKept Gate = 13
 
 const GateLimit Gate = 16
 
+const GateNoRun Gate = 20
+
 const GateNotListed Gate = 1
 
 const GateNothingFree Gate = 3
+
+const GatePaused Gate = 19
+
+const GatePolicy Gate = 21
 
 const GateRefused Gate = 10
 
@@ -513,6 +521,12 @@ type GiveBack struct {
 	Resources resource.Quantities
 }
 
+type GiveUp struct {
+	Agents int "json:\"agents\""
+}
+
+func (GiveUp) do(a *Allocator, now Time) error { panic(0) }
+
 type Hint struct {
 	Unit  resource.Quantities "json:\"unit\""
 	Count int                 "json:\"count\""
@@ -528,6 +542,11 @@ type Hoard struct {
 	From      []Deprived
 }
 
+type Hold struct {
+	Until   Time
+	Missing int
+}
+
 type InverseOffer struct {
 	ID        OfferID     "json:\"id\""
 	Framework FrameworkID "json:\"framework\""
@@ -539,6 +558,10 @@ type InverseOffer struct {
 func Lottery(seed uint64, flat bool) drf.Orderer { panic(0) }
 
 func MarshalCommand(c Command) ([]byte, error) { panic(0) }
+
+type Match struct{ _ [0]func() }
+
+func (Match) Allows(s AgentSpec) bool { panic(0) }
 
 const Matches Predicate = 5
 
@@ -552,6 +575,7 @@ type Metrics struct {
 	Requested uint64
 	Waited    time.Duration
 	WhyNot    [18]uint64
+	Withheld  [6]uint64
 	Agents    int
 	Known     int
 	Roles     int
@@ -560,6 +584,7 @@ type Metrics struct {
 	AtLimit   int
 	Longest   Waiting
 	Totals    uint64
+	Hold      Hold
 }
 
 type NameMetrics struct {
@@ -571,7 +596,11 @@ type NameMetrics struct {
 
 func New(cfg Config) (*Allocator, error) { panic(0) }
 
+func NewMatch(groups []ConstraintGroup) (Match, error) { panic(0) }
+
 const NoAnswer Answer = 0
+
+const NoRefusal time.Duration = -1
 
 const NotEquals Predicate = 4
 
@@ -603,8 +632,6 @@ type Operate struct {
 
 func (Operate) do(a *Allocator, now Time) error { panic(0) }
 
-func (Operate) op() string { panic(0) }
-
 func (Operate) MarshalJSON() ([]byte, error) { panic(0) }
 
 func (*Operate) UnmarshalJSON(b []byte) error { panic(0) }
@@ -631,8 +658,6 @@ func Pack() Policy { panic(0) }
 type Pause struct{}
 
 func (Pause) do(a *Allocator, now Time) error { panic(0) }
-
-func (Pause) op() string { panic(0) }
 
 type Policy interface{ Plan(c *Cycle) }
 
@@ -666,8 +691,6 @@ type Recover struct {
 
 func (Recover) do(a *Allocator, now Time) error { panic(0) }
 
-func (Recover) op() string { panic(0) }
-
 type Refuse struct {
 	Allocation Allocation         "json:\"allocation\""
 	Resources  resource.Resources "json:\"resources\""
@@ -675,8 +698,6 @@ type Refuse struct {
 }
 
 func (Refuse) do(a *Allocator, now Time) error { panic(0) }
-
-func (Refuse) op() string { panic(0) }
 
 const RegionAware Capability = 16
 
@@ -687,15 +708,11 @@ type Release struct {
 
 func (Release) do(a *Allocator, now Time) error { panic(0) }
 
-func (Release) op() string { panic(0) }
-
 type RemoveAgent struct {
 	Agent AgentID "json:\"agent\""
 }
 
 func (RemoveAgent) do(a *Allocator, now Time) error { panic(0) }
-
-func (RemoveAgent) op() string { panic(0) }
 
 type RemoveFramework struct {
 	Framework FrameworkID "json:\"framework\""
@@ -703,7 +720,11 @@ type RemoveFramework struct {
 
 func (RemoveFramework) do(a *Allocator, now Time) error { panic(0) }
 
-func (RemoveFramework) op() string { panic(0) }
+type Reply struct {
+	Operations []reservation.Op
+	Used       resource.Resources
+	RefuseFor  time.Duration
+}
 
 type Rescind struct {
 	Offer     OfferID
@@ -737,16 +758,12 @@ type Resume struct{}
 
 func (Resume) do(a *Allocator, now Time) error { panic(0) }
 
-func (Resume) op() string { panic(0) }
-
 type Revive struct {
 	Framework FrameworkID "json:\"framework\""
 	Roles     []role.Name "json:\"roles,omitempty\""
 }
 
 func (Revive) do(a *Allocator, now Time) error { panic(0) }
-
-func (Revive) op() string { panic(0) }
 
 const RevocableResources Capability = 2
 
@@ -777,6 +794,7 @@ type Rules struct {
 	Interval          time.Duration
 	HoldFraction      float64
 	HoldTime          time.Duration
+	OfferWhileHeld    bool
 	RememberPaused    bool
 	FilterFloor       bool
 	CountTies         bool
@@ -796,9 +814,12 @@ type Rules struct {
 	OfferLifetime     time.Duration
 	TurnRule          bool
 	BackoffCap        time.Duration
+	BackoffAlone      time.Duration
 	SplitRevocable    bool
 	CapOffers         bool
 	Hints             bool
+	HintExact         bool
+	EveryAttribute    bool
 	KeepWhole         time.Duration
 	Rescind           bool
 	HeadroomExpiry    time.Duration
@@ -816,16 +837,12 @@ type SetAgentActive struct {
 
 func (SetAgentActive) do(a *Allocator, now Time) error { panic(0) }
 
-func (SetAgentActive) op() string { panic(0) }
-
 type SetAttributes struct {
 	Agent      AgentID             "json:\"agent\""
 	Attributes resource.Attributes "json:\"attributes\""
 }
 
 func (SetAttributes) do(a *Allocator, now Time) error { panic(0) }
-
-func (SetAttributes) op() string { panic(0) }
 
 type SetDomain struct {
 	Agent  AgentID "json:\"agent\""
@@ -835,16 +852,12 @@ type SetDomain struct {
 
 func (SetDomain) do(a *Allocator, now Time) error { panic(0) }
 
-func (SetDomain) op() string { panic(0) }
-
 type SetFrameworkActive struct {
 	Framework FrameworkID "json:\"framework\""
 	Active    bool        "json:\"active\""
 }
 
 func (SetFrameworkActive) do(a *Allocator, now Time) error { panic(0) }
-
-func (SetFrameworkActive) op() string { panic(0) }
 
 type SetHint struct {
 	Framework FrameworkID "json:\"framework\""
@@ -854,16 +867,12 @@ type SetHint struct {
 
 func (SetHint) do(a *Allocator, now Time) error { panic(0) }
 
-func (SetHint) op() string { panic(0) }
-
 type SetHostname struct {
 	Agent    AgentID "json:\"agent\""
 	Hostname string  "json:\"hostname\""
 }
 
 func (SetHostname) do(a *Allocator, now Time) error { panic(0) }
-
-func (SetHostname) op() string { panic(0) }
 
 type SetQuota struct {
 	Quota []quota.Config "json:\"quota\""
@@ -872,8 +881,6 @@ type SetQuota struct {
 
 func (SetQuota) do(a *Allocator, now Time) error { panic(0) }
 
-func (SetQuota) op() string { panic(0) }
-
 type SetUnavailability struct {
 	Agent  AgentID "json:\"agent\""
 	Window Window  "json:\"window,omitzero\""
@@ -881,15 +888,11 @@ type SetUnavailability struct {
 
 func (SetUnavailability) do(a *Allocator, now Time) error { panic(0) }
 
-func (SetUnavailability) op() string { panic(0) }
-
 type SetWeights struct {
 	Weights []role.Weight "json:\"weights\""
 }
 
 func (SetWeights) do(a *Allocator, now Time) error { panic(0) }
-
-func (SetWeights) op() string { panic(0) }
 
 const SharedResources Capability = 4
 
@@ -915,8 +918,6 @@ type Suppress struct {
 
 func (Suppress) do(a *Allocator, now Time) error { panic(0) }
 
-func (Suppress) op() string { panic(0) }
-
 type Time int64
 
 func (Time) Add(d time.Duration) Time { panic(0) }
@@ -939,15 +940,11 @@ type UpdateAgent struct {
 
 func (UpdateAgent) do(a *Allocator, now Time) error { panic(0) }
 
-func (UpdateAgent) op() string { panic(0) }
-
 type UpdateFramework struct {
 	Framework FrameworkSpec "json:\"framework\""
 }
 
 func (UpdateFramework) do(a *Allocator, now Time) error { panic(0) }
-
-func (UpdateFramework) op() string { panic(0) }
 
 type Use struct {
 	Framework FrameworkID        "json:\"framework\""
@@ -986,6 +983,7 @@ type Want struct {
 	Revocable bool
 	Members   int
 	Whole     bool
+	Exactly   resource.Resources
 }
 
 type Whitelist struct {
@@ -993,8 +991,6 @@ type Whitelist struct {
 }
 
 func (Whitelist) do(a *Allocator, now Time) error { panic(0) }
-
-func (Whitelist) op() string { panic(0) }
 
 type Window struct {
 	Start    Time          "json:\"start_ns\""
@@ -1014,5 +1010,3 @@ type Withdraw struct {
 }
 
 func (Withdraw) do(a *Allocator, now Time) error { panic(0) }
-
-func (Withdraw) op() string { panic(0) }

@@ -1,5 +1,6 @@
 package resource
 
+import json "encoding/json"
 import role "github.com/proffer-go/proffer/role"
 import iter "iter"
 
@@ -78,6 +79,8 @@ var ErrDuplicateKey error
 var ErrForm error
 
 var ErrInverted error
+
+var ErrInvisible error
 
 var ErrKind error
 
@@ -219,6 +222,8 @@ const MaxScalar Scalar = 4398046511103999
 const MaxStack = 64
 
 func MustParse(text string, opts ...Option) Resources { panic(0) }
+
+func NearPredefined(name string) string { panic(0) }
 
 func New(rs ...Resource) (Resources, error) { panic(0) }
 
@@ -579,6 +584,8 @@ func (SourceType) String() string { panic(0) }
 
 const Static ReservationType = 1
 
+func Stored() Option { panic(0) }
+
 type Sum struct{ _ [0]func() }
 
 func (*Sum) Reset() { panic(0) }
@@ -596,6 +603,8 @@ func (*Sum) Resources() Resources { panic(0) }
 func (*Sum) View() Resources { panic(0) }
 
 func SumQuantities(qs ...Quantity) Quantities { panic(0) }
+
+func UnmarshalStored(b []byte, v json.Unmarshaler) error { panic(0) }
 
 func Upgrade(w Wire) Wire { panic(0) }
 

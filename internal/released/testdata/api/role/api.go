@@ -26,6 +26,8 @@ var ErrDuplicate error
 
 var ErrInvalid error
 
+var ErrInvisible error
+
 var ErrTooDeep error
 
 var ErrTooLong error

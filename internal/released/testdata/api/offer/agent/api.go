@@ -8,6 +8,12 @@ import time "time"
 
 type Adopt struct{ Containers []msg.ContainerID }
 
+type Allowance struct {
+	Resources resource.Resources
+	Limits    resource.Limits
+	Unlimited []string
+}
+
 type Bounds struct {
 	Links          int
 	Frameworks     int
@@ -24,12 +30,15 @@ type Bounds struct {
 
 func CheckRecords(records []Record) error { panic(0) }
 
+func CheckRevocable(r resource.Resources) error { panic(0) }
+
 type Config struct {
 	Entropy    [16]byte
 	Node       msg.Node
 	Info       msg.AgentInfo
 	WorkDir    string
 	Checkpoint bool
+	BootID     string
 	Timeouts   Timeouts
 	Bounds     Bounds
 }
@@ -111,6 +120,8 @@ const EventOperationFailed EventKind = 14
 
 const EventRecovered EventKind = 16
 
+const EventRefused EventKind = 20
+
 const EventRegistered EventKind = 1
 
 const EventReregistered EventKind = 2
@@ -157,6 +168,8 @@ func (*Machine) NextDeadline() (offer.Time, bool) { panic(0) }
 
 func (*Machine) Ready(rd *Ready) bool { panic(0) }
 
+func (*Machine) Info() msg.AgentInfo { panic(0) }
+
 const MaxKey = 2048
 
 const MaxValue = 16777216
@@ -182,6 +195,7 @@ type Ready struct {
 	Volumes []Volume
 	Starts  []Start
 	Stops   []Stop
+	Resizes []Resize
 	Events  []Event
 	Exit    bool
 	Err     error
@@ -196,16 +210,27 @@ type Record struct {
 
 const Recovering State = 0
 
+type Resize struct {
+	Container msg.ContainerID
+	Allowance Allowance
+}
+
 const Running State = 2
 
 type Start struct {
-	Container msg.ContainerID
-	Framework msg.FrameworkInfo
-	Executor  msg.ExecutorInfo
-	Command   bool
-	Agent     msg.Node
-	Directory string
+	Container       msg.ContainerID
+	Framework       msg.FrameworkInfo
+	Executor        msg.ExecutorInfo
+	Command         bool
+	Agent           msg.Node
+	Directory       string
+	AgentID         offer.AgentID
+	Allowance       Allowance
+	ShutdownGrace   time.Duration
+	RecoveryTimeout time.Duration
 }
+
+func (Start) Fetch() []msg.URI { panic(0) }
 
 type State uint8
 

@@ -5,6 +5,8 @@ import msg "github.com/proffer-go/proffer/offer/msg"
 import role "github.com/proffer-go/proffer/role"
 import time "time"
 
+func Answer(d Driver, r Reply, offers ...msg.Offer) error { panic(0) }
+
 type Callback interface {
 	Invoke(s Scheduler, d Driver)
 	isCallback()
@@ -108,6 +110,10 @@ func (*ExecutorSession) Step(now offer.Time, in msg.Input) error { panic(0) }
 func (*ExecutorSession) NextDeadline() (offer.Time, bool) { panic(0) }
 
 func (*ExecutorSession) Ready(rd *ExecutorReady) bool { panic(0) }
+
+type GroupHandler interface {
+	LaunchGroup(d ExecutorDriver, tasks []msg.TaskInfo)
+}
 
 type InverseOfferHandler interface {
 	InverseOfferRescinded(d Driver, id msg.OfferID)
@@ -246,7 +252,10 @@ func (OnKill) Invoke(e Executor, d ExecutorDriver) { panic(0) }
 
 func (OnKill) isExecutorCallback() { panic(0) }
 
-type OnLaunch struct{ Task msg.TaskInfo }
+type OnLaunch struct {
+	Task  msg.TaskInfo
+	Group []msg.TaskInfo
+}
 
 func (OnLaunch) Invoke(e Executor, d ExecutorDriver) { panic(0) }
 
@@ -317,6 +326,12 @@ type OperationHandler interface {
 }
 
 type Queue func(msg.Input) error
+
+type Reply struct {
+	Operations []msg.Operation
+	Tasks      []msg.TaskInfo
+	RefuseFor  time.Duration
+}
 
 type Scheduler interface {
 	AgentLost(d Driver, id offer.AgentID)

@@ -14,36 +14,36 @@ type Action string
 
 type AgentAdded struct{ Agent AgentReport }
 
-func (AgentAdded) isEvent() { panic(0) }
-
 func (AgentAdded) String() string { panic(0) }
+
+func (AgentAdded) apply(s *Snapshot) { panic(0) }
 
 type AgentForgotten struct{ Agent offer.AgentID }
 
-func (AgentForgotten) isEvent() { panic(0) }
-
 func (AgentForgotten) String() string { panic(0) }
+
+func (AgentForgotten) apply(s *Snapshot) { panic(0) }
 
 type AgentGone struct{ Agent GoneRow }
 
-func (AgentGone) isEvent() { panic(0) }
-
 func (AgentGone) String() string { panic(0) }
+
+func (AgentGone) apply(s *Snapshot) { panic(0) }
 
 type AgentRecovered struct{ Agent RecoveredRow }
 
-func (AgentRecovered) isEvent() { panic(0) }
-
 func (AgentRecovered) String() string { panic(0) }
+
+func (AgentRecovered) apply(s *Snapshot) { panic(0) }
 
 type AgentRemoved struct {
 	Agent offer.AgentID
 	Why   string
 }
 
-func (AgentRemoved) isEvent() { panic(0) }
-
 func (AgentRemoved) String() string { panic(0) }
+
+func (AgentRemoved) apply(s *Snapshot) { panic(0) }
 
 type AgentReport struct {
 	Info         msg.AgentInfo
@@ -70,15 +70,15 @@ type AgentRow struct {
 
 type AgentUnreachable struct{ Agent UnreachableRow }
 
-func (AgentUnreachable) isEvent() { panic(0) }
-
 func (AgentUnreachable) String() string { panic(0) }
+
+func (AgentUnreachable) apply(s *Snapshot) { panic(0) }
 
 type AgentUpdated struct{ Agent AgentReport }
 
-func (AgentUpdated) isEvent() { panic(0) }
-
 func (AgentUpdated) String() string { panic(0) }
+
+func (AgentUpdated) apply(s *Snapshot) { panic(0) }
 
 type AgentsInherited struct {
 	Recovered   []RecoveredRow
@@ -86,9 +86,9 @@ type AgentsInherited struct {
 	Gone        []GoneRow
 }
 
-func (AgentsInherited) isEvent() { panic(0) }
-
 func (AgentsInherited) String() string { panic(0) }
+
+func (AgentsInherited) apply(s *Snapshot) { panic(0) }
 
 type AgentsResult struct {
 	Agents      []AgentRow
@@ -183,6 +183,8 @@ var ErrCorrupt error
 
 var ErrDeposed error
 
+var ErrFull error
+
 var ErrInput error
 
 var ErrInvalid error
@@ -205,10 +207,12 @@ var ErrResigned error
 
 var ErrTaken error
 
+var ErrTooLarge error
+
 var ErrUnauthorized error
 
 type Event interface {
-	isEvent()
+	apply(s *Snapshot)
 	fmt.Stringer
 }
 
@@ -217,21 +221,22 @@ type EventsResult struct {
 	Snapshot          Snapshot
 	After             uint64
 	HeartbeatInterval time.Duration
+	State             StateResult
 }
 
 func (EventsResult) isResult() { panic(0) }
 
 type ExecutorAdded struct{ Executor ExecutorReport }
 
-func (ExecutorAdded) isEvent() { panic(0) }
-
 func (ExecutorAdded) String() string { panic(0) }
+
+func (ExecutorAdded) apply(s *Snapshot) { panic(0) }
 
 type ExecutorRemoved struct{ Executor msg.ExecutorRef }
 
-func (ExecutorRemoved) isEvent() { panic(0) }
-
 func (ExecutorRemoved) String() string { panic(0) }
+
+func (ExecutorRemoved) apply(s *Snapshot) { panic(0) }
 
 type ExecutorReport struct {
 	Agent offer.AgentID
@@ -258,9 +263,9 @@ func (FlagsResult) isResult() { panic(0) }
 
 type FrameworkAdded struct{ Framework FrameworkReport }
 
-func (FrameworkAdded) isEvent() { panic(0) }
-
 func (FrameworkAdded) String() string { panic(0) }
+
+func (FrameworkAdded) apply(s *Snapshot) { panic(0) }
 
 const FrameworkCompleted FrameworkState = 4
 
@@ -273,11 +278,12 @@ const FrameworkRecovered FrameworkState = 3
 type FrameworkRemoved struct {
 	Framework offer.FrameworkID
 	Why       string
+	Info      *msg.FrameworkInfo
 }
 
-func (FrameworkRemoved) isEvent() { panic(0) }
-
 func (FrameworkRemoved) String() string { panic(0) }
+
+func (FrameworkRemoved) apply(s *Snapshot) { panic(0) }
 
 type FrameworkReport struct {
 	Info       msg.FrameworkInfo
@@ -304,9 +310,9 @@ func (FrameworkState) String() string { panic(0) }
 
 type FrameworkUpdated struct{ Framework FrameworkReport }
 
-func (FrameworkUpdated) isEvent() { panic(0) }
-
 func (FrameworkUpdated) String() string { panic(0) }
+
+func (FrameworkUpdated) apply(s *Snapshot) { panic(0) }
 
 type FrameworksResult struct {
 	Frameworks []FrameworkRow
@@ -339,25 +345,23 @@ type InverseOfferEnded struct {
 	How       OfferEnd
 }
 
-func (InverseOfferEnded) isEvent() { panic(0) }
-
 func (InverseOfferEnded) String() string { panic(0) }
+
+func (InverseOfferEnded) apply(s *Snapshot) { panic(0) }
 
 type InverseOfferMade struct{ Offer msg.InverseOffer }
 
-func (InverseOfferMade) isEvent() { panic(0) }
-
 func (InverseOfferMade) String() string { panic(0) }
+
+func (InverseOfferMade) apply(s *Snapshot) { panic(0) }
 
 type Machine struct{ _ [0]func() }
 
 func (*Machine) Check() error { panic(0) }
 
-func (*Machine) RecoveredAgents() []msg.AgentInfo { panic(0) }
+func (*Machine) Ready(rd *Ready) bool { panic(0) }
 
 func (*Machine) Leading() bool { panic(0) }
-
-func (*Machine) Remembered() registry.Contents { panic(0) }
 
 func (*Machine) Info() msg.MasterInfo { panic(0) }
 
@@ -367,17 +371,21 @@ func (*Machine) Step(now offer.Time, in msg.Input) error { panic(0) }
 
 func (*Machine) NextDeadline() (offer.Time, bool) { panic(0) }
 
-func (*Machine) Ready(rd *Ready) bool { panic(0) }
-
-func (*Machine) Snapshot() Snapshot { panic(0) }
+func (*Machine) AllocationRuns() uint64 { panic(0) }
 
 func (*Machine) Agents() []AgentReport { panic(0) }
+
+func (*Machine) RecoveredAgents() []msg.AgentInfo { panic(0) }
 
 func (*Machine) UnreachableAgents() []offer.AgentID { panic(0) }
 
 func (*Machine) GoneAgents() []offer.AgentID { panic(0) }
 
 func (*Machine) Books(id offer.AgentID) (offer.AgentReport, bool) { panic(0) }
+
+func (*Machine) Allocator() *offer.Allocator { panic(0) }
+
+func (*Machine) Client(f offer.FrameworkID, r role.Name) (offer.ClientMetrics, bool) { panic(0) }
 
 func (*Machine) Frameworks() []FrameworkReport { panic(0) }
 
@@ -391,6 +399,10 @@ func (*Machine) Roles() []offer.RoleReport { panic(0) }
 
 func (*Machine) Explain(f offer.FrameworkID, r role.Name, a offer.AgentID) offer.Verdict { panic(0) }
 
+func (*Machine) Remembered() registry.Contents { panic(0) }
+
+func (*Machine) Snapshot() Snapshot { panic(0) }
+
 type MachineReport struct {
 	ID     msg.MachineID
 	Mode   registry.Mode
@@ -401,9 +413,9 @@ func (MachineReport) String() string { panic(0) }
 
 type MachineUpdated struct{ Machine MachineReport }
 
-func (MachineUpdated) isEvent() { panic(0) }
-
 func (MachineUpdated) String() string { panic(0) }
+
+func (MachineUpdated) apply(s *Snapshot) { panic(0) }
 
 type MaintenanceScheduleResult struct{ Windows []msg.MaintenanceWindow }
 
@@ -454,23 +466,23 @@ type OfferEnded struct {
 	Why       offer.RescindReason
 }
 
-func (OfferEnded) isEvent() { panic(0) }
-
 func (OfferEnded) String() string { panic(0) }
+
+func (OfferEnded) apply(s *Snapshot) { panic(0) }
 
 type OfferMade struct{ Offer msg.Offer }
 
-func (OfferMade) isEvent() { panic(0) }
-
 func (OfferMade) String() string { panic(0) }
+
+func (OfferMade) apply(s *Snapshot) { panic(0) }
 
 const OfferRescinded OfferEnd = 3
 
 type OperationAdded struct{ Operation OperationReport }
 
-func (OperationAdded) isEvent() { panic(0) }
-
 func (OperationAdded) String() string { panic(0) }
+
+func (OperationAdded) apply(s *Snapshot) { panic(0) }
 
 type OperationRefused struct {
 	Agent     offer.AgentID
@@ -480,15 +492,15 @@ type OperationRefused struct {
 	Why       string
 }
 
-func (OperationRefused) isEvent() { panic(0) }
-
 func (OperationRefused) String() string { panic(0) }
+
+func (OperationRefused) apply(*Snapshot) { panic(0) }
 
 type OperationRemoved struct{ Operation OperationReport }
 
-func (OperationRemoved) isEvent() { panic(0) }
-
 func (OperationRemoved) String() string { panic(0) }
+
+func (OperationRemoved) apply(s *Snapshot) { panic(0) }
 
 type OperationReport struct {
 	UUID           msg.UUID
@@ -505,9 +517,9 @@ func (OperationReport) String() string { panic(0) }
 
 type OperationUpdated struct{ Operation OperationReport }
 
-func (OperationUpdated) isEvent() { panic(0) }
-
 func (OperationUpdated) String() string { panic(0) }
+
+func (OperationUpdated) apply(s *Snapshot) { panic(0) }
 
 type OperationsResult struct{ Operations []OperationReport }
 
@@ -515,9 +527,9 @@ func (OperationsResult) isResult() { panic(0) }
 
 type QuotaChanged struct{ Configs []quota.Config }
 
-func (QuotaChanged) isEvent() { panic(0) }
-
 func (QuotaChanged) String() string { panic(0) }
+
+func (QuotaChanged) apply(s *Snapshot) { panic(0) }
 
 type QuotaResult struct{ Configs []quota.Config }
 
@@ -561,6 +573,7 @@ type Request struct {
 	Principal string
 	Role      role.Name
 	User      string
+	Owner     string
 	Framework offer.FrameworkID
 	Agent     offer.AgentID
 	Call      msg.OperatorCall
@@ -572,7 +585,10 @@ const ResizeVolume Action = "RESIZE_VOLUME"
 
 type Result interface{ isResult() }
 
-type RolesResult struct{ Roles []offer.RoleReport }
+type RolesResult struct {
+	Roles    []offer.RoleReport
+	Consumed map[role.Name]resource.Quantities
+}
 
 func (RolesResult) isResult() { panic(0) }
 
@@ -580,9 +596,9 @@ const RunTask Action = "RUN_TASK"
 
 type ScheduleChanged struct{ Windows []msg.MaintenanceWindow }
 
-func (ScheduleChanged) isEvent() { panic(0) }
-
 func (ScheduleChanged) String() string { panic(0) }
+
+func (ScheduleChanged) apply(s *Snapshot) { panic(0) }
 
 type Snapshot struct {
 	Master        msg.MasterInfo
@@ -619,24 +635,34 @@ const StopMaintenance Action = "STOP_MAINTENANCE"
 
 type TaskAdded struct{ Task *TaskReport }
 
-func (TaskAdded) isEvent() { panic(0) }
-
 func (TaskAdded) String() string { panic(0) }
+
+func (TaskAdded) apply(s *Snapshot) { panic(0) }
+
+type TaskDetails struct {
+	User        string
+	Container   msg.Opaque
+	Discovery   msg.Opaque
+	HealthCheck *msg.HealthCheckInfo
+	Kill        msg.KillPolicy
+	Limits      resource.Limits
+	Unlimited   []string
+}
 
 type TaskRefused struct {
 	Framework offer.FrameworkID
 	Status    msg.TaskStatus
 }
 
-func (TaskRefused) isEvent() { panic(0) }
-
 func (TaskRefused) String() string { panic(0) }
+
+func (TaskRefused) apply(*Snapshot) { panic(0) }
 
 type TaskRemoved struct{ Task *TaskReport }
 
-func (TaskRemoved) isEvent() { panic(0) }
-
 func (TaskRemoved) String() string { panic(0) }
+
+func (TaskRemoved) apply(s *Snapshot) { panic(0) }
 
 type TaskReport struct {
 	Framework   offer.FrameworkID
@@ -652,15 +678,19 @@ type TaskReport struct {
 	Launched    offer.Time
 	Killing     bool
 	Unreachable offer.Time
+	Details     *TaskDetails
 }
 
 func (TaskReport) String() string { panic(0) }
 
-type TaskUpdated struct{ Task *TaskReport }
-
-func (TaskUpdated) isEvent() { panic(0) }
+type TaskUpdated struct {
+	Task      *TaskReport
+	NewStatus bool "digest:\"-\""
+}
 
 func (TaskUpdated) String() string { panic(0) }
+
+func (TaskUpdated) apply(s *Snapshot) { panic(0) }
 
 type TasksResult struct {
 	Tasks       []TaskReport
@@ -697,9 +727,9 @@ const View Action = "VIEW"
 
 type WeightsChanged struct{ Weights []role.Weight }
 
-func (WeightsChanged) isEvent() { panic(0) }
-
 func (WeightsChanged) String() string { panic(0) }
+
+func (WeightsChanged) apply(s *Snapshot) { panic(0) }
 
 type WeightsResult struct{ Weights []role.Weight }
 

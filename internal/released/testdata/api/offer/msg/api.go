@@ -63,6 +63,8 @@ type AgentInfo struct {
 	ID         offer.AgentID
 	Hostname   string
 	IP         string
+	Port       int
+	TLS        bool
 	Domain     Domain
 	Resources  resource.Resources
 	Attributes resource.Attributes
@@ -83,6 +85,8 @@ type AgentReregistered struct {
 }
 
 func (AgentReregistered) isMessage() { panic(0) }
+
+func (AgentReregistered) Parts() []AgentReregistered { panic(0) }
 
 type ApplyOperation struct {
 	UUID      UUID
@@ -105,6 +109,7 @@ type Capabilities struct {
 	SharedResources       bool
 	ReservationRefinement bool
 	RegionAware           bool
+	MultiRole             bool
 }
 
 func (Capabilities) Offer() offer.Capability { panic(0) }
@@ -167,6 +172,7 @@ type CommandInfo struct {
 	Arguments []string
 	Env       []EnvVar
 	User      string
+	URIs      []URI
 }
 
 type Committed struct {
@@ -259,8 +265,9 @@ type Entry struct {
 }
 
 type EnvVar struct {
-	Name  string
-	Value string
+	Name   string
+	Value  string
+	Secret Opaque
 }
 
 type Envelope struct {
@@ -277,6 +284,8 @@ var ErrID error
 var ErrMessage error
 
 var ErrMessageBound error
+
+var ErrOpaque error
 
 var ErrTooLarge error
 
@@ -304,6 +313,8 @@ type ExecutorInfo struct {
 	Data          []byte
 	ShutdownGrace time.Duration
 	Labels        []resource.Label
+	Container     Opaque
+	Discovery     Opaque
 }
 
 type ExecutorMessage struct{ Data []byte }
@@ -341,10 +352,11 @@ type ExecutorUpdate struct{ Status TaskStatus }
 func (ExecutorUpdate) isMessage() { panic(0) }
 
 type Exited struct {
-	Container ContainerID
-	Status    int
-	Reason    Reason
-	Message   string
+	Container  ContainerID
+	Status     int
+	Reason     Reason
+	Message    string
+	Limitation *resource.Quantities
 }
 
 func (Exited) isInput() { panic(0) }
@@ -364,6 +376,16 @@ type Failure struct {
 }
 
 func (Failure) isMessage() { panic(0) }
+
+type FileData struct {
+	Read   uint64
+	Offset int64
+	Size   int64
+	Data   []byte
+	Error  string
+}
+
+func (FileData) isMessage() { panic(0) }
 
 type Filters struct {
 	Refuse time.Duration
@@ -491,6 +513,9 @@ type InverseOffer struct {
 	Framework offer.FrameworkID
 	Agent     offer.AgentID
 	Hostname  string
+	IP        string
+	Port      int
+	TLS       bool
 	Window    offer.Window
 }
 
@@ -500,7 +525,11 @@ func (InverseOffers) isMessage() { panic(0) }
 
 type Kept interface{ isKept() }
 
-type KeptAgent struct{ Info AgentInfo }
+type KeptAgent struct {
+	Info AgentInfo
+	Node Node
+	Boot string
+}
 
 func (KeptAgent) isKept() { panic(0) }
 
@@ -586,7 +615,10 @@ type LaunchGroup struct {
 
 func (LaunchGroup) isAction() { panic(0) }
 
-type LaunchOnExecutor struct{ Tasks []TaskInfo }
+type LaunchOnExecutor struct {
+	Tasks []TaskInfo
+	Group bool
+}
 
 func (LaunchOnExecutor) isMessage() { panic(0) }
 
@@ -656,6 +688,13 @@ type MasterInfo struct {
 
 type Message interface{ isMessage() }
 
+type NetworkInfo struct {
+	Name string
+	IPs  []string
+}
+
+func NewOpaque(text []byte) (Opaque, error) { panic(0) }
+
 type Node string
 
 type Offer struct {
@@ -664,6 +703,9 @@ type Offer struct {
 	Role       role.Name
 	Agent      offer.AgentID
 	Hostname   string
+	IP         string
+	Port       int
+	TLS        bool
 	Domain     Domain
 	Resources  resource.Resources
 	Attributes resource.Attributes
@@ -676,6 +718,10 @@ type OfferID string
 type Offers struct{ Offers []Offer }
 
 func (Offers) isMessage() { panic(0) }
+
+type Opaque string
+
+func (Opaque) Validate() error { panic(0) }
 
 type Operate struct {
 	Seq       uint64
@@ -761,6 +807,15 @@ func (Pong) isMessage() { panic(0) }
 type ReactivateAgent struct{ Agent offer.AgentID }
 
 func (ReactivateAgent) isOperatorCall() { panic(0) }
+
+type ReadFile struct {
+	Read   uint64
+	Path   string
+	Offset int64
+	Length int64
+}
+
+func (ReadFile) isMessage() { panic(0) }
 
 type Reason string
 
@@ -855,9 +910,12 @@ type ReregisterAgent struct {
 	Tasks        []TaskReport
 	Operations   []OperationReport
 	Capabilities AgentCapabilities
+	More         bool
 }
 
 func (ReregisterAgent) isMessage() { panic(0) }
+
+func (ReregisterAgent) Parts() []ReregisterAgent { panic(0) }
 
 type Rescind struct{ Offer OfferID }
 
@@ -904,6 +962,10 @@ type SetHint struct {
 }
 
 func (SetHint) isMessage() { panic(0) }
+
+type SetRevocable struct{ Resources resource.Resources }
+
+func (SetRevocable) isInput() { panic(0) }
 
 type ShutdownAgent struct{ Message string }
 
@@ -1009,6 +1071,8 @@ type SubscribeExecutor struct {
 
 func (SubscribeExecutor) isMessage() { panic(0) }
 
+func (SubscribeExecutor) Parts() []Message { panic(0) }
+
 type Subscribed struct {
 	Framework         offer.FrameworkID
 	HeartbeatInterval time.Duration
@@ -1054,6 +1118,8 @@ type TaskInfo struct {
 	HealthCheck   *HealthCheckInfo
 	Data          []byte
 	Labels        []resource.Label
+	Container     Opaque
+	Discovery     Opaque
 }
 
 const TaskKilled TaskState = 4
@@ -1075,6 +1141,8 @@ type TaskReport struct {
 	State     TaskState
 	Forwarded TaskStatus
 }
+
+func (TaskReport) Brief() TaskReport { panic(0) }
 
 const TaskRunning TaskState = 1
 
@@ -1108,6 +1176,8 @@ type TaskStatus struct {
 	Check           *CheckStatus
 	Labels          []resource.Label
 	UnreachableTime offer.Time
+	Networks        []NetworkInfo
+	Limitation      resource.Quantities
 }
 
 const TaskUnknown TaskState = 13
@@ -1135,6 +1205,14 @@ type ToExecutor struct {
 
 func (ToExecutor) isMessage() { panic(0) }
 
+type URI struct {
+	Value      string
+	Executable bool
+	Extract    bool
+	Cache      bool
+	OutputFile string
+}
+
 type UUID [16]byte
 
 func (UUID) IsZero() bool { panic(0) }
@@ -1156,6 +1234,10 @@ func Unreserve(r resource.Resources) Operation { panic(0) }
 type UnsubscribeEvents struct{ Stream uint64 }
 
 func (UnsubscribeEvents) isOperatorCall() { panic(0) }
+
+type Unsupported struct{ Name string }
+
+func (Unsupported) isAction() { panic(0) }
 
 type Update struct{ Status TaskStatus }
 
@@ -1190,6 +1272,7 @@ func (UpdateOperation) isMessage() { panic(0) }
 type UpdateQuota struct {
 	Configs []quota.Config
 	Force   bool
+	Present *bool
 }
 
 func (UpdateQuota) isOperatorCall() { panic(0) }

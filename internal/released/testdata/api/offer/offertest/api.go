@@ -126,6 +126,8 @@ func (*Cluster) After(d time.Duration, f func()) { panic(0) }
 
 func (*Cluster) Operate(call msg.OperatorCall) error { panic(0) }
 
+func (*Cluster) Ask(call msg.OperatorCall) (master.Result, error) { panic(0) }
+
 func (*Cluster) Explain(framework string, r role.Name, agent msg.Node) (v offer.Verdict) { panic(0) }
 
 func (*Cluster) Snapshot() Snapshot { panic(0) }
@@ -186,6 +188,8 @@ func Roles() *rapid.Generator[role.Name] { panic(0) }
 
 func RunFor(d time.Duration) func(*Task) { panic(0) }
 
+func RunUntilEnded(t *Task) { panic(0) }
+
 type Script []Call
 
 func (Script) String() string { panic(0) }
@@ -236,6 +240,8 @@ func (*Task) Running() { panic(0) }
 func (*Task) Finish() { panic(0) }
 
 func (*Task) Fail(why string) { panic(0) }
+
+func (*Task) SetHealthy(ok bool) { panic(0) }
 
 func (*Task) Message(data []byte) { panic(0) }
 

@@ -34,6 +34,8 @@ var ErrCeiling error
 
 var ErrDuplicate error
 
+var ErrInvisible error
+
 var ErrLimitBelowGuarantee error
 
 var ErrLimitBelowUse error

@@ -9,11 +9,14 @@ import master "github.com/proffer-go/proffer/offer/master"
 import msg "github.com/proffer-go/proffer/offer/msg"
 import registry "github.com/proffer-go/proffer/offer/registry"
 import replay "github.com/proffer-go/proffer/offer/replay"
+import resource "github.com/proffer-go/proffer/resource"
 import transport "github.com/proffer-go/proffer/transport"
 import io "io"
 import time "time"
 
-type Adopter interface {
+type Adopter = AdoptingLauncher
+
+type AdoptingLauncher interface {
 	Adopt(keep []msg.ContainerID, exited func(msg.ContainerID, Exit)) (running []msg.ContainerID)
 	Launcher
 }
@@ -22,7 +25,7 @@ func AfterStep(f func()) Option { panic(0) }
 
 type AgentEvent struct{ Event agent.Event }
 
-func (AgentEvent) isWhat() { panic(0) }
+func (AgentEvent) isEvent() { panic(0) }
 
 func (AgentEvent) String() string { panic(0) }
 
@@ -35,6 +38,8 @@ func (*AgentNode) Run(ctx context.Context) error { panic(0) }
 
 func (*AgentNode) Stop() { panic(0) }
 
+func (*AgentNode) SetRevocable(r resource.Resources) error { panic(0) }
+
 func (*AgentNode) Machine() *agent.Machine { panic(0) }
 
 func (*AgentNode) Do(ctx context.Context, f func(*agent.Machine)) error { panic(0) }
@@ -45,7 +50,7 @@ func ByHand(spawn func(*ExecutorNode), draw func() [16]byte) Option { panic(0) }
 
 type Callback struct{ Call framework.Callback }
 
-func (Callback) isWhat() { panic(0) }
+func (Callback) isEvent() { panic(0) }
 
 func (Callback) String() string { panic(0) }
 
@@ -61,7 +66,7 @@ type Delivered struct {
 	Body msg.Message
 }
 
-func (Delivered) isWhat() { panic(0) }
+func (Delivered) isEvent() { panic(0) }
 
 func (Delivered) String() string { panic(0) }
 
@@ -89,20 +94,25 @@ var ErrStuck error
 
 var ErrVolume error
 
+type Event interface {
+	isEvent()
+	fmt.Stringer
+}
+
 type EventStream struct {
 	master.EventsResult
 	_ [0]func()
 }
 
-func (*EventStream) Next(ctx context.Context) (Told, error) { panic(0) }
+func (*EventStream) Next(ctx context.Context) (StreamItem, error) { panic(0) }
 
-func (*EventStream) Poll() (Told, bool, error) { panic(0) }
+func (*EventStream) Poll() (StreamItem, bool, error) { panic(0) }
 
 func (*EventStream) Close() { panic(0) }
 
 type ExecutorCallback struct{ Call framework.ExecutorCallback }
 
-func (ExecutorCallback) isWhat() { panic(0) }
+func (ExecutorCallback) isEvent() { panic(0) }
 
 func (ExecutorCallback) String() string { panic(0) }
 
@@ -120,10 +130,28 @@ func (*ExecutorNode) Session() *framework.ExecutorSession { panic(0) }
 type Executors map[string]func(StartInfo) framework.Executor
 
 type Exit struct {
-	Status  int
-	Reason  msg.Reason
-	Message string
+	Status     int
+	Reason     msg.Reason
+	Message    string
+	Limitation *resource.Quantities
 }
+
+type Fetcher interface {
+	Fetch(ctx context.Context, s agent.Start) error
+	Launcher
+}
+
+type FunctionLauncher struct{ _ [0]func() }
+
+func (*FunctionLauncher) Start(s agent.Start, exited func(Exit)) error { panic(0) }
+
+func (*FunctionLauncher) Adopt(keep []msg.ContainerID, exited func(msg.ContainerID, Exit)) (running []msg.ContainerID) {
+	panic(0)
+}
+
+func (*FunctionLauncher) Stop(c msg.ContainerID) { panic(0) }
+
+func (*FunctionLauncher) Close() error { panic(0) }
 
 func Inbound(messages int) Option { panic(0) }
 
@@ -141,7 +169,7 @@ type LinkDown struct {
 	Cause string
 }
 
-func (LinkDown) isWhat() { panic(0) }
+func (LinkDown) isEvent() { panic(0) }
 
 func (LinkDown) String() string { panic(0) }
 
@@ -151,21 +179,11 @@ type LinkUp struct {
 	Principal string
 }
 
-func (LinkUp) isWhat() { panic(0) }
+func (LinkUp) isEvent() { panic(0) }
 
 func (LinkUp) String() string { panic(0) }
 
-type Local struct{ _ [0]func() }
-
-func (*Local) Start(s agent.Start, exited func(Exit)) error { panic(0) }
-
-func (*Local) Adopt(keep []msg.ContainerID, exited func(msg.ContainerID, Exit)) (running []msg.ContainerID) {
-	panic(0)
-}
-
-func (*Local) Stop(c msg.ContainerID) { panic(0) }
-
-func (*Local) Close() error { panic(0) }
+type Local = FunctionLauncher
 
 type Lost struct {
 	To   msg.Node
@@ -174,13 +192,13 @@ type Lost struct {
 	Err  error
 }
 
-func (Lost) isWhat() { panic(0) }
+func (Lost) isEvent() { panic(0) }
 
 func (Lost) String() string { panic(0) }
 
 type MasterEvent struct{ Event master.Event }
 
-func (MasterEvent) isWhat() { panic(0) }
+func (MasterEvent) isEvent() { panic(0) }
 
 func (MasterEvent) String() string { panic(0) }
 
@@ -188,6 +206,10 @@ type MasterNode struct {
 	*node
 	_ [0]func()
 }
+
+func (*MasterNode) Hand(e msg.Envelope, answered func(error)) { panic(0) }
+
+func (*MasterNode) Leading() bool { panic(0) }
 
 func (*MasterNode) Run(ctx context.Context) error { panic(0) }
 
@@ -213,7 +235,15 @@ func (*MasterNode) Subscribe(ctx context.Context, principal string, queue int) (
 	panic(0)
 }
 
+func (*MasterNode) Follow(ctx context.Context, principal string, queue int, first func(master.EventsResult) error, next func(master.Event) error) error {
+	panic(0)
+}
+
 func (*MasterNode) SubmitSubscribe(principal string, queue int, opened func(*EventStream, error)) {
+	panic(0)
+}
+
+func NewFunctionLauncher(tr transport.Transport, ex Executors, opts ...Option) *FunctionLauncher {
 	panic(0)
 }
 
@@ -228,7 +258,7 @@ func (NoVolumes) Sandbox(string) error { panic(0) }
 type Observation struct {
 	Time offer.Time
 	Node msg.Node
-	What What
+	What Event
 }
 
 func (Observation) String() string { panic(0) }
@@ -264,9 +294,14 @@ type Refused struct {
 	Err   error
 }
 
-func (Refused) isWhat() { panic(0) }
+func (Refused) isEvent() { panic(0) }
 
 func (Refused) String() string { panic(0) }
+
+type Resizer interface {
+	Resize(c msg.ContainerID, a agent.Allowance)
+	Launcher
+}
 
 func RunAgent(ctx context.Context, tr transport.Transport, cfg agent.Config, executors Executors, opts ...Option) error {
 	panic(0)
@@ -303,7 +338,7 @@ type Sent struct {
 	Body msg.Message
 }
 
-func (Sent) isWhat() { panic(0) }
+func (Sent) isEvent() { panic(0) }
 
 func (Sent) String() string { panic(0) }
 
@@ -322,16 +357,18 @@ type StoreFault struct {
 	Late  bool
 }
 
-func TapesIn(dir string) func(h *replay.Header) (io.WriteCloser, error) { panic(0) }
-
-type Told struct {
+type StreamItem struct {
 	Number uint64
 	Event  master.Event
 }
 
+func TapesIn(dir string) func(h *replay.Header) (io.WriteCloser, error) { panic(0) }
+
+type Told = StreamItem
+
 type Unrecorded struct{ Err error }
 
-func (Unrecorded) isWhat() { panic(0) }
+func (Unrecorded) isEvent() { panic(0) }
 
 func (Unrecorded) String() string { panic(0) }
 
@@ -340,10 +377,7 @@ type Volumes interface {
 	Sandbox(dir string) error
 }
 
-type What interface {
-	isWhat()
-	fmt.Stringer
-}
+type What = Event
 
 func WithCheckpoint(s agent.Store) Option { panic(0) }
 

@@ -11,6 +11,8 @@ func Open(dir string, opts ...Option) (*Store, error) { panic(0) }
 
 type Option func(*Store)
 
+func Salvage(dir string, to string) (lost []string, err error) { panic(0) }
+
 type Store struct{ _ [0]func() }
 
 func (*Store) Load(ctx context.Context, each func(key string, value []byte) error) error { panic(0) }

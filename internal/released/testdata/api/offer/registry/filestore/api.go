@@ -17,6 +17,8 @@ func Open(dir string, opts ...Option) (*Store, error) { panic(0) }
 
 type Option func(*Store)
 
+func Salvage(dir string, to string, opts ...Option) (lost []string, err error) { panic(0) }
+
 type Store struct{ _ [0]func() }
 
 func (*Store) Load(ctx context.Context, each func(registry.Op) error) (registry.Revision, error) {

@@ -1,0 +1,35 @@
+package batch
+
+import offer "github.com/proffer-go/proffer/offer"
+import framework "github.com/proffer-go/proffer/offer/framework"
+import msg "github.com/proffer-go/proffer/offer/msg"
+import queue "github.com/proffer-go/proffer/offer/queue"
+
+type Config struct {
+	Now   func() offer.Time
+	Ended func(id queue.JobID, last msg.TaskStatus)
+	Queue queue.Config
+}
+
+var ErrConfig error
+
+func New(cfg Config) (*Scheduler, error) { panic(0) }
+
+type Scheduler struct {
+	framework.NopScheduler
+	_ [0]func()
+}
+
+func (*Scheduler) Submit(j queue.Job, task msg.TaskInfo) error { panic(0) }
+
+func (*Scheduler) Cancel(id queue.JobID) error { panic(0) }
+
+func (*Scheduler) Explain(id queue.JobID) string { panic(0) }
+
+func (*Scheduler) Registered(d framework.Driver, _ offer.FrameworkID, _ msg.MasterInfo) { panic(0) }
+
+func (*Scheduler) Reregistered(d framework.Driver, _ msg.MasterInfo) { panic(0) }
+
+func (*Scheduler) ResourceOffers(d framework.Driver, offers []msg.Offer) { panic(0) }
+
+func (*Scheduler) StatusUpdate(d framework.Driver, t msg.TaskStatus) { panic(0) }

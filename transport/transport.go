@@ -33,6 +33,8 @@ var (
 	ErrNobody = errors.New("transport: the node's name is empty")
 	// ErrInUse means that another port is open under this node's name.
 	ErrInUse = errors.New("transport: node is in use")
+	// ErrPermanent is wrapped by the cause of a Down if another dial would fail in the same way, for example after a wrong password.
+	ErrPermanent = errors.New("transport: a retry cannot succeed")
 )
 
 // Transport opens ports. Open may be called from any goroutine.

@@ -1,6 +1,10 @@
 package framework
 
-import "github.com/proffer-go/proffer/offer/msg"
+import (
+	"time"
+
+	"github.com/proffer-go/proffer/offer/msg"
+)
 
 // OperationHandler is an optional interface of a Scheduler. Implement it if you give the operations of a Reply an id
 // (docs/failures.md §3, docs/frameworks.md §3). For a Scheduler without it, the driver acknowledges every status.
@@ -25,4 +29,15 @@ type InverseOfferHandler interface {
 type GroupHandler interface {
 	// LaunchGroup starts the tasks of a group of two or more. It replaces LaunchTask for them.
 	LaunchGroup(d ExecutorDriver, tasks []msg.TaskInfo)
+}
+
+// HostDriver is the Driver that package host gives to a scheduler. Get it by a type assertion. Any goroutine may call its methods.
+type HostDriver interface {
+	Driver
+	// After calls f after d, in real or virtual time. f runs like a callback: one at a time, and never after Stop or Abort. Use it to
+	// repeat Reconcile or Kill.
+	After(d time.Duration, f func())
+	// Framework returns the description that the program gave last, at the start or to UpdateFramework. Its ID is set only if the
+	// scheduler has taken over a framework.
+	Framework() msg.FrameworkInfo
 }

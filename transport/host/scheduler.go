@@ -3,8 +3,11 @@ package host
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
+	"sync/atomic"
 
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -21,6 +24,10 @@ type SchedulerNode struct {
 	scheduler framework.Scheduler
 	driver    framework.Driver
 	fault     string // text of the last call of Error
+
+	log       *slog.Logger          // nil: none
+	logged    string                // the last cause that was logged
+	permanent atomic.Pointer[error] // the cause that has ended the session, if the transport has reported one
 }
 
 // OpenScheduler makes a session for s and opens its node. cfg.Entropy may be zero. s may keep the driver that its callbacks get,
@@ -39,15 +46,16 @@ func OpenScheduler(ctx context.Context, tr transport.Transport, cfg framework.Sc
 	}
 	n := &SchedulerNode{node: newNode(o, session), session: session, scheduler: s}
 	n.calls.node = n.node
-	n.driver = framework.NewDriver(n.calls.put)
-	n.drain = n.carryOut
+	d := &hostDriver{Driver: framework.NewDriver(n.calls.put), node: n, info: cfg.Framework}
+	n.driver, n.alarm, n.ring = d, d.nextTimer, d.fireTimer
+	n.drain, n.heard = n.carryOut, n.logLoss
 	if err := n.record(replay.Header{Node: n.self, Scheduler: &cfg}); err != nil {
 		return nil, err
 	}
 	if o.detector == nil {
 		n.SetLeader(o.leader)
 	}
-	if err := n.open(ctx, tr); err != nil {
+	if err := n.open(ctx, schedulerTransport{tr, n}); err != nil {
 		n.tape.close()
 		return nil, err
 	}
@@ -60,20 +68,81 @@ func OpenScheduler(ctx context.Context, tr transport.Transport, cfg framework.Sc
 // RunScheduler runs a scheduler until it stops or aborts its driver, or until the master ends it. If ctx ends, the scheduler stops
 // with failover: the framework continues for its failover timeout. The error is nil after a stop; else it wraps ErrAborted and has
 // the text of the master's Error.
+//
+// An error that a retry cannot cure, such as a wrong password or an untrusted certificate, also ends the scheduler. The result wraps
+// it, and transport.ErrPermanent. After other errors the scheduler connects again. They are logged to slog.Default, unless an Observer is
+// set. A framework without roles gets a warning there, too.
 func RunScheduler(ctx context.Context, tr transport.Transport, info msg.FrameworkInfo, s framework.Scheduler, opts ...Option) error {
 	n, err := OpenScheduler(ctx, tr, framework.SchedulerConfig{Framework: info}, s, opts...)
 	if err != nil {
 		return err
 	}
+	log := slog.Default().With("framework", info.Name)
+	if len(info.Roles) == 0 {
+		log.Warn(`the framework has no roles, so it gets no offers; set FrameworkInfo.Roles, for example to "*"`)
+	}
+	if n.opts.observe == nil {
+		n.log = log
+	}
 	return n.Run(ctx)
 }
 
-// Run runs a live node; see RunScheduler. Call it once.
+// Run runs a live node; see RunScheduler. It logs nothing. Call it once.
 func (n *SchedulerNode) Run(ctx context.Context) error {
-	return n.run(ctx, func() { n.driver.Stop(true) })
+	err := n.run(ctx, func() { n.driver.Stop(true) })
+	if cause := n.permanent.Load(); cause != nil && errors.Is(err, ErrAborted) {
+		return fmt.Errorf("%w: %w", ErrAborted, *cause)
+	}
+	return err
 }
 
-// Driver returns the driver that callbacks get.
+// schedulerTransport shows a scheduler's node the causes of lost links. The session only gets their texts.
+type schedulerTransport struct {
+	transport.Transport
+	node *SchedulerNode
+}
+
+func (t schedulerTransport) Open(ctx context.Context, self msg.Node, in transport.Inbox) (transport.Port, error) {
+	return t.Transport.Open(ctx, self, schedulerInbox{in, t.node})
+}
+
+type schedulerInbox struct {
+	transport.Inbox
+	node *SchedulerNode
+}
+
+func (in schedulerInbox) Down(l msg.Link, cause error) {
+	if errors.Is(cause, transport.ErrPermanent) {
+		in.node.permanent.CompareAndSwap(nil, &cause)
+		in.node.push(item{do: func() { in.node.giveUp(cause) }})
+	}
+	in.Inbox.Down(l, cause)
+}
+
+// giveUp aborts the session, and tells the scheduler why.
+func (n *SchedulerNode) giveUp(cause error) {
+	if n.done || n.calls.silenced() {
+		return
+	}
+	n.fault = cause.Error()
+	n.step(n.now, msg.AbortDriver{})
+	tell(n.node, Callback{framework.OnError{Message: n.fault}})
+	n.scheduler.Error(n.driver, cause)
+}
+
+// logLoss logs why the scheduler has no master. It does not repeat a cause until the scheduler has subscribed again.
+func (n *SchedulerNode) logLoss(in msg.Input) {
+	switch down, ok := in.(msg.LinkDown); {
+	case n.log == nil || n.done:
+	case n.session.Connected():
+		n.logged = ""
+	case ok && down.Cause != n.logged:
+		n.logged = down.Cause
+		n.log.Warn("no connection to a master; trying again", "cause", down.Cause)
+	}
+}
+
+// Driver returns the driver that callbacks get. It is a framework.HostDriver.
 func (n *SchedulerNode) Driver() framework.Driver { return n.driver }
 
 // Session returns the session of a node that is run by hand, for reading between two Polls. For a live node use Do.

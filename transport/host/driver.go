@@ -1,0 +1,74 @@
+package host
+
+import (
+	"slices"
+	"sort"
+	"sync"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+// hostDriver adds the methods of framework.HostDriver to a driver.
+type hostDriver struct {
+	framework.Driver
+	node   *SchedulerNode
+	timers []driverTimer // by time, and then in the order of their calls; only the node's goroutine uses them
+
+	mu   sync.Mutex
+	info msg.FrameworkInfo
+}
+
+var _ framework.HostDriver = (*hostDriver)(nil)
+
+type driverTimer struct {
+	at offer.Time
+	f  func()
+}
+
+func (d *hostDriver) After(wait time.Duration, f func()) {
+	d.node.push(item{do: func() {
+		t := driverTimer{d.node.now.Add(max(wait, 0)), f}
+		d.timers = slices.Insert(d.timers, sort.Search(len(d.timers), func(i int) bool { return d.timers[i].at > t.at }), t)
+	}})
+}
+
+func (d *hostDriver) nextTimer() (offer.Time, bool) {
+	if len(d.timers) == 0 {
+		return 0, false
+	}
+	return d.timers[0].at, true
+}
+
+// fireTimer runs the first timer if it is due.
+func (d *hostDriver) fireTimer(now offer.Time) bool {
+	if at, ok := d.nextTimer(); !ok || at > now {
+		return false
+	}
+	f := d.timers[0].f
+	d.timers[0] = driverTimer{}
+	d.timers = d.timers[1:]
+	if !d.node.calls.silenced() {
+		f()
+	}
+	return true
+}
+
+func (d *hostDriver) Framework() msg.FrameworkInfo {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.info
+}
+
+func (d *hostDriver) UpdateFramework(f msg.FrameworkInfo) error {
+	if err := d.Driver.UpdateFramework(f); err != nil {
+		return err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	f.ID = d.info.ID
+	d.info = f
+	return nil
+}

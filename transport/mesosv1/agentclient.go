@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
@@ -16,10 +17,12 @@ type AgentClient struct {
 	URL            string // of the agent, such as http://127.0.0.1:5051
 	HTTP           Doer   // nil: http.DefaultClient
 	User, Password string // for basic authentication; User "" sends none
+	// Timeout is how long a request may wait for an answer, or for more of it. 0: 30 seconds.
+	Timeout time.Duration
 }
 
 // ReadFile reads up to MaxRead bytes from offset on, and returns the size of the file, too. See Sandboxes for name. The error wraps
-// ErrNoFile if the file does not exist.
+// ErrNoFile if the file does not exist, ErrSilent after the timeout, and a *StatusError if the agent refuses.
 func (c *AgentClient) ReadFile(ctx context.Context, name string, offset int64) (data []byte, size int64, err error) {
 	call := agentCall{kind: "READ_FILE", path: name, offset: offset}
 	body, err := wire.Encode(nil, wire.Form{}, call.fields)
@@ -30,10 +33,7 @@ func (c *AgentClient) ReadFile(ctx context.Context, name string, offset int64) (
 	if err != nil {
 		return nil, 0, err
 	}
-	if c.User != "" {
-		r.SetBasicAuth(c.User, c.Password)
-	}
-	a, err := cmp.Or[Doer](c.HTTP, http.DefaultClient).Do(r)
+	a, err := c.do(r)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -43,7 +43,7 @@ func (c *AgentClient) ReadFile(ctx context.Context, name string, offset int64) (
 	case http.StatusNotFound:
 		return nil, 0, fmt.Errorf("%w: %q", ErrNoFile, name)
 	default:
-		return nil, 0, fmt.Errorf("the agent answers %s", errorText(a))
+		return nil, 0, fmt.Errorf("the agent answers %w", statusError(a))
 	}
 	const room = 2*MaxRead + 4096 // base64 takes 4 bytes for 3
 	text, err := io.ReadAll(io.LimitReader(a.Body, room))
@@ -57,4 +57,13 @@ func (c *AgentClient) ReadFile(ctx context.Context, name string, offset int64) (
 		return nil, 0, fmt.Errorf("the agent's answer cannot be read: %w", err)
 	}
 	return data, size, nil
+}
+
+func (c *AgentClient) timeout() time.Duration { return cmp.Or(max(c.Timeout, 0), defaultTimeout) }
+
+func (c *AgentClient) do(r *http.Request) (*http.Response, error) {
+	if c.User != "" {
+		r.SetBasicAuth(c.User, c.Password)
+	}
+	return doWithin(cmp.Or[Doer](c.HTTP, http.DefaultClient), r, c.timeout())
 }

@@ -1,6 +1,7 @@
 package mesosv1
 
 import (
+	"cmp"
 	"context"
 	"sync"
 
@@ -8,12 +9,11 @@ import (
 	"github.com/proffer-go/proffer/transport"
 )
 
-// clientPort is the port of a scheduler or an executor that uses HTTP. Each link is a subscription with its calls. Dial does not connect:
-// the first call shows whether the master or agent is reachable.
+// clientPort is the port of a scheduler or an executor that uses HTTP. Each link is a subscription with its calls.
 type clientPort struct {
 	in      transport.Inbox
-	caller  func(deliver func(msg.Message)) caller // returns the caller of a new link
-	ctx     context.Context                        // ends with the port
+	connect connector
+	ctx     context.Context // ends with the port
 	close   context.CancelFunc
 	running sync.WaitGroup
 
@@ -23,6 +23,8 @@ type clientPort struct {
 }
 
 type (
+	// connector returns the caller of a new link. An error makes the dial fail.
+	connector func(ctx context.Context, deliver func(msg.Message)) (caller, error)
 	// caller makes one call after the other. For a subscription it returns a function for the events, for other calls nil. An error ends the
 	// link.
 	caller func(context.Context, msg.Message) (nextEvent, error)
@@ -30,8 +32,13 @@ type (
 	nextEvent func() (msg.Message, error)
 )
 
+// newClientPort returns a port whose dials always succeed: the first call shows whether the peer is reachable.
 func newClientPort(in transport.Inbox, c func(deliver func(msg.Message)) caller) *clientPort {
-	p := &clientPort{in: &inbox{to: in}, caller: c, calls: map[msg.Link]chan msg.Message{}}
+	return newConnectingPort(in, func(_ context.Context, deliver func(msg.Message)) (caller, error) { return c(deliver), nil })
+}
+
+func newConnectingPort(in transport.Inbox, c connector) *clientPort {
+	p := &clientPort{in: &inbox{to: in}, connect: c, calls: map[msg.Link]chan msg.Message{}}
 	p.ctx, p.close = context.WithCancel(context.Background())
 	return p
 }
@@ -47,8 +54,7 @@ func (p *clientPort) Dial(peer msg.Node) (msg.Link, error) {
 	l, calls := p.last, make(chan msg.Message, maxQueued)
 	p.calls[l] = calls
 	p.running.Go(func() {
-		p.in.Up(l, peer, "")
-		err := p.serve(l, calls)
+		err := p.serve(l, peer, calls)
 		p.Hang(l)
 		p.in.Down(l, err)
 	})
@@ -91,13 +97,17 @@ func (p *clientPort) Close() error {
 }
 
 // serve makes the calls of a link, and delivers the events of its subscription. It returns the reason for the end of the link.
-func (p *clientPort) serve(l msg.Link, calls <-chan msg.Message) error {
+func (p *clientPort) serve(l msg.Link, peer msg.Node, calls <-chan msg.Message) error {
 	ctx, cancel := context.WithCancelCause(p.ctx)
 	var reading sync.WaitGroup
 	defer reading.Wait()
 	defer cancel(nil)
 	deliver := func(m msg.Message) { p.in.Deliver(msg.Envelope{Link: l, Body: m}) }
-	call := p.caller(deliver)
+	call, err := p.connect(ctx, deliver)
+	if err != nil {
+		return err
+	}
+	p.in.Up(l, peer, "")
 	for {
 		select {
 		case m, more := <-calls:
@@ -106,7 +116,7 @@ func (p *clientPort) serve(l msg.Link, calls <-chan msg.Message) error {
 			}
 			next, err := call(ctx, m)
 			if err != nil {
-				return err
+				return cmp.Or(context.Cause(ctx), err)
 			}
 			if next == nil {
 				continue

@@ -1,0 +1,221 @@
+package mesosv1
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
+)
+
+const (
+	maxRedirects = 10                     // on the way to the leader
+	probeTimeout = 5 * time.Second        // of a standby's redirect: the master that it names may be frozen
+	probePause   = 250 * time.Millisecond // between two questions to a standby
+)
+
+// splitMasters returns the URLs in a Client.URL.
+func splitMasters(list string) ([]string, error) {
+	masters := strings.Split(list, ",")
+	for i, m := range masters {
+		masters[i] = strings.TrimSpace(m)
+		if err := checkURL(masters[i]); err != nil {
+			return nil, err
+		}
+	}
+	return masters, nil
+}
+
+// post sends a call to the leader of a list of masters, and returns the leader's URL. It finds the leader first, so that no call is sent
+// twice, and none waits in the queue of a frozen master.
+func (c *Client) post(ctx context.Context, list, path, stream string, body []byte) (*http.Response, string, error) {
+	masters, err := splitMasters(list)
+	if err != nil {
+		return nil, "", err
+	}
+	master := masters[0]
+	if len(masters) > 1 {
+		if master, err = c.findLeader(ctx, masters); err != nil {
+			return nil, "", err
+		}
+	}
+	return c.postWithin(ctx, c.timeout(), master, path, stream, body)
+}
+
+func (c *Client) timeout() time.Duration { return cmp.Or(max(c.Timeout, 0), defaultTimeout) }
+
+// findLeader asks all masters at once, and returns the first that answers as the leader. During an election it waits, up to the timeout.
+// The error has the cause for each master.
+func (c *Client) findLeader(ctx context.Context, masters []string) (string, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout(), silentError{c.timeout()})
+	defer cancel()
+	leaders, failures := make(chan string, len(masters)), make(masterErrors, len(masters))
+	for i, master := range masters {
+		go func() {
+			leader, standby, err := c.probe(ctx, master)
+			for standby && len(masters) > 1 && pause(ctx, probePause) {
+				last := err
+				if leader, standby, err = c.probe(ctx, master); err != nil && ctx.Err() != nil {
+					err = last // it says more than the timeout
+				}
+			}
+			failures[i] = err
+			leaders <- leader
+		}()
+	}
+	found := ""
+	for range masters {
+		if leader := <-leaders; leader != "" && found == "" {
+			found = leader
+			cancel()
+		}
+	}
+	if found == "" {
+		return "", failures
+	}
+	return found, nil
+}
+
+// probe makes a call without effect, and returns the URL of the master that has answered it. A refusal is an answer, too. standby means
+// that the master is alive, and may name a leader later.
+func (c *Client) probe(ctx context.Context, master string) (leader string, standby bool, err error) {
+	q, err := wire.CallOf(msg.GetMaster{})
+	if err != nil {
+		return "", false, err
+	}
+	body, err := q.Encode(c.content())
+	if err != nil {
+		return "", false, err
+	}
+	limit := c.timeout()
+	for hops := range maxRedirects {
+		answer, err := c.send(ctx, limit, master, operatorPath, "", body)
+		if err != nil {
+			return "", hops > 0, err
+		}
+		if answer.StatusCode/100 == 5 && answer.StatusCode != http.StatusNotImplemented {
+			return "", true, fmt.Errorf("%s: %w: %w", hostOf(master), ErrRefused, statusError(answer))
+		}
+		_, _ = io.CopyN(io.Discard, answer.Body, 64<<10) // so that the connection is used again
+		answer.Body.Close()
+		if answer.StatusCode != http.StatusTemporaryRedirect {
+			return master, false, nil
+		}
+		if master, err = leaderOf(master, answer.Header.Get("Location")); err != nil {
+			return "", true, err
+		}
+		limit = min(limit, probeTimeout)
+	}
+	return "", true, errRedirects
+}
+
+// hostOf returns the host and port of a master's URL. It leaves out a password.
+func hostOf(master string) string {
+	u, err := url.Parse(master)
+	if err != nil {
+		return ""
+	}
+	return u.Host
+}
+
+var errRedirects = fmt.Errorf("%w: %d masters in turn named another leader", ErrRefused, maxRedirects)
+
+// masterErrors says for each master why it did not lead the client to the leader.
+type masterErrors []error
+
+func (e masterErrors) Unwrap() []error { return e }
+
+func (e masterErrors) Error() string {
+	texts := make([]string, len(e))
+	for i, err := range e {
+		texts[i] = err.Error()
+	}
+	return strings.Join(texts, "; ")
+}
+
+// postWithin sends a call to one master. If the master redirects to the leader, it follows. It returns the leader's URL.
+func (c *Client) postWithin(ctx context.Context, limit time.Duration, master, path, stream string, body []byte) (*http.Response, string, error) {
+	for range maxRedirects {
+		answer, err := c.send(ctx, limit, master, path, stream, body)
+		if err != nil {
+			return nil, "", err
+		}
+		if answer.StatusCode/100 == 2 {
+			return answer, master, nil
+		}
+		if answer.StatusCode != http.StatusTemporaryRedirect {
+			return nil, "", fmt.Errorf("%w: %w", ErrRefused, statusError(answer))
+		}
+		answer.Body.Close()
+		if master, err = leaderOf(master, answer.Header.Get("Location")); err != nil {
+			return nil, "", err
+		}
+	}
+	return nil, "", errRedirects
+}
+
+func (c *Client) send(ctx context.Context, limit time.Duration, master, path, stream string, body []byte) (*http.Response, error) {
+	r, err := newCall(ctx, strings.TrimSuffix(master, "/")+path, c.content(), body)
+	if err != nil {
+		return nil, err
+	}
+	if stream != "" {
+		r.Header.Set("Mesos-Stream-Id", stream)
+	}
+	if c.User != "" {
+		r.SetBasicAuth(c.User, c.Password)
+	}
+	return doWithin(c.doer(), r, limit)
+}
+
+// doer returns c.HTTP. It turns off the redirects of an *http.Client, which would not send the password to another host.
+func (c *Client) doer() Doer {
+	own, plain := c.HTTP.(*http.Client)
+	if c.HTTP != nil && !plain {
+		return c.HTTP
+	}
+	client := *cmp.Or(own, http.DefaultClient)
+	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	return &client
+}
+
+// leaderOf returns the master's URL with the host and port of location. The scheme stays the same, so that a redirect to plain HTTP cannot
+// reveal the password.
+func leaderOf(master, location string) (string, error) {
+	u, err := url.Parse(master)
+	if err != nil {
+		return "", err
+	}
+	l, err := url.Parse(location)
+	if err != nil || l.Host == "" {
+		return "", fmt.Errorf("%w: the master does not lead, and names no leader: Location is %.80q", ErrRefused, location)
+	}
+	u.Host = l.Host
+	return u.String(), nil
+}
+
+// watchLeader ends the subscription when another master than the subscription's one leads. It runs while a heartbeat is overdue. A master
+// that only pauses keeps its subscription.
+func (s *Stream) watchLeader(ctx context.Context) {
+	masters, err := splitMasters(s.client.URL)
+	if err != nil || len(masters) == 1 {
+		return
+	}
+	for {
+		r, err := s.client.Ask(ctx, msg.GetMaster{})
+		if now, ok := r.(master.MasterResult); err == nil && ok && now.Info.ID != s.Subscribed.Master.ID {
+			s.cancel(fmt.Errorf("%w, and another one leads", ErrSilent))
+			return
+		}
+		if !pause(ctx, time.Second) {
+			return
+		}
+	}
+}

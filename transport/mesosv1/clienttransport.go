@@ -1,0 +1,137 @@
+package mesosv1
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/transport"
+)
+
+// Open makes c the transport of a scheduler: host.RunScheduler(ctx, &client, info, scheduler) runs a scheduler over HTTP in the same way as
+// inside the master's program. Every dialed node is the leading master. A link ends with an error that wraps transport.ErrPermanent if the
+// master refuses the subscription, or if no master's certificate has ever been trusted.
+func (c *Client) Open(_ context.Context, _ msg.Node, in transport.Inbox) (transport.Port, error) {
+	masters, err := splitMasters(c.URL)
+	if err != nil {
+		return nil, err
+	}
+	d := &schedulerDialer{client: c, masters: masters, turn: make(chan struct{}, 1)}
+	return newConnectingPort(in, d.connect), nil
+}
+
+// schedulerDialer opens the links of one scheduler.
+type schedulerDialer struct {
+	client  *Client
+	masters []string
+	// turn is held by one link at a time. The master gives a framework to the last subscription, so an old one must not arrive late.
+	turn    chan struct{}
+	reached bool // a master has answered before; guarded by turn
+}
+
+// connect waits until a leader answers. ctx ends with the link.
+func (d *schedulerDialer) connect(ctx context.Context, deliver func(msg.Message)) (caller, error) {
+	select {
+	case d.turn <- struct{}{}:
+		context.AfterFunc(ctx, func() { <-d.turn })
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	leader, err := d.client.findLeader(ctx, d.masters)
+	if each, ok := errors.AsType[masterErrors](err); ok && !d.reached && !slices.ContainsFunc(each, func(e error) bool { return !untrusted(e) }) {
+		return nil, permanentError{err}
+	}
+	if err != nil {
+		return nil, err
+	}
+	d.reached = true
+	l := &schedulerLink{client: d.client, leader: leader, deliver: deliver, subscribed: make(chan struct{})}
+	return l.call, nil
+}
+
+// permanentError adds transport.ErrPermanent to an error, and keeps its text.
+type permanentError struct{ error }
+
+func (e permanentError) Unwrap() []error { return []error{e.error, transport.ErrPermanent} }
+
+// schedulerLink is one subscription of a scheduler. Its first call opens it.
+type schedulerLink struct {
+	client       *Client
+	leader       string
+	deliver      func(msg.Message)
+	capabilities msg.Capabilities
+	stream       *Stream
+	subscribed   chan struct{} // closed when SUBSCRIBED has arrived
+}
+
+func (l *schedulerLink) call(ctx context.Context, call msg.Message) (nextEvent, error) {
+	switch call := call.(type) {
+	case msg.SetHint:
+		return nil, nil
+	case msg.Subscribe:
+		return l.subscribe(ctx, call)
+	}
+	select {
+	case <-l.subscribed:
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	err := l.stream.Call(ctx, call)
+	if !refusedForGood(err) && !errors.Is(err, ErrMalformed) {
+		return nil, err
+	}
+	if accept, ok := call.(msg.Accept); ok {
+		return nil, l.failLaunches(ctx, accept, err)
+	}
+	if statusCode(err) == http.StatusUnauthorized {
+		return nil, err // the password has changed
+	}
+	return nil, nil // the call has no effect, as inside one program
+}
+
+func (l *schedulerLink) subscribe(ctx context.Context, call msg.Subscribe) (next nextEvent, err error) {
+	l.capabilities = call.Framework.Capabilities
+	l.stream, err = l.client.open(ctx, l.leader, call)
+	if refusedForGood(err) || errors.Is(err, ErrMalformed) {
+		l.deliver(msg.Error{Message: err.Error()})
+		return nil, permanentError{err}
+	}
+	if err != nil {
+		return nil, err
+	}
+	welcomed := false
+	return func() (msg.Message, error) {
+		event, err := l.stream.next()
+		if err != nil {
+			l.stream.Close()
+		}
+		if _, ok := event.(msg.Subscribed); ok && !welcomed {
+			welcomed = true
+			close(l.subscribed)
+		}
+		return event, err
+	}, nil
+}
+
+// failLaunches reports the tasks of a refused ACCEPT, which would otherwise never get a status, and declines its offers. If that is refused
+// too, the fault is with the subscription and not with the tasks: then the link ends.
+func (l *schedulerLink) failLaunches(ctx context.Context, accept msg.Accept, cause error) error {
+	s := msg.TaskStatus{State: msg.TaskError, Source: msg.SourceMaster, Reason: msg.ReasonTaskInvalid,
+		Message: fmt.Sprint("the launch was not accepted: ", cause), Time: offer.Time(time.Now().UnixNano())}
+	err := l.stream.Call(ctx, msg.Decline{Offers: accept.Offers, Filters: accept.Filters})
+	if err != nil {
+		s.State, s.Reason = msg.TaskDropped.For(l.capabilities), msg.ReasonMasterDisconnected
+	}
+	for _, op := range accept.Operations {
+		for _, t := range op.Tasks() {
+			s.Task, s.Agent = t.ID, t.Agent
+			l.deliver(msg.Update{Status: s})
+		}
+	}
+	return err
+}

@@ -114,6 +114,7 @@ func (m *Machine) refuseTask(f *framework, t msg.TaskInfo, s msg.TaskState, reas
 	status := msg.TaskStatus{
 		Task: t.ID, Agent: t.Agent, State: s, Source: msg.SourceMaster, Reason: reason, Message: why.Error(), Time: m.now,
 	}
+	m.countEnd(s)
 	m.toFramework(f, msg.Update{Status: status})
 	m.emit(TaskRefused{Framework: f.info.ID, Status: status})
 }

@@ -18,12 +18,19 @@ func (m *Machine) unregisterAgent(a *agent, b msg.UnregisterAgent) error {
 }
 
 // disconnectAgent handles the end of an agent's link (docs/failures.md §5). Its resources are no longer offered. Tasks of
-// frameworks without checkpoints are lost at once, because they would not survive a restart of the agent.
+// frameworks without checkpoints are lost at once, because they would not survive a restart of the agent. If this master's
+// own pause has ended the link, they stay: the agent's next report tells whether they still run.
 func (m *Machine) disconnectAgent(a *agent) {
 	a.link = nil
 	m.noteFault(m.alloc.SetAgentActive(m.now, a.info.ID, false))
 	m.ringAfter(&a.reregister, m.cfg.ReregisterTimeout)
 	m.emit(AgentUpdated{a.report()})
+	for _, p := range a.pending {
+		m.answerWaiting(p, "its connection ended first, so it may have stored the change or not; read the agent's resources when it is back")
+	}
+	if m.now < m.pause.linksUntil {
+		return
+	}
 	for _, t := range a.sortedTasks() {
 		if !m.frameworks[t.Framework].info.Checkpoint {
 			m.loseTask(t, msg.TaskLost, msg.ReasonAgentDisconnected, "the link to its agent broke, and it is not checkpointed")

@@ -146,7 +146,7 @@ func (m *Machine) readFramework(r *agentReport, info msg.FrameworkInfo) error {
 		return fmt.Errorf("%w: framework %s is listed twice", ErrInvalid, info.ID)
 	}
 	r.listed[info.ID] = info
-	if m.completed.has(info.ID) {
+	if m.completed.has(info.ID) || m.hasOtherOwner(info) {
 		r.completed[info.ID] = true
 	}
 	return nil
@@ -205,6 +205,14 @@ func (m *Machine) readTask(r *agentReport, t msg.TaskReport) error {
 	if m.validContainer(subject{what: "a task"}, t.Info.Container, t.Info.Discovery) == nil && m.validHealthCheck(t.Info.HealthCheck) == nil {
 		row.Details = detailsOf(t.Info)
 	}
+	info, own := r.listed[t.Framework], t.Info.Executor
+	if f := m.frameworks[t.Framework]; f != nil && info.ID == "" {
+		info = f.info
+	}
+	if e := r.executors[executorKey{t.Framework, t.Executor}]; e != nil {
+		own = &e.Info
+	}
+	row.User, row.Command = msg.CutText(userOf(t.Info, own, info), m.cfg.Bounds.Text), commandLine(t.Info.Command)
 	if !t.Forwarded.UUID.IsZero() {
 		row.Forwarded = m.cutStatus(t.Forwarded)
 		row.Forwarded.Task, row.Forwarded.Agent, row.Forwarded.Data = t.Info.ID, r.info.ID, nil

@@ -60,6 +60,12 @@ func (m *Machine) reregisterAgent(l *link, b msg.ReregisterAgent) error {
 // record of the agent is still right.
 func (m *Machine) returnAgent(l *link, b msg.ReregisterAgent, r *agentReport) error {
 	id := r.info.ID
+	if m.removeClaims(b.Frameworks) {
+		var err error
+		if r, err = m.readReport(b); err != nil {
+			return fmt.Errorf("report of agent %s: %w", id, err)
+		}
+	}
 	known, recovered := m.recovered[id]
 	want := m.absentAgent(id).orders.record(r.info)
 	if err := m.roomForAgent(l, m.returningSpec(r, want.Deactivated)); err != nil {
@@ -74,6 +80,7 @@ func (m *Machine) returnAgent(l *link, b msg.ReregisterAgent, r *agentReport) er
 	}
 	ops = append(ops, registry.Delete(registry.UnreachableKey(id)))
 	m.arrive(l, id, ops, func() {
+		m.removeClaims(b.Frameworks)
 		r, err := m.readReport(b) // check it again: its frameworks may have ended meanwhile
 		if err == nil {
 			err = m.takeBack(l, r)
@@ -106,6 +113,9 @@ func (m *Machine) takeBack(l *link, r *agentReport) error {
 		return err
 	}
 	_, expected := m.recovered[r.info.ID]
+	if expected {
+		m.confirmClaims(r)
+	}
 	delete(m.recovered, r.info.ID)
 	m.unreachable.remove(r.info.ID)
 	a := &agent{info: r.info, total: r.total, orders: was.orders, capabilities: r.capabilities, returned: m.now}
@@ -155,6 +165,9 @@ func (m *Machine) recoverFrameworks(r *agentReport, then func() error) error {
 		m.claimOperations(f)
 		m.emit(FrameworkAdded{f.report()})
 	}
+	if err == nil {
+		m.awaitSchedulers(r)
+	}
 	return err
 }
 
@@ -163,8 +176,9 @@ func (m *Machine) recoverFrameworks(r *agentReport, then func() error) error {
 // framework is told. After an election it is not told (docs/failures.md §5), because it has missed nothing, unless the
 // task was parked here.
 func (m *Machine) adoptTask(a *agent, t *task, news bool) {
-	f := m.frameworks[t.Framework]
+	f, counted := m.frameworks[t.Framework], false
 	if parked, ok := f.unreachable.get(t.ID); ok && parked.Agent == a.info.ID {
+		counted = parked.State.Terminal()
 		row := t.edit()
 		row.Launched, row.Killing, t.policy = parked.Launched, parked.Killing, parked.policy
 		f.unreachable.remove(t.ID)
@@ -174,6 +188,9 @@ func (m *Machine) adoptTask(a *agent, t *task, news bool) {
 		t.stray, t.edit().Killing = true, true
 	} else if late, ok := f.takeDeferredKill(a, t.ID); ok {
 		t.edit().Killing, t.policy = true, late.policy
+	}
+	if !counted {
+		m.countEnd(t.State) // it may have ended while this master did not know it
 	}
 	if len(f.tasks) >= m.cfg.Bounds.Tasks {
 		t.stray, t.edit().Killing = true, true
@@ -358,7 +375,7 @@ func (m *Machine) afterReturn(a *agent, r *agentReport) {
 		m.toAgent(a, msg.ShutdownFramework{Framework: id})
 	}
 	for _, id := range slices.Sorted(maps.Keys(r.listed)) {
-		if f := m.frameworks[id]; f != nil && f.state != FrameworkRecovered && !reflect.DeepEqual(f.info, r.listed[id]) {
+		if f := m.frameworks[id]; f != nil && !r.completed[id] && f.state != FrameworkRecovered && !reflect.DeepEqual(f.info, r.listed[id]) {
 			m.toAgent(a, msg.FrameworkUpdated{Framework: f.info})
 		}
 	}

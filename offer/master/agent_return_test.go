@@ -139,8 +139,8 @@ func TestReregisterUnknown(t *testing.T) {
 	require.Equal(t, res("cpus:2;mem:64"), r.used("old-S0"))
 	require.Empty(t, r.offers(i.ID))
 	r.say("a", msg.Pong{})
-	r.advance(74 * time.Second)
-	require.Len(t, r.m.Frameworks(), 1) // it has no timer until it subscribes
+	r.advance(58 * time.Second)
+	require.Len(t, r.m.Frameworks(), 1) // its failover timeout is a minute
 	r.say("a", msg.Pong{})
 
 	require.Equal(t, i.ID, r.scheduler("s", i))

@@ -1,7 +1,6 @@
 package master
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -52,6 +51,8 @@ const (
 	// Role. Their Call says what is shown: GetFrameworks, GetTasks, GetExecutors, GetRoles or GetQuota. Streams of events leave
 	// nothing out.
 	View Action = "VIEW"
+	// AccessSandbox is reading the files and the command of a task. It has a Framework, and the User of the task.
+	AccessSandbox Action = "ACCESS_SANDBOX"
 )
 
 // allow asks Config.Authorize. If it refuses, the error wraps ErrUnauthorized.
@@ -89,14 +90,7 @@ func (p *acceptPlan) allowTask(t msg.TaskInfo, e *msg.ExecutorInfo) error {
 	if p.m.cfg.Authorize == nil {
 		return nil
 	}
-	user := ""
-	if t.Command != nil {
-		user = t.Command.User
-	}
-	if e != nil && e.Command != nil {
-		user = cmp.Or(user, e.Command.User)
-	}
-	users := []string{cmp.Or(user, p.f.info.User)}
+	users := []string{userOf(t, e, p.f.info)}
 	var checks []*msg.CommandInfo
 	if t.Check != nil {
 		checks = append(checks, t.Check.Command)

@@ -46,7 +46,7 @@ func (c *checker) checkFrameworks() error {
 			return err
 		}
 	}
-	if err := bound("completed frameworks", c.completed.len(), c.cfg.Bounds.CompletedFrameworks); err != nil {
+	if err := bound("completed frameworks", c.completed.len(), c.cfg.Bounds.CompletedFrameworks+c.lastTasks); err != nil {
 		return err
 	}
 	return bound("frameworks", len(c.frameworks), c.cfg.Bounds.Frameworks)
@@ -65,7 +65,7 @@ func (c *checker) checkFramework(id offer.FrameworkID, f *framework) error {
 		return corrupt("link of framework %s does not point back to it", id)
 	case connected != f.heartbeat.isSet():
 		return corrupt("heartbeat alarm of framework %s: %s, set %t", id, f.state, f.heartbeat.isSet())
-	case (f.state == FrameworkDisconnected) != f.failover.isSet():
+	case (f.state == FrameworkDisconnected || f.state == FrameworkRecovered && !c.uncorrected()) != f.failover.isSet():
 		return corrupt("failover alarm of framework %s: %s, set %t", id, f.state, f.failover.isSet())
 	case !connected && len(f.offers) > 0:
 		return corrupt("offers: framework %s is %s and holds %d", id, f.state, len(f.offers))

@@ -143,7 +143,7 @@ func TestCheckNamesWhatIsCorrupt(t *testing.T) {
 		{"bound on lost agents", func(m *Machine) { m.unreachable.add("x", unreachableAgent{}, 9); m.cfg.Bounds.UnreachableAgents = 0 }, "unreachable agents: 1"},
 		{"bound on completed frameworks", func(m *Machine) {
 			m.completed.add("x", &completedFramework{}, 9)
-			m.cfg.Bounds.CompletedFrameworks = 0
+			m.cfg.Bounds.CompletedFrameworks, m.lastTasks = 0, 0
 		}, "completed frameworks: 1"},
 		{"bound on completed tasks", func(m *Machine) { f(m).history.add(1, &TaskReport{}, 9); m.cfg.Bounds.CompletedTasks = 0 }, "completed tasks of"},
 		{"bound on parked tasks", func(m *Machine) {

@@ -86,7 +86,7 @@ type Bounds struct {
 	OffersPerMessage    int         // 1,000
 	OfferBytes          int         // estimated size of one message with offers; 4 MiB. A larger offer is sent alone
 
-	CompletedFrameworks int // that are remembered; 50
+	CompletedFrameworks int // that are remembered; 50, and also those of the last CompletedTasks tasks that ended
 	CompletedTasks      int // that are remembered for each framework; 1,000
 	UnreachableTasks    int // that are remembered for each framework; 1,000
 	UnreachableAgents   int // that are remembered; 102,400

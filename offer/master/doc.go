@@ -27,6 +27,7 @@ package master
 //	config.go errors.go alarms.go ids.go collections.go
 //
 //	leadership.go          how a master begins to lead, and resigns
+//	pauses.go              what a master does after its own process stood still
 //	commits.go             changes that wait until the registry holds them
 //	registry_records.go    what the registry holds of agents, weights and quota
 //
@@ -42,6 +43,8 @@ package master
 //	maintenance.go         the maintenance schedule; machine_names.go finds its machines
 //
 //	frameworks.go          a framework, and its end
+//	completed.go           the frameworks that have ended, and their tasks
+//	owners.go              whose a framework is after a failover
 //	subscribe.go           frameworks that subscribe, fail over or change
 //	offers.go              offers, their end, and calls such as REVIVE and SUPPRESS
 //	inverse_offers.go      requests to leave an agent
@@ -60,6 +63,7 @@ package master
 //	validate.go            whether frameworks, agents and statuses are valid; validate_tasks.go does this for tasks
 //
 //	reads.go results.go    what operators can read
+//	waiting.go             why a framework cannot start a task
 //	rows.go                the rows of these results, of snapshots and of events
 //	snapshot.go events.go  the books as rows, and each change of them
 //	event_streams.go       who follows the events

@@ -40,6 +40,9 @@ var (
 	ErrDeposed = errors.New("master: deposed")
 	// ErrBusy means that another change of the same object is being stored. Try again soon.
 	ErrBusy = errors.New("master: a change is under way")
+	// ErrUnconfirmed means that an agent did not confirm a change that an operator waits for (msg.ChangeAgent.Wait): the change
+	// failed there, or the connection ended first. Over HTTP it is 502.
+	ErrUnconfirmed = errors.New("master: the agent did not confirm the change")
 	// ErrMaintenance means that the maintenance schedule, or the mode of a machine, does not allow this.
 	ErrMaintenance = errors.New("master: not in this state of maintenance")
 	// ErrCorrupt means that Check found a contradiction in the books. This is a bug.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -29,19 +30,16 @@ type framework struct {
 	offers      map[offer.OfferID]msg.Offer        // outstanding, as the framework got them
 	asks        map[offer.OfferID]msg.InverseOffer // the same for inverse offers
 	placed      map[offer.AgentID]int              // number of its tasks and executors on each agent
-	hinted      bool                               // its scheduler gave hints
+	hints       map[role.Name]*offer.Hint          // of its scheduler; nil: it gave none
+	lastEnd     uint64                             // Machine.ended after its latest task ended; 0: none has
+	unconfirmed bool                               // its scheduler brought the id, and no agent has confirmed the owner
+	farewell    string                             // error for its scheduler, if an operator has removed it
 
 	asked     []question // questions of reconciliations without an answer yet
 	answering alarm      // set while there are questions
 	heartbeat alarm      // set while connected
-	failover  alarm      // set while disconnected
+	failover  alarm      // set unless connected
 	recount   frameworkRecount
-}
-
-// completedFramework is the record of a framework that was removed.
-type completedFramework struct {
-	report FrameworkReport
-	tasks  []*TaskReport // oldest first
 }
 
 func (f *framework) report() FrameworkReport {
@@ -129,12 +127,36 @@ func (m *Machine) disconnectFramework(f *framework) {
 	f.link, f.state = nil, FrameworkDisconnected
 	m.alarms.stop(&f.heartbeat)
 	m.dropOffers(f)
-	if f.info.FailoverTimeout == 0 {
+	timeout := f.info.FailoverTimeout
+	if m.now < m.pause.linksUntil {
+		timeout = max(timeout, minFailover)
+	}
+	if timeout == 0 {
 		m.teardown(f, "its scheduler left and has no failover timeout")
 		return
 	}
-	m.ringAfter(&f.failover, f.info.FailoverTimeout)
+	m.ringAfter(&f.failover, timeout)
 	m.emit(FrameworkUpdated{f.report()})
+}
+
+// minFailover is the shortest time that a scheduler has to return if the master was away, not the scheduler.
+const minFailover = 30 * time.Second
+
+// awaitSchedulers starts the failover timeout of the frameworks in a report that have not subscribed at this master. Agents may
+// have missed a change of the timeout, so the longest one counts.
+func (m *Machine) awaitSchedulers(r *agentReport) {
+	if m.uncorrected() {
+		return
+	}
+	for id, info := range sortedPairs(r.listed) {
+		f := m.frameworks[id]
+		if f == nil || f.state != FrameworkRecovered || r.completed[id] {
+			continue
+		}
+		if end := f.registered.Add(max(info.FailoverTimeout, minFailover)); !f.failover.isSet() || end > f.failover.at {
+			m.alarms.set(&f.failover, end)
+		}
+	}
 }
 
 // dropOffers takes back all offers of a framework without telling it.
@@ -213,19 +235,13 @@ func (f *framework) place(a offer.AgentID, n int) {
 // recordKilled marks a task of a removed framework as killed.
 func (m *Machine) recordKilled(f *framework, t *task) {
 	if !t.State.Terminal() || t.Unreachable != 0 {
+		if !t.State.Terminal() {
+			m.countEnd(msg.TaskKilled)
+		}
 		row := t.edit()
 		row.State = msg.TaskKilled
 		row.Forwarded = msg.TaskStatus{Task: t.ID, Agent: t.Agent, Executor: t.Executor, State: msg.TaskKilled, Source: msg.SourceMaster,
-			Reason: msg.ReasonFrameworkRemoved, Time: m.now}
+			Reason: msg.ReasonFrameworkRemoved, Message: f.farewell, Time: m.now}
 	}
 	m.removeTask(f, t)
-}
-
-func (m *Machine) addCompleted(f *framework) {
-	c := &completedFramework{report: f.report()}
-	c.report.State, c.report.Removed = FrameworkCompleted, m.now
-	for _, t := range f.history.all {
-		c.tasks = append(c.tasks, t)
-	}
-	m.completed.add(f.info.ID, c, m.cfg.Bounds.CompletedFrameworks)
 }

@@ -20,9 +20,14 @@ func (m *Machine) newUUID() msg.UUID {
 }
 
 // newFrameworkID returns ids that count from 0000. It skips ids in use, because frameworks may have an id of another master.
-func (m *Machine) newFrameworkID() offer.FrameworkID {
+// principal is the authenticated owner, or "".
+func (m *Machine) newFrameworkID(principal string) offer.FrameworkID {
+	prefix := string(m.id)
+	if principal != "" && !m.uncorrected() {
+		prefix += "-" + ownerMark(prefix, principal)
+	}
 	for {
-		id := offer.FrameworkID(fmt.Sprintf("%s-%04d", m.id, m.nextFramework))
+		id := offer.FrameworkID(fmt.Sprintf("%s-%04d", prefix, m.nextFramework))
 		m.nextFramework++
 		if m.frameworks[id] == nil && !m.completed.has(id) {
 			return id

@@ -122,4 +122,8 @@ func (m *Machine) resign(why error) {
 		m.answer(c.Seq, nil, m.resigned)
 	}
 	m.calls = nil
+	for _, seq := range sortedValues(m.waiting, compareUUIDs) {
+		m.answer(seq, nil, m.resigned)
+	}
+	clear(m.waiting)
 }

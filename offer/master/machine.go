@@ -29,6 +29,7 @@ type Machine struct {
 	started  offer.Time // time of the first input
 	elected  offer.Time // when this master began to lead
 	ledger   ledger
+	pause    pause // the latest one of this master's process
 
 	links map[msg.Link]*link
 
@@ -59,16 +60,21 @@ type Machine struct {
 	orphans    map[offer.FrameworkID]int // number of operations that wait for each framework
 	deferred   bool                      // some framework has deferred kills
 
+	lastTasks int    // older completed frameworks stay for so many of the tasks that ended last
+	ended     uint64 // number of tasks that have left the books
+
 	// Operators.
-	calls      []msg.Operate // writes; the first one is pending
+	calls      []msg.Operate       // writes; the first one is pending
+	waiting    map[msg.UUID]uint64 // calls that wait for an agent's answer, by their pending operation
 	streams    map[uint64]*stream
 	newStreams uint64 // number of streams that were opened
 	emitted    uint64 // number of events so far
 
 	// Counts for metrics.
 	messages                               map[reflect.Type]messageCount
-	dropped                                uint64 // messages that were refused
-	registrations, reregistrations, losses uint64 // of agents
+	dropped                                uint64                  // messages that were refused
+	registrations, reregistrations, losses uint64                  // of agents
+	taskEnds                               [msg.TaskUnknown]uint64 // by terminal state
 
 	alarms alarms
 	fault  error    // the first error of the allocator that correct books exclude
@@ -78,6 +84,7 @@ type Machine struct {
 // New returns the machine of a master. It leads after Step got msg.Loaded and the answer to its first commit. An empty Loaded
 // starts an empty cluster. The error wraps ErrConfig, or is the allocator's.
 func New(cfg Config) (*Machine, error) {
+	byDefault := cfg.Bounds.CompletedFrameworks == 0
 	cfg, err := cfg.withDefaults()
 	if err != nil {
 		return nil, err
@@ -99,10 +106,14 @@ func New(cfg Config) (*Machine, error) {
 		recovered:    map[offer.AgentID]registry.Agent{},
 		machines:     map[string]registry.Machine{},
 		maybeDrained: map[offer.AgentID]bool{},
+		waiting:      map[msg.UUID]uint64{},
 		streams:      map[uint64]*stream{},
 		moving:       map[offer.AgentID]bool{},
 		arriving:     map[msg.Node]bool{},
 		messages:     map[reflect.Type]messageCount{},
+	}
+	if byDefault && !m.uncorrected() {
+		m.lastTasks = cfg.Bounds.CompletedTasks
 	}
 	m.ledger.alarm.ring, m.sweep.ring, m.gc.ring = m.commitTimedOut, m.sweepRecovered, m.collect
 	m.removals.alarm.ring, m.removals.queued = m.runRemovals, map[offer.AgentID]bool{}
@@ -126,6 +137,9 @@ func (m *Machine) Step(now offer.Time, in msg.Input) error {
 		m.started = now
 	}
 	m.now = max(m.now, now)
+	if t, ok := in.(msg.Tick); ok && t.Paused > 0 {
+		m.resumeAfter(t.Paused)
+	}
 	m.runAlarms() // after resigning there are none
 	err := m.handle(in)
 	if m.phase == phaseLeading {
@@ -182,6 +196,9 @@ func (m *Machine) handle(in msg.Input) error {
 	}
 	return fmt.Errorf("%w: a master takes no %T", ErrInput, in)
 }
+
+// uncorrected reports whether this machine replays a tape of the first revision, whose results must stay the same.
+func (m *Machine) uncorrected() bool { return m.cfg.Allocator.Revision == 1 }
 
 // noteFault notes an error of the allocator that correct books exclude. No input can cause one. Check reports the first.
 func (m *Machine) noteFault(err error) {

@@ -15,7 +15,8 @@ import (
 //   - master/slaves_{active,inactive,connected,disconnected,unreachable,recovered,gone,draining};
 //   - master/frameworks_{active,inactive,connected,disconnected,recovered,completed};
 //   - master/outstanding_offers, master/outstanding_inverse_offers, master/operations_pending, master/operator_event_streams;
-//   - master/tasks_… for each state, including tasks on unreachable agents;
+//   - master/tasks_… for each state, including tasks on unreachable agents. Terminal states count all tasks since this master
+//     began;
 //   - master/{cpus,mem,disk,gpus}_{total,used,percent}, in units, not thousandths;
 //   - the same for revocable resources only, for example master/cpus_revocable_total;
 //   - master/slave_{registrations,reregistrations,removals} and master/messages_…, counted since this master began;
@@ -145,6 +146,13 @@ func amount(r resources, name string) float64 {
 	return float64(sum) / 1000
 }
 
+// countEnd counts a task that has got the state s, if that is terminal.
+func (m *Machine) countEnd(s msg.TaskState) {
+	if s.Terminal() {
+		m.taskEnds[s]++
+	}
+}
+
 func (m *Machine) taskMetrics(out *figures) {
 	in := make([]int, int(msg.TaskUnknown))
 	for _, t := range m.Tasks() {
@@ -153,6 +161,9 @@ func (m *Machine) taskMetrics(out *figures) {
 		}
 	}
 	for s, n := range in {
+		if msg.TaskState(s).Terminal() && !m.uncorrected() {
+			n = int(m.taskEnds[s])
+		}
 		word := strings.TrimPrefix(msg.TaskState(s).String(), "TASK_")
 		out.count("master/tasks_"+strings.ToLower(word), n)
 	}

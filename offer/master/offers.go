@@ -180,17 +180,20 @@ func (m *Machine) setHint(f *framework, b msg.SetHint) error {
 	if err := m.alloc.SetHint(m.now, f.info.ID, b.Role, b.Hint); err != nil {
 		return err
 	}
-	f.hinted = true
+	if f.hints == nil {
+		f.hints = map[role.Name]*offer.Hint{}
+	}
+	f.hints[b.Role] = b.Hint
 	return nil
 }
 
 // forgetHints removes the hints of an earlier scheduler of f. The new scheduler sends its own.
 func (m *Machine) forgetHints(f *framework) {
-	if !f.hinted {
+	if f.hints == nil {
 		return
 	}
 	for _, r := range f.info.Roles {
 		m.noteFault(m.alloc.SetHint(m.now, f.info.ID, r, nil))
 	}
-	f.hinted = false
+	f.hints = nil
 }

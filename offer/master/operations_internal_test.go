@@ -98,11 +98,11 @@ func TestHint(t *testing.T) {
 	say := func(h msg.SetHint) error { return m.Step(m.now, msg.Envelope{Link: f.link.id, Body: h}) }
 	unit := resource.MustParse("cpus:1").Quantities()
 	require.NoError(t, say(msg.SetHint{Role: "web", Hint: &offer.Hint{Unit: unit, Count: 1}}))
-	require.True(t, f.hinted)
+	require.True(t, f.hints != nil)
 	require.ErrorIs(t, say(msg.SetHint{Role: "other", Hint: &offer.Hint{Unit: unit, Count: 1}}), ErrInvalid)
 	require.ErrorIs(t, say(msg.SetHint{Role: "web", Hint: &offer.Hint{Count: 1}}), offer.ErrSpec)
 	require.NoError(t, m.Step(m.now, msg.LinkUp{Link: 9, Peer: "s2"}))
 	require.NoError(t, m.Step(m.now, msg.Envelope{Link: 9, Body: msg.Subscribe{Framework: f.info}}))
-	require.False(t, f.hinted)
+	require.False(t, f.hints != nil)
 	require.NoError(t, m.Check())
 }

@@ -53,6 +53,8 @@ func (m *Machine) operatorCall(in msg.Operate) (c operatorCall) {
 		c.read = func() (Result, error) { return m.maintenanceStatus(), nil }
 	case msg.GetMaintenanceSchedule:
 		c.read = func() (Result, error) { return MaintenanceScheduleResult{m.schedule}, nil }
+	case msg.GetWaiting:
+		c.read = func() (Result, error) { return m.readWaiting(b) }
 	case msg.SubscribeEvents:
 		c.read = func() (Result, error) { return m.openStream(in.Seq) }
 	case msg.UnsubscribeEvents:
@@ -86,11 +88,11 @@ func (m *Machine) operatorCall(in msg.Operate) (c operatorCall) {
 		if f := m.frameworks[b.Framework]; f != nil {
 			ask.Owner = f.info.Principal
 		}
-		c.write = func() (bool, error) { return false, m.teardownByOperator(b) }
+		c.write = func() (bool, error) { return false, m.teardownByOperator(in.Principal, b) }
 	case msg.ChangeAgent:
 		ask.Agent = b.Agent
 		c.allow = func() error { return m.allowOp(ask, b.Op) }
-		c.write = func() (bool, error) { return false, m.changeAgent(in.Principal, b) }
+		c.write = func() (bool, error) { return false, m.changeAgent(in, b) }
 	case msg.DeactivateAgent:
 		ask.Action, ask.Agent = DeactivateAgent, b.Agent
 		c.write = func() (bool, error) { return m.activateAgent(b.Agent, false) }
@@ -177,7 +179,9 @@ func (m *Machine) nextCalls() {
 }
 
 func (m *Machine) endCall(err error) {
-	m.answer(m.calls[0].Seq, nil, err)
+	if c, ok := m.calls[0].Call.(msg.ChangeAgent); !ok || !c.Wait || err != nil { // else answerWaiting answers it
+		m.answer(m.calls[0].Seq, nil, err)
+	}
 	m.calls[0] = msg.Operate{}
 	m.calls = m.calls[1:]
 }

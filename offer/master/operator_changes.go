@@ -10,10 +10,17 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-func (m *Machine) teardownByOperator(c msg.TeardownFramework) error {
+func (m *Machine) teardownByOperator(principal string, c msg.TeardownFramework) error {
 	f := m.frameworks[c.Framework]
 	if f == nil {
 		return fmt.Errorf("%w: %q", ErrNoFramework, c.Framework)
+	}
+	if !m.uncorrected() {
+		f.farewell = removedText + " by an operator"
+		if principal != "" {
+			f.farewell = fmt.Sprintf("%s by operator %q", removedText, principal)
+		}
+		m.toFramework(f, msg.Error{Message: f.farewell})
 	}
 	m.teardown(f, "torn down by an operator")
 	return nil
@@ -79,7 +86,7 @@ func (m *Machine) updateQuota(c msg.UpdateQuota) error {
 
 // changeAgent applies an operator's operation to unused resources of an agent. Offers of these resources are taken back
 // (docs/http.md §2).
-func (m *Machine) changeAgent(principal string, c msg.ChangeAgent) error {
+func (m *Machine) changeAgent(in msg.Operate, c msg.ChangeAgent) error {
 	a := m.agents[c.Agent]
 	switch {
 	case a == nil:
@@ -100,14 +107,31 @@ func (m *Machine) changeAgent(principal string, c msg.ChangeAgent) error {
 		return err
 	}
 	var who *string
-	if principal != "" {
-		who = &principal
+	if in.Principal != "" {
+		who = &in.Principal
 	}
 	if err := m.alloc.Operate(m.now, c.Agent, c.Op, who); err != nil {
 		return err
 	}
 	a.total = total
 	m.applyAt(a, "", c.Op, "")
+	if c.Wait {
+		m.waiting[a.pending[len(a.pending)-1].uuid] = in.Seq
+	}
 	m.emit(AgentUpdated{a.report()})
 	return nil
+}
+
+// answerWaiting answers the operator who waits for an operation, if there is one. failure is "" if the agent has stored it.
+func (m *Machine) answerWaiting(p pendingOp, failure string) {
+	seq, waits := m.waiting[p.uuid]
+	if !waits {
+		return
+	}
+	delete(m.waiting, p.uuid)
+	var err error
+	if failure != "" {
+		err = fmt.Errorf("%w: %s", ErrUnconfirmed, failure)
+	}
+	m.answer(seq, nil, err)
 }

@@ -129,6 +129,7 @@ func (m *Machine) endPending(a *agent, p pendingOp, s msg.OperationState, why st
 	row := p.row(a)
 	row.State, row.Message = s, why
 	m.emit(OperationRemoved{row})
+	m.answerWaiting(p, why)
 }
 
 // outcome returns the state of an operation from the error text of an agent's answer; "" means success.

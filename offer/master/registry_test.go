@@ -934,7 +934,7 @@ func TestOrdersFollowAnAgent(t *testing.T) {
 		require.Equal(t, want, c.Agents[0].Drain)
 		require.True(t, c.Agents[0].Deactivated)
 	}
-	back := msg.ReregisterAgent{Info: described.Info, Total: described.Total, Frameworks: []msg.FrameworkInfo{{ID: "f", Roles: []role.Name{"web"}, Checkpoint: true}},
+	back := msg.ReregisterAgent{Info: described.Info, Total: described.Total, Frameworks: []msg.FrameworkInfo{{ID: "f", Roles: []role.Name{"web"}, Checkpoint: true, FailoverTimeout: time.Hour}},
 		Tasks: []msg.TaskReport{{Framework: "f", Role: "web", State: msg.TaskRunning, Info: task("t", "m-S0", "cpus:1")}}} // a running task, so that the agent is not drained yet
 	r.up("a")
 	back.Info.Hostname = "other"

@@ -73,6 +73,8 @@ type (
 	}
 	// MaintenanceScheduleResult answers GetMaintenanceSchedule.
 	MaintenanceScheduleResult struct{ Windows []msg.MaintenanceWindow }
+	// WaitingResult answers GetWaiting, sorted by framework. It is empty for a framework that is unknown.
+	WaitingResult struct{ Frameworks []WaitingRow }
 	// EventsResult answers SubscribeEvents. The stream continues Snapshot with all events whose number is above After
 	// (Ready.FirstEvent). It gets a heartbeat at least every HeartbeatInterval (Ready.Beats).
 	EventsResult struct {
@@ -120,6 +122,15 @@ type (
 		InverseOffers      []msg.InverseOffer
 		Allocated, Offered resource.Resources // the sum on all agents
 	}
+	// WaitingRow says why a framework cannot start a task in a role.
+	WaitingRow struct {
+		Framework offer.FrameworkID
+		Role      role.Name           // "": the framework has no roles
+		Unit      resource.Quantities // what one task needs; empty: unknown
+		Count     int                 // tasks that wait, by its hint; 0: none, or unknown
+		Reason    string              // one sentence for people
+		Never     bool                // it cannot start unless agents, limits or the framework itself change
+	}
 	// DrainingMachine is a machine of the schedule that is not down yet, with the answers of frameworks that were asked to leave
 	// its agents. Without an answer it is offer.NoAnswer.
 	DrainingMachine struct {
@@ -158,4 +169,5 @@ func (QuotaResult) isResult()               {}
 func (MasterResult) isResult()              {}
 func (MaintenanceStatusResult) isResult()   {}
 func (MaintenanceScheduleResult) isResult() {}
+func (WaitingResult) isResult()             {}
 func (EventsResult) isResult()              {}

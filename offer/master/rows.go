@@ -84,7 +84,7 @@ type FrameworkState uint8
 const (
 	FrameworkConnected    FrameworkState = iota + 1 // it has a stream
 	FrameworkDisconnected                           // its failover timer is running
-	FrameworkRecovered                              // only reported by an agent so far
+	FrameworkRecovered                              // only reported by an agent so far; its failover timer is running
 	FrameworkCompleted                              // removed, but remembered for a while
 )
 
@@ -151,6 +151,11 @@ type TaskReport struct {
 	Killing     bool           // its framework asked to kill it
 	Unreachable offer.Time     // when its agent became unreachable; else 0
 	Details     *TaskDetails   // nil: none
+	// User is the user that it runs as: its command's, else its executor's, else its framework's.
+	User string `digest:"-"`
+	// Command is the beginning of its command line, without variables. Reads leave it out unless AccessSandbox is allowed for User.
+	// Events always have it.
+	Command string `digest:"-"`
 }
 
 // TaskDetails are parts of a task's description that few tasks have. They are read-only.
@@ -173,6 +178,44 @@ func detailsOf(t msg.TaskInfo) *TaskDetails {
 		return nil
 	}
 	return &d
+}
+
+// userOf returns the user of a task. e is the description of its executor, or nil.
+func userOf(t msg.TaskInfo, e *msg.ExecutorInfo, f msg.FrameworkInfo) string {
+	switch {
+	case t.Command != nil && t.Command.User != "":
+		return t.Command.User
+	case e != nil && e.Command != nil && e.Command.User != "":
+		return e.Command.User
+	}
+	return f.User
+}
+
+// maxCommandLine limits TaskReport.Command, in bytes.
+const maxCommandLine = 1 << 10
+
+// commandLine returns a command as one would type it in a shell.
+func commandLine(c *msg.CommandInfo) string {
+	switch {
+	case c == nil:
+		return ""
+	case c.Shell || len(c.Arguments) == 0:
+		return msg.CutText(c.Value, maxCommandLine)
+	}
+	line := shellWord(c.Value)
+	for _, a := range c.Arguments[1:] {
+		if line += " " + shellWord(msg.CutText(a, maxCommandLine)); len(line) >= maxCommandLine {
+			break
+		}
+	}
+	return msg.CutText(line, maxCommandLine)
+}
+
+func shellWord(s string) string {
+	if s != "" && !strings.ContainsAny(s, " \t\r\n'\"\\$`&|;<>()*?[]#~!") {
+		return s
+	}
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
 
 // String names the task with its state.

@@ -3,7 +3,10 @@ package master
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/role"
 )
@@ -47,15 +50,18 @@ func (m *Machine) admissible(l *link, b msg.Subscribe, f *framework) error {
 		return err
 	}
 	id := b.Framework.ID
+	done, removed := m.completed.get(id)
 	switch {
 	case l.principal != "" && b.Framework.Principal != l.principal:
 		return fmt.Errorf("%w: principal %q is not the authenticated %q", ErrInvalid, b.Framework.Principal, l.principal)
-	case id != "" && m.completed.has(id):
-		return fmt.Errorf("%w: Framework has been removed; subscribe without an id", ErrInvalid)
+	case removed:
+		return fmt.Errorf("%w: %s; subscribe without an id", ErrInvalid, cmp.Or(done.farewell, removedText))
 	case f == nil && len(m.frameworks) >= m.cfg.Bounds.Frameworks:
 		return fmt.Errorf("%w: %d frameworks; raise Bounds.Frameworks", ErrFull, len(m.frameworks))
 	case f != nil && f.info.Principal != b.Framework.Principal:
 		return fmt.Errorf("%w: principal of framework %s cannot change from %q to %q", ErrInvalid, id, f.info.Principal, b.Framework.Principal)
+	case f == nil && !mayOwn(l.principal, id):
+		return fmt.Errorf("%w: framework %s belongs to another principal than %q; subscribe without an id", ErrInvalid, id, l.principal)
 	}
 	if err := m.allowFramework(b.Framework); err != nil {
 		return err
@@ -69,15 +75,16 @@ func (m *Machine) admissible(l *link, b msg.Subscribe, f *framework) error {
 
 // subscribeNew adds a framework. It gets a new id, unless it has an id from an earlier master.
 func (m *Machine) subscribeNew(l *link, b msg.Subscribe) error {
-	counter := m.nextFramework
-	if b.Framework.ID == "" {
-		b.Framework.ID = m.newFrameworkID()
+	counter, claimed := m.nextFramework, b.Framework.ID != ""
+	if !claimed {
+		b.Framework.ID = m.newFrameworkID(l.principal)
 	}
 	f, err := m.createFramework(b.Framework, b.Suppressed)
 	if err != nil {
 		m.nextFramework = counter
 		return err
 	}
+	f.unconfirmed = claimed
 	m.claimOperations(f)
 	m.bindFramework(l, f)
 	m.emit(FrameworkAdded{f.report()})
@@ -95,7 +102,9 @@ func (m *Machine) resubscribe(l *link, f *framework, b msg.Subscribe) error {
 	if l.framework != f {
 		m.dropOffers(f)
 		if old := f.link; old != nil {
-			m.send(old.id, msg.Error{Message: "Framework failed over"})
+			if m.now >= m.pause.callsUntil { // else the new call may be one that the scheduler gave up during the pause
+				m.send(old.id, msg.Error{Message: "Framework failed over"})
+			}
 			m.hangUp(old)
 		}
 		m.forgetHints(f)
@@ -153,6 +162,7 @@ func (m *Machine) updateFramework(f *framework, b msg.UpdateFramework) error {
 func (m *Machine) applyInfo(f *framework, info msg.FrameworkInfo) {
 	m.countRoles(f.info.Roles, info.Roles)
 	f.info = info
+	maps.DeleteFunc(f.hints, func(r role.Name, _ *offer.Hint) bool { return !slices.Contains(info.Roles, r) })
 	for _, a := range m.sortedAgents() {
 		m.toAgent(a, msg.FrameworkUpdated{Framework: info})
 	}

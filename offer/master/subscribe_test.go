@@ -365,6 +365,9 @@ func TestTeardown(t *testing.T) {
 			r.launch("s", r.offer(f), custom("t", a, "cpus:1;mem:32", "x", "cpus:1;mem:32"))
 			r.took("s")
 			tear(r, f)
+			if name == "operator" {
+				require.Equal(t, []string{"Error"}, kinds(r.took("s")))
+			}
 			require.Empty(t, r.took("s"))
 			require.Equal(t, []string{"s"}, r.closed)
 			require.Equal(t, res(""), r.used(a))

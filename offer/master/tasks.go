@@ -121,6 +121,7 @@ func (m *Machine) setState(t *task, s msg.TaskState) {
 	}
 	t.edit().State = s
 	if s.Terminal() {
+		m.countEnd(s)
 		m.release(t.allocation(), t.Resources)
 	}
 }
@@ -165,6 +166,8 @@ func (m *Machine) removeTask(f *framework, t *task) {
 // addToHistory adds a task that has left the books to the history of its framework.
 func (m *Machine) addToHistory(f *framework, t *task) {
 	f.ended++
+	m.ended++
+	f.lastEnd = m.ended
 	f.history.add(f.ended, t.show(), m.cfg.Bounds.CompletedTasks)
 	m.emit(TaskRemoved{t.show()})
 }
@@ -183,6 +186,7 @@ func (m *Machine) parkTask(t *task, since offer.Time) {
 		row := t.edit()
 		row.State, row.Unreachable = msg.TaskUnreachable.For(f.info.Capabilities), since
 		row.Forwarded = m.masterStatus(t, t.State, msg.ReasonAgentRemoved, "its agent is out of contact")
+		m.countEnd(t.State)
 		m.toFramework(f, msg.Update{Status: t.Forwarded})
 	}
 	m.emit(TaskUpdated{Task: t.show(), NewStatus: lost})
@@ -204,7 +208,10 @@ func (m *Machine) endParked(id offer.AgentID, tasks []taskKey, end func(*framewo
 		if t, ok := f.unreachable.get(k.task); ok && t.Agent == id {
 			f.unreachable.remove(k.task)
 			if t.Unreachable != 0 {
-				end(f, t)
+				counted := t.State.Terminal()
+				if end(f, t); !counted {
+					m.countEnd(t.State)
+				}
 			}
 			m.addToHistory(f, t)
 		}

@@ -35,6 +35,8 @@ func (m *Machine) visible(r Result, principal string) Result {
 		r.Roles = filtered(r.Roles, func(x offer.RoleReport) bool { return v.seesRole(x.Role) })
 		maps.DeleteFunc(r.Consumed, func(x role.Name, _ resource.Quantities) bool { return !v.seesRole(x) })
 		return r
+	case WaitingResult:
+		return WaitingResult{filtered(r.Frameworks, func(w WaitingRow) bool { return v.seesFramework(m.frameworks[w.Framework].info) })}
 	case WeightsResult:
 		return WeightsResult{filtered(r.Weights, func(w role.Weight) bool { return v.seesRole(w.Role) })}
 	case QuotaResult:
@@ -51,7 +53,7 @@ type viewer struct {
 }
 
 func (v *viewer) sees(r Request) bool {
-	r.Action, r.Principal = View, v.principal
+	r.Action, r.Principal = cmp.Or(r.Action, View), v.principal
 	allowed, known := v.answers[r]
 	if !known {
 		allowed = v.m.allow(r) == nil
@@ -79,9 +81,9 @@ func (v *viewer) seesPart(id offer.FrameworkID, user string, call msg.OperatorCa
 }
 
 func (v *viewer) seesTask(t TaskReport) bool {
-	user := ""
-	if t.Details != nil {
-		user = t.Details.User
+	user := t.User
+	if v.m.uncorrected() {
+		user = cmp.Or(t.Details, &TaskDetails{}).User
 	}
 	return v.seesPart(t.Framework, user, msg.GetTasks{})
 }
@@ -105,7 +107,18 @@ func (v *viewer) seesOperation(o OperationReport) bool {
 }
 
 func (v *viewer) tasks(r TasksResult) TasksResult {
-	return TasksResult{filtered(r.Tasks, v.seesTask), filtered(r.Unreachable, v.seesTask), filtered(r.Completed, v.seesTask)}
+	return TasksResult{v.taskRows(r.Tasks), v.taskRows(r.Unreachable), v.taskRows(r.Completed)}
+}
+
+// taskRows returns the tasks that the caller may see. A command can have secrets, like output, so the same rule protects both.
+func (v *viewer) taskRows(all []TaskReport) []TaskReport {
+	seen := filtered(all, v.seesTask)
+	for i, t := range seen {
+		if t.Command != "" && !v.sees(Request{Action: AccessSandbox, Framework: t.Framework, User: t.User}) {
+			seen[i].Command = ""
+		}
+	}
+	return seen
 }
 
 func (v *viewer) executors(r ExecutorsResult) ExecutorsResult {

@@ -125,7 +125,7 @@ var (
 		MarkAgentGone{}, DrainAgent{}, UpdateMaintenance{}, StartMaintenance{}, StopMaintenance{}, GetHealth{}, GetFlags{},
 		GetVersion{}, GetMetrics{}, GetState{}, GetAgents{}, GetFrameworks{}, GetExecutors{}, GetTasks{}, GetOperations{},
 		GetRoles{}, GetWeights{}, GetQuota{}, GetMaster{}, GetMaintenanceStatus{}, GetMaintenanceSchedule{}, SubscribeEvents{},
-		UnsubscribeEvents{},
+		UnsubscribeEvents{}, GetWaiting{},
 	)
 	operations = setOf[reservation.Op](reservation.Reserve{}, reservation.Unreserve{}, reservation.Create{}, reservation.Destroy{}, reservation.Resize{})
 )

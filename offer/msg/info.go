@@ -89,9 +89,9 @@ type Domain struct{ Region, Zone string }
 
 // CommandInfo says what to run. The host program decides how (docs/frameworks.md §4).
 type CommandInfo struct {
-	Value     string // a shell command, or with Arguments the program
+	Value     string // the program; with Shell, a command line for /bin/sh -c
 	Shell     bool
-	Arguments []string
+	Arguments []string // of the program, beginning with its own name; not used with Shell
 	Env       []EnvVar
 	User      string
 	URIs      []URI // files to fetch before the command starts

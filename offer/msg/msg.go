@@ -47,8 +47,12 @@ type LinkDown struct {
 	Cause string
 }
 
-// Tick only lets the machine see the time that Step is given.
-type Tick struct{}
+// Tick lets the machine see the time that Step is given.
+type Tick struct {
+	// Paused tells a master for how long its process did not run before this step. It does not blame others for this time
+	// (docs/failures.md §7). A host sends it before any other input after the pause.
+	Paused time.Duration
+}
 
 // Leader tells an agent or a driver which master leads. Master is "" if it is unknown.
 type Leader struct{ Master Node }

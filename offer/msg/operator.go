@@ -6,6 +6,7 @@ import (
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/reservation"
+	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
 )
@@ -38,6 +39,9 @@ type (
 	ChangeAgent struct {
 		Agent offer.AgentID
 		Op    reservation.Op
+		// Wait delays the answer until the agent has stored the change. Without it, a crash of the agent can undo the change after
+		// the answer.
+		Wait bool
 	}
 	// TeardownFramework removes a framework and kills its tasks.
 	TeardownFramework struct{ Framework offer.FrameworkID }
@@ -95,6 +99,11 @@ type (
 	GetMaintenanceStatus struct{}
 	// GetMaintenanceSchedule asks for the maintenance schedule.
 	GetMaintenanceSchedule struct{}
+	// GetWaiting asks why frameworks cannot start tasks. Without a Framework it asks about all whose hints say that tasks wait.
+	GetWaiting struct {
+		Framework offer.FrameworkID
+		Unit      *resource.Quantities // what one task of Framework needs; nil: what its hint says
+	}
 	// SubscribeEvents asks for a snapshot and all later changes (docs/http.md §4). The Seq of its Operate is the number of the
 	// stream.
 	SubscribeEvents struct{}
@@ -144,5 +153,6 @@ func (GetQuota) isOperatorCall()               {}
 func (GetMaster) isOperatorCall()              {}
 func (GetMaintenanceStatus) isOperatorCall()   {}
 func (GetMaintenanceSchedule) isOperatorCall() {}
+func (GetWaiting) isOperatorCall()             {}
 func (SubscribeEvents) isOperatorCall()        {}
 func (UnsubscribeEvents) isOperatorCall()      {}

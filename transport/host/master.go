@@ -53,6 +53,9 @@ func OpenMaster(ctx context.Context, tr transport.Transport, cfg master.Config, 
 	if !o.hand {
 		n.m = &n.watch
 	}
+	if n.pauses.least = minPause; o.contender != nil {
+		n.pauses.least = minElectedPause
+	}
 	n.store = newKeeper(n, m.StoreTimeout())
 	n.drain, n.alarm, n.ring = n.carryOut, n.store.answers.alarm, n.store.ring
 	n.heard = func(msg.Input) { n.leads.Store(m.Leading()) }

@@ -55,7 +55,8 @@ type node struct {
 	busy     sync.WaitGroup            // work on other goroutines; see inBackground
 	tape     *tape                     // nil: nothing is recorded
 	unfollow func()                    // ends its part in an election; nil: it has none
-	deposed  msg.Input                 // is handled before the queue, and stops all sending; nil: none
+	pauses   pauses
+	deposed  msg.Input // is handled before the queue, and stops all sending; nil: none
 }
 
 func newNode(o options, m machine) *node {
@@ -132,6 +133,8 @@ const maxTurns = 10_000
 
 // turn handles the queue, or one tick if that is due. It reports whether there was anything to do.
 func (n *node) turn(now offer.Time) bool {
+	n.noticePause(now)
+	defer n.expectTurn(now)
 	items := n.take()
 	for _, x := range items {
 		if x.do != nil {
@@ -195,8 +198,11 @@ func (n *node) deadline() (offer.Time, bool) {
 	at, any := n.m.NextDeadline()
 	if n.alarm != nil {
 		if t, ok := n.alarm(); ok && (!any || t < at) {
-			return t, true
+			at, any = t, true
 		}
+	}
+	if t := n.pauses.due; t != 0 && !n.opts.hand && (!any || t < at) {
+		return t, true
 	}
 	return at, any
 }

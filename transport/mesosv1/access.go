@@ -13,7 +13,8 @@ import (
 
 // Access is the access control of an HTTP server. The zero value allows programs of this machine, but no web pages.
 type Access struct {
-	// Credentials turn on basic authentication: each request needs one of them. The handler gets the principal (see Principal).
+	// Credentials turn on basic authentication: each request needs one of them, except GET /health. The handler gets the principal
+	// (see Principal).
 	Credentials []Credential
 	// Insecure allows everybody if there are no Credentials.
 	Insecure bool
@@ -48,6 +49,10 @@ func (a Access) authenticate(next http.Handler) http.Handler {
 		secrets[c.Principal] = sha256.Sum256([]byte(c.Secret))
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if isProbe(r) {
+			next.ServeHTTP(w, r)
+			return
+		}
 		principal, secret, _ := r.BasicAuth()
 		want, known := secrets[principal]
 		got := sha256.Sum256([]byte(secret))
@@ -58,6 +63,12 @@ func (a Access) authenticate(next http.Handler) http.Handler {
 		}
 		next.ServeHTTP(w, r.WithContext(WithPrincipal(r.Context(), principal)))
 	})
+}
+
+// isProbe reports whether r asks for the server's health. Load balancers and supervisors have no password.
+func isProbe(r *http.Request) bool {
+	path := strings.TrimSuffix(strings.TrimPrefix(r.URL.Path, "/master"), "/")
+	return path == "/health" && (r.Method == http.MethodGet || r.Method == http.MethodHead)
 }
 
 func (a Access) realm(r *http.Request) string {

@@ -49,9 +49,9 @@ var kinds = []kind{
 	{"access_sandboxes", "users", AccessSandbox, nil},
 }
 
-// AccessSandbox is the action that agents check before they show files of tasks. User is the framework's user. If it is "", the
-// user is unknown, and only principals that may read the files of all users are allowed.
-const AccessSandbox master.Action = "ACCESS_SANDBOX"
+// AccessSandbox is the action that agents check before they show files of tasks. User is the user that the task runs as. If it
+// is "", the user is unknown, and only principals that may read the files of all users are allowed.
+const AccessSandbox = master.AccessSandbox
 
 // objectOf returns the object of a request, by the second field of its rules. Fields that are missing here accept only the types
 // ANY and NONE.

@@ -1,0 +1,145 @@
+package master_test
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/reservation"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role/quota"
+)
+
+func cpus(n int) resource.Quantities {
+	return resource.MustParse(fmt.Sprintf("cpus:%d", n)).Quantities()
+}
+
+func limitOf(t *testing.T, n int) resource.Limits {
+	l, err := resource.ParseLimits(fmt.Sprintf("cpus:%d", n))
+	require.NoError(t, err)
+	return l
+}
+
+// Each situation has one obstacle. The reason must name it, and the framework must get its offer when the obstacle is gone.
+func TestTheReasonForWaitingIsTheTrueOne(t *testing.T) {
+	for seed := range uint64(140) {
+		rnd := rand.New(rand.NewPCG(seed, 29))
+		size := 4 + rnd.IntN(8)
+		need := 2 + rnd.IntN(size-2)
+		r := newRig(t)
+		r.agent("small", "cpus:1;mem:1024")
+		total, i := fmt.Sprintf("cpus:%d;mem:1024", size), info("lab/ann")
+		setQuota := func(c quota.Config) {
+			require.NoError(t, r.operate(msg.UpdateQuota{Configs: []quota.Config{c}, Force: true}))
+		}
+		occupy := func(a agentID, who msg.FrameworkInfo, n int) (undo func()) {
+			for _, o := range r.offers(r.scheduler("other", who)) {
+				if o.Agent == a {
+					r.launch("other", o, task("t", a, fmt.Sprint("cpus:", n)))
+				} else {
+					r.say("other", msg.Decline{Offers: []msg.OfferID{o.ID}})
+				}
+			}
+			r.say("other", msg.Suppress{})
+			return func() { r.say("other", msg.Teardown{}) }
+		}
+		var want string
+		var never bool
+		undo := func() { r.agent("larger", "cpus:20;mem:1024") }
+		switch seed % 7 {
+		case 0:
+			r.agent("a", total)
+			need, want, never = size+1, fmt.Sprintf("no agent is large enough: it needs cpus:%d, and a.example has only cpus:%d", size+1, size), true
+		case 1:
+			r.agent("a", fmt.Sprintf("cpus:1;cpus(db):%d;mem:1024", size))
+			want, never = "reservations for other roles leave only cpus:1 of a.example", true
+		case 2:
+			undo, want = occupy(r.agent("a", total), info("bob"), size-1), "other tasks use the resources"
+		case 3:
+			r.agent("a", total)
+			setQuota(quota.Config{Role: "lab", Limits: limitOf(t, need-1)})
+			undo, want, never = func() { setQuota(quota.Config{Role: "lab"}) }, fmt.Sprintf(`role "lab" has a limit of cpus:%d`, need-1), true
+		case 4:
+			undo, want = occupy(r.agent("a", total), info("lab/bob"), 1), fmt.Sprintf(`role "lab" is at its limit of cpus:%d, and uses cpus:1`, need)
+			setQuota(quota.Config{Role: "lab", Limits: limitOf(t, need)})
+		case 5:
+			r.agent("a", total)
+			setQuota(quota.Config{Role: "db", Guarantees: cpus(size + 2 - need)})
+			undo, want = func() { setQuota(quota.Config{Role: "db"}) }, "held back for the guarantees of other roles"
+		case 6:
+			a := r.agent("a", total)
+			require.NoError(t, r.operate(msg.DeactivateAgent{Agent: a}))
+			undo, want = func() { require.NoError(t, r.operate(msg.ReactivateAgent{Agent: a})) }, "a.example is large enough, but was deactivated"
+		}
+		f := r.scheduler("s", i)
+		r.say("s", msg.SetHint{Role: "lab/ann", Hint: &offer.Hint{Unit: cpus(need), Count: 1}})
+		require.Empty(t, r.offers(f), "seed %d", seed)
+		rows := read[master.WaitingResult](r, msg.GetWaiting{}).Frameworks
+		require.Len(t, rows, 1, "seed %d", seed)
+		require.Contains(t, rows[0].Reason, want, "seed %d", seed)
+		require.Equal(t, never, rows[0].Never, "seed %d", seed)
+		undo()
+		require.Len(t, r.offers(f), 1, "seed %d", seed)
+		require.Contains(t, read[master.WaitingResult](r, msg.GetWaiting{Framework: f}).Frameworks[0].Reason, "it has an offer")
+	}
+}
+
+func TestAFrameworkWithoutRolesIsToldSo(t *testing.T) {
+	r := newRig(t)
+	rows := read[master.WaitingResult](r, msg.GetWaiting{Framework: r.scheduler("s", info())}).Frameworks
+	require.Len(t, rows, 1)
+	require.Contains(t, rows[0].Reason, "no roles")
+	require.True(t, rows[0].Never)
+}
+
+func TestAnOperatorCanWaitUntilTheAgentHasStoredAChange(t *testing.T) {
+	reserved, err := resource.MustParse("cpus:1").PushReservation(resource.Reservation{Type: resource.Dynamic, Role: "db", Principal: new("op")})
+	require.NoError(t, err)
+	for name, c := range map[string]struct {
+		then func(*rig, msg.UUID)
+		want error
+	}{
+		"stored":       {func(r *rig, u msg.UUID) { r.say("a", msg.OperationUpdate{UUID: u}) }, nil},
+		"failed":       {func(r *rig, u msg.UUID) { r.say("a", msg.OperationUpdate{UUID: u, Error: "disk full"}) }, master.ErrUnconfirmed},
+		"link ends":    {func(r *rig, _ msg.UUID) { r.down("a") }, master.ErrUnconfirmed},
+		"new link":     {func(r *rig, _ msg.UUID) { r.up("a"); r.say("a", r.report(r.m.Agents()[0].Info.ID)) }, master.ErrUnconfirmed},
+		"agent silent": {func(r *rig, _ msg.UUID) { r.advance(2 * 60e9) }, master.ErrUnconfirmed},
+		"deposed":      {func(r *rig, _ msg.UUID) { _ = r.step(msg.Deposed{}) }, master.ErrResigned},
+	} {
+		r := newRig(t)
+		a := r.agent("a", "cpus:4")
+		require.NoError(t, r.step(msg.Operate{Seq: 1, Principal: "op", Call: msg.ChangeAgent{Agent: a, Op: reservation.Reserve{Resources: reserved}, Wait: true}}))
+		require.Empty(t, r.answer, name)
+		require.NoError(t, r.operate(msg.UpdateWeights{}), "other calls do not wait for it")
+		r.answer = nil
+		c.then(r, last[msg.ApplyOperation](r, "a").UUID)
+		require.Len(t, r.answer, 1, name)
+		require.Equal(t, uint64(1), r.answer[0].Seq)
+		require.ErrorIs(t, r.answer[0].Err, c.want, name)
+	}
+}
+
+func TestACommandIsShownOnlyToThoseWhoMayReadItsOutput(t *testing.T) {
+	i := info("*")
+	i.User = "ann"
+	r, a, _, o := cluster(t, "cpus:4;mem:1024", i, func(c *master.Config) {
+		c.Authorize = func(q master.Request) error {
+			if q.Action == master.AccessSandbox && q.User != "ann" {
+				return errors.New("no")
+			}
+			return nil
+		}
+	})
+	own, other := task("own", a, "cpus:1"), task("secret", a, "cpus:1")
+	own.Command = &msg.CommandInfo{Value: "echo", Arguments: []string{"echo", "it's", "x"}, Env: []msg.EnvVar{{Name: "KEY", Value: "hush"}}}
+	other.Command.User = "bob"
+	r.launch("s", o, own, other)
+	tasks := read[master.StateResult](r, msg.GetState{}).Tasks.Tasks
+	require.Equal(t, []string{"ann", `echo 'it'\''s' x`, "bob", ""}, []string{tasks[0].User, tasks[0].Command, tasks[1].User, tasks[1].Command})
+}

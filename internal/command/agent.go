@@ -1,24 +1,15 @@
 package command
 
 import (
-	"context"
-	"crypto/rand"
-	"crypto/sha256"
-	"crypto/tls"
 	"errors"
-	"flag"
 	"fmt"
-	"io"
-	"io/fs"
-	"log/slog"
-	"net/url"
 	"os"
-	"path/filepath"
-	"strings"
+	"os/signal"
+	"sync"
+	"syscall"
 
-	"github.com/proffer-go/proffer/offer/agent/process"
-	"github.com/proffer-go/proffer/offer/msg"
-	"github.com/proffer-go/proffer/transport/httplink"
+	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/transport/daemon"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
@@ -45,182 +36,72 @@ none runs as its framework's user, who must exist on this machine.
 
 `
 
-// agentOptions are the flags of proffer agent.
-type agentOptions struct {
-	clusterConfig
-	masters    []msg.Node         // host:port of each
-	tls        *tls.Config        // for the masters; nil: plain HTTP
-	credential mesosv1.Credential // for the master
-	limits     bool               // limit tasks to their cpus and mem
-}
+var agentCommand = cli.Command{Name: "agent", Summary: "run an agent, which offers this machine to a master", Usage: agentUsage, Settings: true, Interrupts: 2, Flags: agentFlags}
 
-// runAgent serves an agent until it is told to end: proffer agent [flags]. See agentUsage.
-func runAgent(args []string, _ io.Reader, stdout, stderr io.Writer) int {
-	first, second, stop := twoInterrupts()
-	defer stop()
-	first, stop = orUpgrade(first)
-	defer stop()
-	defer keepBrokenPipes()()
-	o, err := agentFlags(args, stdout, stderr)
-	if errors.Is(err, flag.ErrHelp) {
-		return exitOK
+// executorCommand is for agents, not for users. It runs a command task or task groups, and outlives its agent.
+var executorCommand = cli.Command{Name: "executor", Usage: "usage: proffer executor\n\nAgents start it.\n", Flags: func(*cli.Flags) (check, run cli.Action) {
+	return nil, func(c *cli.Call) error {
+		ctx, stop := signal.NotifyContext(c.Ctx, syscall.SIGTERM, os.Interrupt) // no further signal ends it
+		defer stop()
+		return inFlags(daemon.RunExecutor(ctx))
 	}
-	if err != nil {
-		return failed(stderr, "agent", exitUsage, err)
-	}
-	c := newNodes(1, httplink.Config{TLS: o.tls, Principal: o.credential.Principal, Secret: o.credential.Secret})
-	c.asked = first
-	passHangups()
-	log := o.log
-	a, err := c.join(first, o, log)
-	if err == nil {
-		log.Info("started", "version", buildVersion(), "agent", a.URL, "work_dir", o.workDir, "masters", o.masters)
-		ready(log, "looks for the master") // the master may be down for a long time
-		err = c.await(first, a)
-	}
-	if err != nil {
-		return startFailed(first, stderr, "agent", exitOK, errors.Join(err, c.stop(second)))
-	}
-	fmt.Fprintf(stdout, "agent %s %s\n", a.ID, a.URL)
-	status := c.untilEnd(first, second, stderr, "agent")
-	log.Info("stopped")
-	return status
-}
+}}
 
-func agentFlags(args []string, help, stderr io.Writer) (o agentOptions, err error) {
-	o.log = newLog(stderr)
-	f := newFlags("agent")
+func agentFlags(f *cli.Flags) (check, run cli.Action) {
+	cfg := daemon.AgentConfig{ExecutorArguments: []string{executorCommand.Name}}
 	master := f.String("master", "", "`URL` of the master, such as http://10.0.0.1:5050, or URLs of several masters, separated by commas")
-	authorities := f.authorities()
+	authorities := f.String("tls-ca", "", authoritiesUsage)
 	credentials := f.String("master-credentials", "", "`FILE` with credentials; the agent uses the first one to join the master (default: the file of --credentials)")
-	f.StringVar(&o.workDir, "work-dir", "", "`DIR` for sandboxes, volumes and the agent's state; it is created if it is missing")
-	f.StringVar(&o.resources, "resources", "", "`RESOURCES` of the agent, such as cpus:4;mem:1024. Missing ones are detected")
-	f.StringVar(&o.attributes, "attributes", "", "`ATTRIBUTES` of the agent, such as rack:abc;level:10")
-	access := f.access(&o.clusterConfig, "127.0.0.1:5051", "`HOST:PORT` of the agent's API, which also serves the files of tasks")
-	sandboxes := f.sandboxes(&o.clusterConfig)
-	f.BoolVar(&o.limits, "limits", true, "limit tasks to their own cpus and mem, if this system can do it")
-	if err := f.parseSettings(args, agentUsage, help, stderr); err != nil {
-		return o, err
-	}
-	switch {
-	case f.NArg() > 0:
-		return o, fmt.Errorf("unexpected argument %q; proffer agent takes flags only", f.Arg(0))
-	case o.workDir == "":
-		return o, errors.New("name a directory with --work-dir DIR; the agent keeps its tasks' files there")
-	}
-	urls, err := masterAddresses(*master)
-	if err != nil {
-		return o, err
-	}
-	for _, u := range urls {
-		o.masters = append(o.masters, msg.Node(u.Host))
-	}
-	if o.tls, err = authorities(urls[0]); err != nil {
-		return o, err
-	}
-	if err := errors.Join(sandboxes(), access()); err != nil {
-		return o, err
-	}
-	known := o.access.Credentials
-	if *credentials != "" {
-		if known, err = mesosv1.ReadCredentials(*credentials); err != nil {
-			return o, fmt.Errorf("--master-credentials: %w", err)
+	f.StringVar(&cfg.WorkDir, "work-dir", "", "`DIR` for sandboxes, volumes and the agent's state; it is created if it is missing")
+	f.StringVar(&cfg.Resources, "resources", "", "`RESOURCES` of the agent, such as cpus:4;mem:1024. Missing ones are detected")
+	f.StringVar(&cfg.Attributes, "attributes", "", "`ATTRIBUTES` of the agent, such as rack:abc;level:10")
+	server := serverFlags(f, &cfg.Server, "127.0.0.1:5051", "`HOST:PORT` of the agent's API, which also serves the files of tasks")
+	sandboxes := sandboxFlags(f, &cfg.Worker)
+	limits := f.Bool("limits", true, "limit tasks to their own cpus and mem, if this system can do it")
+	return func(c *cli.Call) error {
+		if cfg.WorkDir == "" {
+			return errors.New("name a directory with --work-dir DIR; the agent keeps its tasks' files there")
 		}
-	}
-	if len(known) > 0 {
-		o.credential = known[0]
-	}
-	return o, nil
-}
-
-// masterAddresses reads --master: one URL or several, with commas between them.
-func masterAddresses(text string) (all []*url.URL, err error) {
-	for one := range strings.SplitSeq(text, ",") {
-		u, err := masterAddress(one)
-		if err != nil {
-			return nil, err
+		urls, secure, err := readMasters(*master, *authorities)
+		for _, u := range urls {
+			if u.Scheme != urls[0].Scheme || u.Path != "" {
+				return errors.New("--master: use the same scheme for all masters, and no path")
+			}
+			cfg.Masters = append(cfg.Masters, u.Host)
 		}
-		if all = append(all, u); u.Scheme != all[0].Scheme {
-			return nil, errors.New("--master: some URLs begin with http and some with https; use the same scheme for all masters")
+		if err := errors.Join(err, sandboxes(), server(c)); err != nil {
+			return err
 		}
-	}
-	return all, nil
-}
-
-// masterAddress reads one URL of --master.
-func masterAddress(text string) (*url.URL, error) {
-	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" ||
-		*u != (url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}) || u.Path != "" && u.Path != "/" {
-		return nil, errors.New("--master: want http://HOST:PORT or https://HOST:PORT, such as http://10.0.0.1:5050") // the text may contain a password, so the error does not show it
-	}
-	return u, nil
-}
-
-// join starts the agent.
-func (c *nodes) join(ctx context.Context, o agentOptions, log *slog.Logger) (*localAgent, error) {
-	dir, err := filepath.Abs(o.workDir)
-	if err == nil {
-		err = os.MkdirAll(dir, 0o755)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("--work-dir: %w", err)
-	}
-	shares, warnings, err := shareHost(ctx, 1, o.resources, o.attributes, dir)
-	if err != nil {
-		return nil, misuse{err}
-	}
-	for _, w := range warnings {
-		log.Warn(w)
-	}
-	if os.Geteuid() == 0 && o.authorize == nil {
-		log.Warn(asRoot)
-	}
-	listener, err := listenAgain(o.listen, dir)
-	if err != nil {
-		return nil, fmt.Errorf("--listen: %w; use port 0 to get a free port", err)
-	}
-	c.closeLast(listener.Close)
-	name, err := nodeName(dir, o.hostname())
-	if err != nil {
-		return nil, fmt.Errorf("--work-dir: %w", err)
-	}
-	if o.credential.Principal != "" { // owns the names with this prefix
-		name = o.credential.Principal + "/" + name
-	}
-	leader, follow := followMasters(o.masters, c.network, log)
-	return c.startAgent(ctx, o.clusterConfig, agentConfig{name: msg.Node(name), dir: dir, share: shares[0], lasting: true,
-		limits: func() *process.Limits { return o.openLimits(dir, log) }, observe: logAgent(log, leader)}, listener, follow)
-}
-
-// openLimits returns the limits for tasks. If this agent cannot limit tasks, it logs why and returns nil.
-func (o agentOptions) openLimits(dir string, log *slog.Logger) *process.Limits {
-	err := errors.New("--limits=false")
-	var l *process.Limits
-	if o.limits {
-		l, err = process.OpenLimits(fmt.Sprintf("%x", sha256.Sum256([]byte(dir)))[:12])
-	}
-	if err != nil {
-		log.Info("tasks are not limited to their cpus and mem", "why", err)
+		cfg.MasterTLS, cfg.NoLimits = secure, !*limits
+		known := cfg.Access.Credentials
+		if *credentials != "" {
+			if known, err = mesosv1.ReadCredentials(*credentials); err != nil {
+				return fmt.Errorf("--master-credentials: %w", err)
+			}
+		}
+		if len(known) > 0 {
+			cfg.Credential = known[0]
+		}
 		return nil
-	}
-	return l
+	}, func(c *cli.Call) error { return runAgent(c, cfg) }
 }
 
-// nodeName returns the name by which the master knows the agent of a work directory. It does not depend on the address, and exists before
-// the master assigns an id. It must be unique: if two agents register with one name, the master removes the first.
-func nodeName(dir, hostname string) (string, error) {
-	file := filepath.Join(dir, "node")
-	text, err := os.ReadFile(file)
-	if name := strings.TrimSpace(string(text)); err == nil && name != "" {
-		return name, nil
+func runAgent(c *cli.Call, cfg daemon.AgentConfig) error {
+	defer endAtUpgrade(c)()
+	passHangups()
+	var joined sync.Once
+	cfg.Notify = func(s daemon.Status) {
+		if ready(cfg.Log, s.State); s.State == daemon.Joined { // the master may be down for a long time before
+			joined.Do(func() { printStatus(c, s) })
+		}
 	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return "", err
+	d, err := daemon.StartAgent(c.AtOnce, cfg) // after the first interrupt it still finds its tasks, to end them
+	if err == nil {
+		cfg.Log.Info("started", "version", buildVersion(), "listen", cfg.Listen, "work_dir", cfg.WorkDir, "masters", cfg.Masters)
+		defer cfg.Log.Info("stopped")
+		if os.Geteuid() == 0 && cfg.Authorize == nil {
+			cfg.Log.Warn(asRoot)
+		}
 	}
-	name := hostname + "-" + strings.ToLower(rand.Text()[:10])
-	if err := os.WriteFile(file+".new", []byte(name+"\n"), 0o644); err != nil {
-		return "", err
-	}
-	return name, os.Rename(file+".new", file)
+	return serve(c, d, err)
 }

@@ -2,21 +2,40 @@ package command
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/cli"
 )
+
+// run runs a command in this process, and returns its exit status.
+func run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	return cli.Run(commands, cli.Call{Args: args, Stdin: stdin, Stdout: stdout, Stderr: stderr})
+}
+
+// runUntil runs proffer run with two contexts that stand for interrupts.
+func runUntil(ctx, atOnce context.Context, args []string, stdout, stderr io.Writer) int {
+	return cli.Run(commands, cli.Call{Args: append([]string{"run"}, args...), Stdout: stdout, Stderr: stderr, Ctx: ctx, AtOnce: atOnce})
+}
+
+type full struct{}
+
+func (full) Write([]byte) (int, error) { return 0, errors.New("no space") }
 
 // What could not be printed makes a command fail, in one line.
 func TestOutputThatCannotBeWritten(t *testing.T) {
 	for _, args := range []string{"demo --no-detect", "detect", "soak --seeds 1 --faults 0"} {
 		var told bytes.Buffer
 		args := strings.Fields(args)
-		require.Equal(t, exitFail, run(args, strings.NewReader(""), full{}, &told), args)
+		require.Equal(t, cli.ExitFail, run(args, strings.NewReader(""), full{}, &told), args)
 		require.Contains(t, told.String(), "proffer "+args[0]+": ")
 		require.Contains(t, told.String(), "no space\n")
 	}
@@ -25,32 +44,32 @@ func TestOutputThatCannotBeWritten(t *testing.T) {
 // Without a command the usage goes to stderr, when asked for to stdout; a command that is none is told in one line.
 func TestUsage(t *testing.T) {
 	var out, told bytes.Buffer
-	require.Equal(t, exitUsage, run(nil, nil, io.Discard, &told))
+	require.Equal(t, cli.ExitUsage, run(nil, nil, io.Discard, &told))
 	for _, help := range []string{"help", "-h", "--help"} {
 		out.Reset()
-		require.Equal(t, exitOK, run([]string{help}, nil, &out, io.Discard))
+		require.Equal(t, cli.ExitOK, run([]string{help}, nil, &out, io.Discard))
 		require.Equal(t, told.String(), out.String())
 	}
 	for _, c := range commands {
-		require.Contains(t, out.String(), "\n  "+c.name+" ")
+		require.Equal(t, c.Name != "executor", strings.Contains(out.String(), "\n  "+c.Name+" "), c.Name)
 	}
-	require.Equal(t, exitFail, run([]string{"help"}, nil, full{}, io.Discard))
+	require.Equal(t, cli.ExitFail, run([]string{"help"}, nil, full{}, io.Discard))
 	told.Reset()
-	require.Equal(t, exitUsage, run([]string{"offer"}, nil, io.Discard, &told))
+	require.Equal(t, cli.ExitUsage, run([]string{"offer"}, nil, io.Discard, &told))
 	require.Equal(t, "proffer: no command \"offer\"; proffer help lists the commands\n", told.String())
 	for typed, meant := range map[string]string{"dmeo": "demo", "Demo": "demo", "resource": "resources", "versoin": "version", "rn": "run", "hlep": "help"} {
 		told.Reset()
-		require.Equal(t, exitUsage, run([]string{typed}, nil, io.Discard, &told))
+		require.Equal(t, cli.ExitUsage, run([]string{typed}, nil, io.Discard, &told))
 		require.Equal(t, fmt.Sprintf("proffer: no command %q; did you mean %s?\n", typed, meant), told.String())
 	}
 }
 
 // Flags are written with two dashes everywhere; one works as well.
 func TestStyleOfFlags(t *testing.T) {
-	for _, c := range commands {
+	for _, words := range everyCommand(commands) {
 		var out bytes.Buffer
-		require.Equal(t, exitOK, run([]string{c.name, "--help"}, nil, &out, io.Discard))
-		require.NotRegexp(t, `(^|\s)-[a-z-]{2,}`, regexp.MustCompile(`--[a-z]`).ReplaceAllString(out.String(), ""), c.name)
+		require.Equal(t, cli.ExitOK, run(append(words, "--help"), nil, &out, io.Discard))
+		require.NotRegexp(t, `(^|\s)-[a-z-]{2,}`, regexp.MustCompile(`--[a-z]`).ReplaceAllString(out.String(), ""), words)
 		require.NotContains(t, out.String(), "18446744073709551615")
 	}
 	for args, want := range map[string]string{
@@ -62,7 +81,7 @@ func TestStyleOfFlags(t *testing.T) {
 	} {
 		for _, args := range []string{args, strings.Replace(args, "--", "-", 1)} {
 			var told bytes.Buffer
-			require.Equal(t, exitUsage, run(strings.Fields(args), nil, io.Discard, &told))
+			require.Equal(t, cli.ExitUsage, run(strings.Fields(args), nil, io.Discard, &told))
 			require.Contains(t, told.String(), want)
 		}
 	}
@@ -70,25 +89,38 @@ func TestStyleOfFlags(t *testing.T) {
 
 func TestVersion(t *testing.T) {
 	var out bytes.Buffer
-	require.Equal(t, exitOK, run([]string{"version"}, nil, &out, io.Discard))
+	require.Equal(t, cli.ExitOK, run([]string{"version"}, nil, &out, io.Discard))
 	require.Regexp(t, `^proffer \S+ go\S+ \w+/\w+\n$`, out.String())
-	require.Equal(t, exitUsage, run([]string{"version", "x"}, nil, io.Discard, io.Discard))
+	require.Equal(t, cli.ExitUsage, run([]string{"version", "x"}, nil, io.Discard, io.Discard))
+}
+
+// everyCommand returns the words of all commands and sub-commands that have flags.
+func everyCommand(of []cli.Command, before ...string) (all [][]string) {
+	for _, c := range of {
+		words := append(slices.Clone(before), c.Name)
+		if c.Commands == nil {
+			all = append(all, words)
+		}
+		all = append(all, everyCommand(c.Commands, words...)...)
+	}
+	return all
 }
 
 // Every command tells of itself on stdout when asked, in both ways, and of a flag that it does not have in one line.
 func TestHelpOfCommands(t *testing.T) {
-	for _, c := range commands {
+	for _, words := range everyCommand(commands) {
+		name := strings.Join(words, " ")
 		var asked, helped, told bytes.Buffer
-		require.Equal(t, exitOK, run([]string{c.name, "-h"}, nil, &asked, &told))
-		require.Equal(t, exitOK, run([]string{"help", c.name}, nil, &helped, &told))
+		require.Equal(t, cli.ExitOK, run(append(words, "-h"), nil, &asked, &told))
+		require.Equal(t, cli.ExitOK, run(append([]string{"help"}, words...), nil, &helped, &told))
 		require.Equal(t, asked.String(), helped.String())
-		require.True(t, strings.HasPrefix(asked.String(), "usage: proffer "+c.name), asked.String())
-		require.Empty(t, told.String(), c.name)
+		require.True(t, strings.HasPrefix(asked.String(), "usage: proffer "+name), asked.String())
+		require.Empty(t, told.String(), name)
 
 		asked.Reset()
-		require.Equal(t, exitUsage, run([]string{c.name, "--melt"}, nil, &asked, &told))
-		require.Empty(t, asked.String(), c.name)
-		require.Regexp(t, "^proffer "+c.name+": flag provided but not defined: --melt(; did you mean --mem\\?)?\n$", told.String())
+		require.Equal(t, cli.ExitUsage, run(append(words, "--melt"), nil, &asked, &told))
+		require.Empty(t, asked.String(), name)
+		require.Regexp(t, "^proffer "+name+": flag provided but not defined: --melt(; did you mean --mem\\?)?\n$", told.String())
 	}
-	require.Equal(t, exitUsage, run([]string{"help", "melt"}, nil, io.Discard, io.Discard))
+	require.Equal(t, cli.ExitUsage, run([]string{"help", "melt"}, nil, io.Discard, io.Discard))
 }

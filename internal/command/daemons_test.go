@@ -20,6 +20,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry/filestore"
 	"github.com/proffer-go/proffer/transport/mesosv1"
@@ -231,20 +232,20 @@ func TestDaemonsRefuse(t *testing.T) {
 		"master --registry " + dir + " --listen 0.0.0.0:0":                    "add --credentials FILE",
 		"master --registry etcd://127.0.0.1:1/proffer":                        "this proffer is built without etcd. In the source of Proffer, run: cd offer/registry/etcdstore",
 		"master --registry disk://127.0.0.1:1/proffer":                        "unknown kind of registry disk://; want a directory",
-		"master --registry " + dir + " --advertise :1":                        `--advertise ":1": want HOST:PORT`,
+		"master --registry " + dir + " --advertise :1":                        `--advertise: want HOST:PORT`,
 		"agent --work-dir " + dir + " --master http://a:1,https://b:1":        "use the same scheme for all masters",
 		"master --registry " + dir + " --offer-rules fair":                    `--offer-rules "fair": want v1 or mesos`,
 		"agent --master http://127.0.0.1:1 --work-dir x --keep-sandboxes 7d":  "want minutes or hours",
 		"agent --master http://127.0.0.1:1 --work-dir x --keep-sandboxes 0":   "at least 1m",
 		"agent --master http://127.0.0.1:1":                                   "name a directory with --work-dir DIR",
 		"agent --work-dir " + dir:                                             "--master: want http://HOST:PORT",
-		"agent --work-dir " + dir + " --master 127.0.0.1:5050":                "--master: want http://HOST:PORT",
+		"agent --work-dir " + dir + " --master ftp://127.0.0.1:5050":          "--master: want http://HOST:PORT",
 		"agent --work-dir " + dir + " --master http://a:b@127.0.0.1:5050":     "--master: want http://HOST:PORT",
 		"agent --work-dir " + dir + " --master http://127.0.0.1:1 more":       `unexpected argument "more"`,
 		"agent --master http://h:1 --work-dir x --master-credentials /no/one": "--master-credentials: ",
 	} {
 		var told bytes.Buffer
-		require.Equal(t, exitUsage, run(strings.Fields(args), nil, io.Discard, &told), args)
+		require.Equal(t, cli.ExitUsage, run(strings.Fields(args), nil, io.Discard, &told), args)
 		require.Contains(t, told.String(), want)
 		require.Equal(t, 1, strings.Count(told.String(), "\n"), told.String())
 	}

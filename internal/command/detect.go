@@ -1,26 +1,18 @@
 package command
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"strconv"
 	"strings"
 
 	"github.com/proffer-go/proffer/detect"
+	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
-
-// runDetect prints the resources that an agent on this host would have: proffer detect [flags]. See detectUsage.
-// It returns exitOK even if it could not detect some resources; it prints these. It returns exitFail if the host does not have the
-// resources that the flags ask for, and exitUsage for invalid flags.
-func runDetect(args []string, stdout, stderr io.Writer) int {
-	return detectWith(detect.System(), args, stdout, stderr)
-}
 
 const detectUsage = `usage: proffer detect [flags]
 
@@ -29,41 +21,27 @@ detection of one fails, the output says why.
 
 `
 
-// detectWith is runDetect with another prober, for tests.
-func detectWith(p detect.Prober, args []string, stdout, stderr io.Writer) int {
-	opts, asJSON, err := detectFlags(args, stdout)
-	if errors.Is(err, flag.ErrHelp) {
-		return exitOK
-	}
-	if err != nil {
-		return tell(stderr, exitUsage, err)
-	}
-	opts.Prober = p
-	res, err := detect.Host(context.Background(), opts)
+var detectCommand = cli.Command{Name: "detect", Summary: "print this host's resources and attributes", Usage: detectUsage,
+	Flags: func(f *cli.Flags) (check, run cli.Action) { return detectFlags(f, detect.Options{}) }}
+
+// printDetected succeeds even if it could not detect some resources; it prints these. It fails if the host lacks what the flags ask for.
+func printDetected(c *cli.Call, opts detect.Options, asJSON bool) error {
+	res, err := detect.Host(c.Ctx, opts)
 	switch {
 	case errors.Is(err, detect.ErrProbe), errors.Is(err, detect.ErrTooManyGPUs):
-		return tell(stderr, exitFail, err)
+		return withoutPackage(err)
 	case err != nil:
-		return tell(stderr, exitUsage, err)
+		return cli.Exit(cli.ExitUsage, withoutPackage(err))
 	case asJSON:
-		err = printJSON(stdout, res)
-	default:
-		err = printPlain(stdout, stderr, res)
+		return printJSON(c.Stdout, res)
 	}
-	if err != nil {
-		return tell(stderr, exitFail, err)
-	}
-	return exitOK
+	return printPlain(c.Stdout, c.Stderr, res)
 }
 
-// tell prints err in one line and returns status.
-func tell(stderr io.Writer, status int, err error) int {
-	return failed(stderr, "detect", status, errors.New(strings.TrimPrefix(err.Error(), "detect: ")))
-}
+// withoutPackage removes the name of package detect from an error, because the user has not typed it.
+func withoutPackage(err error) error { return errors.New(strings.TrimPrefix(err.Error(), "detect: ")) }
 
-func detectFlags(args []string, help io.Writer) (detect.Options, bool, error) {
-	var opts detect.Options
-	f := newFlags("detect")
+func detectFlags(f *cli.Flags, opts detect.Options) (check, run cli.Action) {
 	asJSON := f.Bool("json", false, "print one JSON object")
 	f.StringVar(&opts.Resources, "resources", "", "resources to set instead of detecting them: text such as cpus:4;mem:1024, JSON, or file:///path of a file with either")
 	f.StringVar(&opts.Attributes, "attributes", "", "attributes to set: name:value;..., or file:///path of a file with them")
@@ -72,18 +50,12 @@ func detectFlags(args []string, help io.Writer) (detect.Options, bool, error) {
 	f.BoolVar(&opts.GPUs.Enabled, "gpus", false, "detect GPUs, or check those in --resources")
 	devices := f.String("gpu-devices", "", "indices of the GPUs to offer, if --resources has gpus: 0,1,...")
 	f.BoolVar(&opts.ClampToCgroup, "cgroup", false, "reduce detected cpus and mem to the limits of this process's control groups")
-	if err := f.parse(args, detectUsage, help); err != nil {
-		return opts, false, err
-	}
-	if f.NArg() > 0 {
-		return opts, false, fmt.Errorf("unexpected argument %q; proffer detect takes flags only, see --help", f.Arg(0))
-	}
-	var err error
-	if opts.DefaultRole, err = typedRole("default-role", *defaultRole); err != nil {
-		return opts, false, err
-	}
-	opts.GPUs.Devices, err = deviceList(*devices)
-	return opts, *asJSON, err
+	return func(*cli.Call) (err error) {
+		if opts.DefaultRole, err = typedRole("default-role", *defaultRole); err == nil {
+			opts.GPUs.Devices, err = deviceList(*devices)
+		}
+		return err
+	}, func(c *cli.Call) error { return printDetected(c, opts, *asJSON) }
 }
 
 // deviceList reads indices separated by commas.

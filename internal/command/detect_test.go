@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -13,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/detect"
+	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -26,6 +28,13 @@ var smallHost = detect.Fixed{
 	},
 }
 
+// detectWith runs proffer detect with another prober.
+func detectWith(p detect.Prober, args []string, stdout, stderr io.Writer) int {
+	c := detectCommand
+	c.Flags = func(f *cli.Flags) (check, run cli.Action) { return detectFlags(f, detect.Options{Prober: p}) }
+	return cli.Run([]cli.Command{c}, cli.Call{Args: append([]string{"detect"}, args...), Stdout: stdout, Stderr: stderr})
+}
+
 func detectOn(p detect.Prober, args ...string) (status int, stdout, stderr string) {
 	var out, told bytes.Buffer
 	status = detectWith(p, args, &out, &told)
@@ -35,7 +44,7 @@ func detectOn(p detect.Prober, args ...string) (status int, stdout, stderr strin
 // docs/resources.md §6: what is printed for people, with the failed probe on stderr.
 func TestDetectPlain(t *testing.T) {
 	status, out, told := detectOn(smallHost, "--resources", "cpus(eng):8;ports:[]", "--attributes", "rack:b7")
-	require.Equal(t, exitOK, status)
+	require.Equal(t, cli.ExitOK, status)
 	require.Equal(t, `resources
   cpus(reservations: [(STATIC,eng)]):8
   disk:506880
@@ -52,7 +61,7 @@ func TestDetectTellsOfConstants(t *testing.T) {
 	p := smallHost
 	p.Known, p.Broken = nil, map[string]error{detect.ProbeDisk: errors.New("no such directory")}
 	status, out, told := detectOn(p)
-	require.Equal(t, exitOK, status)
+	require.Equal(t, cli.ExitOK, status)
 	require.Contains(t, out, "  disk:10240\n")
 	require.Equal(t, "proffer detect: probe disk failed: no such directory; disk:10240 is stated instead\n", told)
 }
@@ -71,7 +80,7 @@ func TestDetectFlags(t *testing.T) {
 		{[]string{"-resources=cpus:2.5"}, "  cpus:2.5\n"},
 	} {
 		status, out, _ := detectOn(smallHost, c.args...)
-		require.Equal(t, exitOK, status, "%q", c.args)
+		require.Equal(t, cli.ExitOK, status, "%q", c.args)
 		require.Contains(t, out, c.want, "%q", c.args)
 	}
 }
@@ -81,7 +90,7 @@ func TestDetectFile(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "resources")
 	require.NoError(t, os.WriteFile(name, []byte("cpus:3\n"), 0o600))
 	status, out, _ := detectOn(smallHost, "--resources", "file:///"+strings.TrimPrefix(filepath.ToSlash(name), "/"))
-	require.Equal(t, exitOK, status)
+	require.Equal(t, cli.ExitOK, status)
 	require.Contains(t, out, "  cpus:3\n")
 }
 
@@ -90,7 +99,7 @@ func TestDetectJSON(t *testing.T) {
 	p := smallHost
 	p.Broken = map[string]error{detect.ProbeMem: errors.New("sysinfo")}
 	status, out, told := detectOn(p, "--json", "--resources", "cpus(eng):8", "--attributes", "rack:b7")
-	require.Equal(t, exitOK, status)
+	require.Equal(t, cli.ExitOK, status)
 	require.Empty(t, told, "failures are in the JSON")
 	var got struct {
 		Resources  json.RawMessage
@@ -108,7 +117,7 @@ func TestDetectJSON(t *testing.T) {
 	require.Equal(t, []failedOutput{{"mem", "sysinfo", &used}, {"kernel", "no release", nil}}, got.Failed)
 
 	status, out, _ = detectOn(detect.Fixed{}, "--json", "--resources", "cpus:0;mem:0;disk:0;ports:[]")
-	require.Equal(t, exitOK, status)
+	require.Equal(t, cli.ExitOK, status)
 	for _, empty := range []string{`"resources": []`, `"measured": []`, `"failed": []`} {
 		require.Contains(t, out, empty)
 	}
@@ -137,7 +146,7 @@ func TestDetectUsageErrors(t *testing.T) {
 		{[]string{"--gpus", "--resources", "gpus:1"}, "gpus:1"},
 	} {
 		status, out, told := detectOn(smallHost, c.args...)
-		require.Equal(t, exitUsage, status, "%q", c.args)
+		require.Equal(t, cli.ExitUsage, status, "%q", c.args)
 		require.Empty(t, out)
 		require.Equal(t, 1, strings.Count(told, "\n"), "%q", told)
 		require.True(t, strings.HasPrefix(told, "proffer detect: "), told)
@@ -157,12 +166,12 @@ func TestDetectHostErrors(t *testing.T) {
 		{smallHost, []string{"--gpus", "--resources", "gpus:3", "--gpu-devices", "0,1,2"}},
 	} {
 		status, out, told := detectOn(c.host, c.args...)
-		require.Equal(t, exitFail, status, told)
+		require.Equal(t, cli.ExitFail, status, told)
 		require.Empty(t, out)
 		require.Contains(t, told, "gpus")
 	}
-	require.Equal(t, exitFail, detectWith(smallHost, nil, brokenWriter{}, &bytes.Buffer{}))
-	require.Equal(t, exitFail, detectWith(smallHost, []string{"--json"}, brokenWriter{}, &bytes.Buffer{}))
+	require.Equal(t, cli.ExitFail, detectWith(smallHost, nil, brokenWriter{}, &bytes.Buffer{}))
+	require.Equal(t, cli.ExitFail, detectWith(smallHost, []string{"--json"}, brokenWriter{}, &bytes.Buffer{}))
 }
 
 type brokenWriter struct{}
@@ -172,7 +181,7 @@ func (brokenWriter) Write([]byte) (int, error) { return 0, errors.New("closed") 
 // docs/resources.md §6: -h lists the flags on stdout.
 func TestDetectHelp(t *testing.T) {
 	status, out, told := detectOn(smallHost, "-h")
-	require.Equal(t, exitOK, status)
+	require.Equal(t, cli.ExitOK, status)
 	require.Empty(t, told)
 	for _, name := range []string{"usage: proffer detect", "  --json\n", "  --resources ", "  --attributes ", "  --work-dir ", "  --default-role ", "  --gpus\n", "  --cgroup\n"} {
 		require.Contains(t, out, name)
@@ -182,7 +191,7 @@ func TestDetectHelp(t *testing.T) {
 // docs/resources.md §6: the command as it is run, on this host.
 func TestDetectThisHost(t *testing.T) {
 	var out, told bytes.Buffer
-	require.Equal(t, exitOK, runDetect([]string{"--work-dir", t.TempDir()}, &out, &told))
+	require.Equal(t, cli.ExitOK, run([]string{"detect", "--work-dir", t.TempDir()}, nil, &out, &told))
 	require.Contains(t, out.String(), "  ports:[31000-32000]\n")
 	require.Contains(t, out.String(), "  arch="+runtime.GOARCH+"\n")
 }

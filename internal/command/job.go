@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/transport/mesosv1"
@@ -70,7 +71,7 @@ func (j *job) run(ctx, atOnce context.Context, lost <-chan error) (status int, e
 		select {
 		case e := <-j.events:
 			if e.err != nil {
-				return exitFail, e.err
+				return cli.ExitFail, e.err
 			}
 			if end := j.hear(all, e); end != nil {
 				return j.end(*end)
@@ -85,13 +86,13 @@ func (j *job) run(ctx, atOnce context.Context, lost <-chan error) (status int, e
 			return j.end(j.summary)
 		case <-interrupted:
 			if interrupted = nil; j.task == "" {
-				return exitInterrupted, nil
+				return cli.ExitInterrupted, nil
 			}
 			j.kill(all)
 		case err := <-lost:
-			return exitFail, err
+			return cli.ExitFail, err
 		case <-atOnce.Done():
-			return exitInterrupted, nil
+			return cli.ExitInterrupted, nil
 		}
 	}
 }
@@ -307,9 +308,9 @@ func commandStatus(s msg.TaskStatus) int {
 	}
 	switch s.State {
 	case msg.TaskFinished:
-		return exitOK
+		return cli.ExitOK
 	case msg.TaskKilled: // before the command was started
-		return exitInterrupted
+		return cli.ExitInterrupted
 	}
-	return exitFail
+	return cli.ExitFail
 }

@@ -31,8 +31,8 @@ var (
 	killsSeed = flag.Uint64("kills.seed", 1, "seed of TestKills")
 )
 
-// daemon is a process that is started again whenever it ends.
-type daemon struct {
+// victim is a process that is started again whenever it ends.
+type victim struct {
 	args []string
 	env  string
 	now  *exec.Cmd
@@ -40,7 +40,7 @@ type daemon struct {
 	log  string        // file
 }
 
-func (d *daemon) start(t *testing.T) {
+func (d *victim) start(t *testing.T) {
 	t.Helper()
 	log, err := os.OpenFile(d.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	require.NoError(t, err)
@@ -56,7 +56,7 @@ func (d *daemon) start(t *testing.T) {
 	d.now, d.over = c, over
 }
 
-func (d *daemon) end(t *testing.T, s syscall.Signal) {
+func (d *victim) end(t *testing.T, s syscall.Signal) {
 	t.Helper()
 	_ = d.now.Process.Signal(s)
 	select {
@@ -67,7 +67,7 @@ func (d *daemon) end(t *testing.T, s syscall.Signal) {
 }
 
 // keep starts the daemon again if it has ended.
-func (d *daemon) keep(t *testing.T) {
+func (d *victim) keep(t *testing.T) {
 	t.Helper()
 	select {
 	case <-d.over:
@@ -136,10 +136,10 @@ func TestKills(t *testing.T) {
 	require.NoError(t, err)
 	work, at := filepath.Join(dir, "agent"), freePort(t, ports)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "master"), []byte("http://"+at), 0o600))
-	master := &daemon{args: []string{"master", "--registry", filepath.Join(dir, "registry"), "--listen", at}, env: asProffer + "=1", log: filepath.Join(dir, "master.log")}
-	agent := &daemon{args: []string{"agent", "--master", "http://" + at, "--work-dir", work, "--listen", freePort(t, ports),
+	master := &victim{args: []string{"master", "--registry", filepath.Join(dir, "registry"), "--listen", at}, env: asProffer + "=1", log: filepath.Join(dir, "master.log")}
+	agent := &victim{args: []string{"agent", "--master", "http://" + at, "--work-dir", work, "--listen", freePort(t, ports),
 		"--resources", "cpus:8;mem:4096;disk:1000", "--keep-sandboxes", "1m"}, env: asProffer + "=1", log: filepath.Join(dir, "agent.log")}
-	scheduler := &daemon{env: asScheduler + "=" + dir, log: filepath.Join(dir, "scheduler.log")}
+	scheduler := &victim{env: asScheduler + "=" + dir, log: filepath.Join(dir, "scheduler.log")}
 	t.Cleanup(func() { // if the test failed: tasks outlive their agent
 		for pid, sandbox := range inSandboxes(work) {
 			if p, err := os.FindProcess(pid); err == nil && inSandboxes(work)[pid] == sandbox {
@@ -147,7 +147,7 @@ func TestKills(t *testing.T) {
 			}
 		}
 	})
-	daemons := []*daemon{master, agent, scheduler}
+	daemons := []*victim{master, agent, scheduler}
 	for _, d := range daemons {
 		d.start(t)
 	}

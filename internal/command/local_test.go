@@ -24,6 +24,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -54,7 +55,7 @@ func TestMain(m *testing.M) {
 // forgetSettings removes the variables that set flags of commands, and those of scripts that run tests.
 func forgetSettings() {
 	for _, entry := range os.Environ() {
-		if name, _, _ := strings.Cut(entry, "="); strings.HasPrefix(name, settingsBy) && name != "PROFFER_TESTS" {
+		if name, _, _ := strings.Cut(entry, "="); strings.HasPrefix(name, "PROFFER_") && name != "PROFFER_TESTS" {
 			os.Unsetenv(name)
 		}
 	}
@@ -489,8 +490,9 @@ func TestLocalRefusesRules(t *testing.T) {
 		`"run_task" is not a kind of request`: {"--acls", acls, "--credentials", credentials},
 		"no such file":                        {"--acls", acls + "x", "--credentials", credentials},
 	} {
-		_, err := localFlags(args, io.Discard, io.Discard)
-		require.ErrorContains(t, err, want)
+		var told bytes.Buffer
+		require.Equal(t, cli.ExitUsage, run(append([]string{"local"}, args...), nil, io.Discard, &told))
+		require.Contains(t, told.String(), want)
 	}
 }
 
@@ -530,7 +532,7 @@ func TestLocalComesBack(t *testing.T) {
 	for l.offer(t).Agent != o.Agent { // it has the reservation when it is offered again
 	}
 	var out, told bytes.Buffer
-	require.Equal(t, exitFail, run([]string{"local", "--listen", "127.0.0.1:0", "--work-dir", dir}, nil, &out, &told))
+	require.Equal(t, cli.ExitFail, run([]string{"local", "--listen", "127.0.0.1:0", "--work-dir", dir}, nil, &out, &told))
 	require.Regexp(t, `^proffer local: --work-dir: .*open elsewhere.*\n$`, told.String())
 	s.end(t, syscall.SIGINT)
 
@@ -557,17 +559,20 @@ func TestLocalRefuses(t *testing.T) {
 		status int
 		text   string
 	}{
-		"--listen " + taken.Addr().String():           {exitFail, "address already in use"},
-		"--listen 5050":                               {exitUsage, "want HOST:PORT"},
-		"--listen 127.0.0.1:x":                        {exitUsage, "want HOST:PORT"},
-		"--agents 0":                                  {exitUsage, "--agents 0: want 1 to 1000"},
-		"--max-output -1":                             {exitUsage, "--max-output -1: want a number of MiB"},
-		"--resources cpus --listen 127.0.0.1:0":       {exitUsage, "--resources: "},
-		"--credentials /no/such/file":                 {exitUsage, "no such file"},
-		"--credentials " + bad:                        {exitUsage, "the JSON is invalid at byte"},
-		"--work-dir " + bad + " --listen 127.0.0.1:0": {exitFail, "not a directory"},
-		"more": {exitUsage, `unexpected argument "more"`},
-		"--agents 3 --listen 127.0.0.1:0 --resources ports:[1-2]": {exitUsage, "too little for 3 agents"},
+		"--listen " + taken.Addr().String():           {cli.ExitFail, "address already in use"},
+		"--listen 5050":                               {cli.ExitUsage, "want HOST:PORT"},
+		"--listen 127.0.0.1:x":                        {cli.ExitUsage, "want HOST:PORT"},
+		"--agents 1001":                               {cli.ExitUsage, "--agents: want 1 to 1000"},
+		"--listen=":                                   {cli.ExitUsage, "want HOST:PORT"},
+		"--listen :0":                                 {cli.ExitUsage, "add --credentials FILE, or --insecure"},
+		"--agents 0":                                  {cli.ExitUsage, "--agents 0: want 1 to 1000"},
+		"--max-output -1":                             {cli.ExitUsage, "--max-output -1: want a number of MiB"},
+		"--resources cpus --listen 127.0.0.1:0":       {cli.ExitUsage, "--resources: "},
+		"--credentials /no/such/file":                 {cli.ExitUsage, "no such file"},
+		"--credentials " + bad:                        {cli.ExitUsage, "the JSON is invalid at byte"},
+		"--work-dir " + bad + " --listen 127.0.0.1:0": {cli.ExitFail, "not a directory"},
+		"more": {cli.ExitUsage, `unexpected argument "more"`},
+		"--agents 3 --listen 127.0.0.1:0 --resources ports:[1-2]": {cli.ExitUsage, "too little for 3 agents"},
 	} {
 		var out, told bytes.Buffer
 		require.Equal(t, want.status, run(append([]string{"local"}, strings.Fields(args)...), nil, &out, &told), "%s: %s", args, told.String())

@@ -1,22 +1,13 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
-	"io"
 	"log/slog"
-	"net"
-	"net/http"
-	"time"
 
-	"github.com/proffer-go/proffer/offer/msg"
-	"github.com/proffer-go/proffer/offer/registry/filestore"
-	"github.com/proffer-go/proffer/transport/host"
-	"github.com/proffer-go/proffer/transport/httplink"
-	"github.com/proffer-go/proffer/transport/mesosv1"
+	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/transport/daemon"
 )
 
 const masterUsage = `usage: proffer master --registry REGISTRY [flags]
@@ -37,203 +28,42 @@ An interrupt or SIGTERM ends the master. Tasks go on, and agents join the next m
 
 `
 
-// runMaster serves a master until it is told to end: proffer master [flags]. See masterUsage.
-func runMaster(args []string, _ io.Reader, stdout, stderr io.Writer) int {
-	first, second, stop := twoInterrupts()
-	defer stop()
-	defer keepBrokenPipes()()
-	o, err := masterFlags(args, stdout, stderr)
-	if errors.Is(err, flag.ErrHelp) {
-		return exitOK
-	}
-	if err != nil {
-		return failed(stderr, "master", exitUsage, err)
-	}
-	passHangups()
-	log := o.log
-	log.Info("started", "version", buildVersion(), "listen", o.listen)
-	led := false
-	if o.open == nil {
-		led, err = o.serve(first, second, stdout, log)
-	} else {
-		led, err = o.serveShared(first, second, stdout, log)
-	}
-	switch {
-	case !led:
-		return startFailed(first, stderr, "master", exitOK, err)
-	case err != nil:
-		return failed(stderr, "master", exitFail, err)
-	}
-	log.Info("stopped")
-	return exitOK
-}
+var masterCommand = cli.Command{Name: "master", Summary: "run the master of a cluster of several machines", Usage: masterUsage, Settings: true, Interrupts: 2, Flags: masterFlags}
 
-// masterOptions are the flags of proffer master.
-type masterOptions struct {
-	clusterConfig
-	registry  string
-	advertise string                                                              // host:port; "": that of the listener
-	open      func(ctx context.Context, log *slog.Logger) (SharedRegistry, error) // nil: registry is a directory
-	shared    SharedRegistry                                                      // what open returned
-}
-
-func masterFlags(args []string, help, stderr io.Writer) (o masterOptions, err error) {
-	o.log = newLog(stderr)
-	f := newFlags("master")
-	f.StringVar(&o.registry, "registry", "", "`REGISTRY` for the state of the masters: a directory, which is created if it is missing"+registryForms())
-	f.StringVar(&o.advertise, "advertise", "", "`HOST:PORT` at which agents, frameworks and other masters reach this master (default: the address of --listen)")
-	access := f.access(&o.clusterConfig, "127.0.0.1:5050", "`HOST:PORT` for agents, frameworks and operators")
-	offerRules := f.offerRules(&o.clusterConfig, "v1")
-	open := f.registries()
-	if err := f.parseSettings(args, masterUsage, help, stderr); err != nil {
-		return o, err
-	}
-	switch {
-	case f.NArg() > 0:
-		return o, fmt.Errorf("unexpected argument %q; proffer master takes flags only", f.Arg(0))
-	case o.registry == "":
-		return o, errors.New("name a directory with --registry DIR; the master remembers its agents there")
-	}
-	if host, port, err := net.SplitHostPort(o.advertise); o.advertise != "" && (err != nil || host == "" || port == "") {
-		return o, fmt.Errorf("--advertise %q: want HOST:PORT, such as 10.0.0.1:5050", o.advertise)
-	}
-	if err := errors.Join(offerRules(), access()); err != nil {
-		return o, err
-	}
-	o.open, err = open(o.registry, o.access.Insecure)
-	return o, err
-}
-
-// serve serves one master until it is told to end, or resigns. led is false if it never led.
-func (o *masterOptions) serve(ctx, atOnce context.Context, stdout io.Writer, log *slog.Logger) (led bool, err error) {
-	c := newNodes(1, httplink.Config{})
-	err = o.start(ctx, c, log)
-	if err == nil {
-		err = c.awaitLead(ctx)
-	}
-	if err != nil {
-		return false, errors.Join(err, c.stop(atOnce))
-	}
-	if o.shared == nil { // no shared registry announces the leader
-		c.leader.Set(msg.Node(c.address))
-	}
-	log.Info("leading", "master", c.URL)
-	ready(log, "leading")
-	fmt.Fprintf(stdout, "master %s\n", c.URL)
-	return true, c.serveUntil(ctx, atOnce)
-}
-
-// start opens the registry, waits for it if necessary, and starts the master.
-func (o *masterOptions) start(ctx context.Context, c *nodes, log *slog.Logger) error {
-	remembers := []host.Option{host.Observe(logMaster(log))}
-	if o.shared == nil {
-		store, err := openRegistry(ctx, o.registry, log)
-		if err != nil {
-			return fmt.Errorf("--registry: %w", err)
-		}
-		c.closeLast(store.Close)
-		remembers = append(remembers, host.WithStore(store))
-	}
-	listener, err := net.ListenTCP("tcp", o.listen)
-	if err != nil {
-		return fmt.Errorf("--listen: %w; use port 0 to get a free port", err)
-	}
-	c.closeLast(listener.Close)
-	at := listener.Addr().(*net.TCPAddr)
-	c.address = cmp.Or(o.advertise, o.address(listener))
-	self := msg.Node(c.address)
-	if o.shared != nil {
-		o.listen = at // the next master of this process has the same address
-		remembers = append(remembers, host.WithStore(o.shared), host.WithContender(o.shared))
-		if err := c.follow(ctx, o.shared, self, log); err != nil {
-			return err
-		}
-	}
-	return c.startMaster(ctx, o.clusterConfig, listener, self, remembers...)
-}
-
-// awaitLead waits until the master has read its registry and leads. If the master cannot, it ends by itself.
-func (c *nodes) awaitLead(ctx context.Context) error {
-	look := time.NewTicker(10 * time.Millisecond)
-	defer look.Stop()
-	for !c.master.Leading() {
-		select {
-		case err := <-c.ended:
-			return err
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-look.C:
-		}
-	}
-	close(c.leads)
-	return nil
-}
-
-// registryRetry is how long a standby waits before it tries to open the registry again.
-const registryRetry = time.Second
-
-// openRegistry waits while another master has the registry.
-func openRegistry(ctx context.Context, dir string, log *slog.Logger) (*filestore.Store, error) {
-	for waited := false; ; waited = true {
-		store, err := filestore.Open(dir)
-		if !errors.Is(err, filestore.ErrLocked) {
-			return store, err
-		}
-		if !waited {
-			log.Info("standby: another master uses the registry; this one takes over when that one ends", "registry", dir)
-			ready(log, "standby")
-		}
-		select {
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		case <-time.After(registryRetry):
-		}
-	}
-}
-
-// dialPatience is how long an agent that dials waits until the master has read its registry.
-const dialPatience = 5 * time.Second
-
-// withLinks adds links to the master and the name of the leader to the master's HTTP API. Every link goes to the master, so agents may
-// dial it by any address of this machine.
-func (c *nodes) withLinks(api http.Handler, self msg.Node, authenticated bool) http.Handler {
-	var principal func(*http.Request) string
-	if authenticated {
-		principal = func(r *http.Request) string { return mesosv1.Principal(r.Context()) }
-	}
-	accept := c.network.Handler(principal)
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case httplink.LeaderPath:
-			c.leader.ServeHTTP(w, r)
-		case httplink.Path:
-			if err := c.awaitTurn(r.Context()); err != nil {
-				http.Error(w, err.Error(), http.StatusServiceUnavailable)
-				return
+func masterFlags(f *cli.Flags) (check, run cli.Action) {
+	var cfg daemon.MasterConfig
+	f.StringVar(&cfg.RegistryDir, "registry", "", "`REGISTRY` for the state of the masters: a directory, which is created if it is missing"+registryForms())
+	f.StringVar(&cfg.Advertise, "advertise", "", "`HOST:PORT` at which agents, frameworks and other masters reach this master (default: the address of --listen)")
+	server := serverFlags(f, &cfg.Server, "127.0.0.1:5050", "`HOST:PORT` for agents, frameworks and operators")
+	rules := rulesFlag(f, &cfg.Allocator, "v1")
+	choose := registryFlags(f)
+	var open func(context.Context, bool, *slog.Logger) (SharedRegistry, error)
+	return func(c *cli.Call) (err error) {
+			if cfg.RegistryDir == "" {
+				return errors.New("name a directory with --registry DIR; the master remembers its agents there")
 			}
-			r = r.Clone(r.Context())
-			query := r.URL.Query()
-			query.Set("to", string(self))
-			r.URL.RawQuery = query.Encode()
-			accept.ServeHTTP(w, r)
-		default:
-			api.ServeHTTP(w, r)
+			open, err = choose(cfg.RegistryDir)
+			return errors.Join(rules(), server(c), err)
+		}, func(c *cli.Call) (err error) {
+			passHangups()
+			cfg.Log.Info("started", "version", buildVersion(), "listen", cfg.Listen)
+			if open != nil {
+				shared, failed := open(c.Ctx, cfg.Access.Insecure, cfg.Log)
+				if failed != nil {
+					return serve(c, nil, fmt.Errorf("--registry: %w", failed))
+				}
+				defer func() { err = errors.Join(err, shared.Close()) }()
+				cfg.Registry, cfg.RegistryDir = shared, ""
+			}
+			cfg.Notify = func(s daemon.Status) {
+				if ready(cfg.Log, s.State); s.State == daemon.Leading {
+					printStatus(c, s)
+				}
+			}
+			d, err := daemon.StartMaster(c.Ctx, cfg)
+			if err = serve(c, d, err); err == nil {
+				cfg.Log.Info("stopped")
+			}
+			return err
 		}
-	})
-}
-
-// awaitTurn makes agents that dial wait while this master reads its registry. It refuses them if another master leads: a standby would
-// never answer.
-func (c *nodes) awaitTurn(ctx context.Context) error {
-	if leader := string(c.leader.Node()); leader != "" && leader != c.address {
-		return fmt.Errorf("this master is a standby, and %s leads; name all masters: --master URL,URL", leader)
-	}
-	select {
-	case <-c.leads:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(dialPatience):
-		return errors.New("this master does not lead, and does not know the leader; try again soon")
-	}
 }

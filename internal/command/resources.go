@@ -6,12 +6,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"strings"
 
 	"github.com/proffer-go/proffer/detect"
+	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/internal/usertext"
 	"github.com/proffer-go/proffer/resource"
 )
@@ -39,38 +39,26 @@ on each line. The exit status is 0 for invalid texts, too; look at "ok" in the o
 
 `
 
-// runResources checks texts and prints one JSON object for each. It returns exitOK for invalid texts, too, because the objects report
-// them. It returns exitFail if a line cannot be read or written.
-func runResources(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	flags := newFlags("resources")
-	attributes := flags.Bool("attributes", false, "the lines are attributes, such as rack:abc;level:10")
-	asJSON := flags.Bool("json", false, "the lines are JSON arrays of Resource messages, in any of the wire forms")
-	texts, err := flags.parseAll(args, resourcesUsage, stdout)
-	if errors.Is(err, flag.ErrHelp) {
-		return exitOK
-	} else if err != nil {
-		return failed(stderr, "resources", exitUsage, err)
+var resourcesCommand = cli.Command{Name: "resources", Summary: "check texts of resources or attributes", Usage: resourcesUsage, Args: cli.ArgsAnywhere, Flags: resourcesFlags}
+
+func resourcesFlags(f *cli.Flags) (_, run cli.Action) {
+	attributes := f.Bool("attributes", false, "the lines are attributes, such as rack:abc;level:10")
+	asJSON := f.Bool("json", false, "the lines are JSON arrays of Resource messages, in any of the wire forms")
+	return nil, func(c *cli.Call) error {
+		check := checkText
+		switch {
+		case *attributes && *asJSON:
+			return cli.Exit(cli.ExitUsage, errors.New("--attributes and --json exclude each other"))
+		case *attributes:
+			check = checkAttributes
+		case *asJSON:
+			check = checkJSON
+		}
+		if len(c.Args) > 0 {
+			return eachText(c.Args, c.Stdout, check)
+		}
+		return eachLine(c.Stdin, c.Stdout, check)
 	}
-	check := checkText
-	switch {
-	case *attributes && *asJSON:
-		fmt.Fprintln(stderr, "proffer resources: --attributes and --json exclude each other")
-		return exitUsage
-	case *attributes:
-		check = checkAttributes
-	case *asJSON:
-		check = checkJSON
-	}
-	if len(texts) > 0 {
-		err = eachText(texts, stdout, check)
-	} else {
-		err = eachLine(stdin, stdout, check)
-	}
-	if err != nil {
-		fmt.Fprintf(stderr, "proffer resources: %v\n", err)
-		return exitFail
-	}
-	return exitOK
 }
 
 // eachText calls check for each text and writes the results.

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/cli"
 )
 
 // The article's two flag texts (docs/resources.md §1).
@@ -28,11 +30,11 @@ type line struct {
 	Offset     *int
 }
 
-func resourcesCommand(t *testing.T, stdin string, args ...string) []line {
+func runResources(t *testing.T, stdin string, args ...string) []line {
 	t.Helper()
 	var out, errs bytes.Buffer
 	status := run(append([]string{"resources"}, args...), strings.NewReader(stdin), &out, &errs)
-	require.Equal(t, exitOK, status, errs.String())
+	require.Equal(t, cli.ExitOK, status, errs.String())
 	require.Empty(t, errs.String())
 	var lines []line
 	for _, text := range strings.Split(strings.TrimSuffix(out.String(), "\n"), "\n") {
@@ -46,7 +48,7 @@ func resourcesCommand(t *testing.T, stdin string, args ...string) []line {
 
 // docs/resources.md §1: the article's texts give exactly six and four entries.
 func TestResourcesOfTheArticle(t *testing.T) {
-	lines := resourcesCommand(t, articleAgent+"\n"+articleReserved+"\n")
+	lines := runResources(t, articleAgent+"\n"+articleReserved+"\n")
 	require.Len(t, lines, 2)
 	require.True(t, *lines[0].OK)
 	require.Len(t, lines[0].Resources, 6)
@@ -67,7 +69,7 @@ func TestResourcesRefused(t *testing.T) {
 		{"cpus(a//b):1", 0, 5, "a//b"},
 		{"x", 0, 1, "':'"},
 	} {
-		lines := resourcesCommand(t, c.text+"\n\n")
+		lines := runResources(t, c.text+"\n\n")
 		require.Len(t, lines, 2)
 		require.False(t, *lines[0].OK, c.text)
 		require.Contains(t, lines[0].Error, c.why)
@@ -80,7 +82,7 @@ func TestResourcesRefused(t *testing.T) {
 
 // docs/resources.md §5: attributes keep their order and kinds.
 func TestResourcesAttributes(t *testing.T) {
-	lines := resourcesCommand(t, "rack:abc;level:10;keys:[1000-1500]\nk:{a,b}\n", "--attributes")
+	lines := runResources(t, "rack:abc;level:10;keys:[1000-1500]\nk:{a,b}\n", "--attributes")
 	require.Len(t, lines, 2)
 	require.Len(t, lines[0].Attributes, 3)
 	require.Equal(t, "SCALAR", lines[0].Attributes[1]["type"])
@@ -93,7 +95,7 @@ func TestResourcesJSON(t *testing.T) {
 	pre := `[{"name":"cpus","type":"SCALAR","scalar":{"value":1.5},"role":"eng"}]`
 	post := `[{"name":"cpus","type":"SCALAR","scalar":{"value":1.5},"reservations":[{"type":"STATIC","role":"eng"}]}]`
 	both := `[{"name":"cpus","type":"SCALAR","scalar":{"value":1.5},"role":"eng","reservations":[{"type":"STATIC","role":"eng"}]}]`
-	lines := resourcesCommand(t, strings.Join([]string{pre, post, both, "cpus:1", "[{}]"}, "\n")+"\n", "--json")
+	lines := runResources(t, strings.Join([]string{pre, post, both, "cpus:1", "[{}]"}, "\n")+"\n", "--json")
 	require.Len(t, lines, 5)
 	for _, l := range lines[:3] {
 		require.True(t, *l.OK, "%s: %s", l.In, l.Error)
@@ -108,22 +110,22 @@ func TestResourcesJSON(t *testing.T) {
 func TestUsageErrors(t *testing.T) {
 	for _, args := range [][]string{nil, {"nonsense"}, {"resources", "--json", "--attributes"}, {"resources", "--nonsense"}} {
 		var out, errs bytes.Buffer
-		require.Equal(t, exitUsage, run(args, strings.NewReader(""), &out, &errs), args)
+		require.Equal(t, cli.ExitUsage, run(args, strings.NewReader(""), &out, &errs), args)
 		require.NotEmpty(t, errs.String())
 		require.Empty(t, out.String())
 	}
 	var out, errs bytes.Buffer
-	require.Equal(t, exitOK, run([]string{"help"}, strings.NewReader(""), &out, &errs))
+	require.Equal(t, cli.ExitOK, run([]string{"help"}, strings.NewReader(""), &out, &errs))
 	require.Contains(t, out.String(), "demo")
 }
 
 // Texts may be arguments, with flags before and behind them.
 func TestResourcesFromArguments(t *testing.T) {
-	lines := resourcesCommand(t, "not read", "cpus:1;mem:64", "cpus:-1")
+	lines := runResources(t, "not read", "cpus:1;mem:64", "cpus:-1")
 	require.Len(t, lines, 2)
 	require.Equal(t, "cpus:1; mem:64", *lines[0].Text)
 	require.False(t, *lines[1].OK)
-	lines = resourcesCommand(t, "", "rack:r1", "--attributes")
+	lines = runResources(t, "", "rack:r1", "--attributes")
 	require.Len(t, lines[0].Attributes, 1)
 }
 
@@ -134,15 +136,15 @@ func TestEncodingsOfStandardInput(t *testing.T) {
 		wide += string([]byte{byte(c), 0})
 	}
 	for _, text := range []string{wide, wide[2:], "\ufeffcpus:1\r\nmem:2\r\n"} {
-		lines := resourcesCommand(t, text)
+		lines := runResources(t, text)
 		require.Len(t, lines, 2)
 		require.Equal(t, "cpus:1", *lines[0].Text)
 		require.Equal(t, "mem:2", *lines[1].Text)
 	}
-	require.Equal(t, "cpus:1", *resourcesCommand(t, "\ufeff"+`[{"name":"cpus","type":"SCALAR","scalar":{"value":1}}]`, "--json")[0].Text)
-	require.Equal(t, exitFail, run([]string{"resources"}, strings.NewReader(wide[:len(wide)-1]), io.Discard, io.Discard))
+	require.Equal(t, "cpus:1", *runResources(t, "\ufeff"+`[{"name":"cpus","type":"SCALAR","scalar":{"value":1}}]`, "--json")[0].Text)
+	require.Equal(t, cli.ExitFail, run([]string{"resources"}, strings.NewReader(wide[:len(wide)-1]), io.Discard, io.Discard))
 
-	lines := resourcesCommand(t, "", "--", "--resources=cpus:4", "cpus:1")
+	lines := runResources(t, "", "--", "--resources=cpus:4", "cpus:1")
 	require.Len(t, lines, 2)
 	require.Contains(t, lines[0].Error, `remove "--resources=" before "cpus"`)
 }

@@ -2,24 +2,21 @@ package command
 
 import (
 	"cmp"
-	"context"
 	"crypto/rand"
-	"crypto/tls"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
-	"net"
-	"net/url"
+	"log/slog"
 	"os/user"
 	"path"
-	"strings"
 	"sync"
 	"unicode/utf8"
 
+	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/transport/daemon"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
@@ -35,51 +32,36 @@ for files. Its standard input is empty. An interrupt kills the task; a second on
 
 // runOptions are the flags of proffer run.
 type runOptions struct {
-	masters    []string // URLs; nil: none
-	needs      resource.Resources
-	role       role.Name
-	name       string
-	credential mesosv1.Credential
-	tls        *tls.Config // for the master and its agents; nil: plain HTTP
-	command    []string
+	remote
+	needs   resource.Resources
+	role    role.Name
+	name    string
+	command []string
 }
 
-// runRun runs a command on a cluster: proffer run [flags] -- COMMAND. See runUsage. It returns the command's exit status, exitFail if the
-// task was lost or the cluster cannot be reached, and exitUsage for invalid flags.
-func runRun(args []string, _ io.Reader, stdout, stderr io.Writer) int {
-	first, second, stop := twoInterrupts()
-	defer stop()
-	defer keepBrokenPipes()()
-	return runUntil(first, second, args, stdout, stderr)
-}
+var runCommand = cli.Command{Name: "run", Summary: "run a command on a cluster", Usage: runUsage, Args: cli.ArgsLast, Interrupts: 2, Flags: runFlags}
 
-// runUntil kills the task when ctx ends, and returns at once when atOnce ends.
-func runUntil(ctx, atOnce context.Context, args []string, stdout, stderr io.Writer) int {
-	o, err := runFlags(args, stdout)
-	if errors.Is(err, flag.ErrHelp) {
-		return exitOK
-	}
-	if err != nil {
-		return failed(stderr, "run", exitUsage, err)
-	}
-	stderr = &shared{w: stderr}
-	tell := func(text string) { fmt.Fprintln(stderr, "proffer run:", text) }
-	var own *nodes
-	var lost <-chan error
+// run exits with the command's status. It fails if the task was lost or the cluster cannot be reached.
+func (o *runOptions) run(c *cli.Call) (err error) {
+	c.Stderr = &shared{w: c.Stderr}
+	lost := make(chan error, 1)
+	var own *daemon.Daemon
 	if o.masters == nil {
-		if own, err = o.ownCluster(ctx, tell); err != nil {
-			return startFailed(ctx, stderr, "run", exitInterrupted, err)
+		if own, err = o.ownCluster(c); c.Ctx.Err() != nil && err != nil {
+			return cli.Exit(cli.ExitInterrupted, nil)
+		} else if err != nil {
+			return inFlags(err)
 		}
-		o.masters, lost = []string{own.URL}, own.ended
+		go func() { lost <- own.Wait() }()
 	}
-	status, err := newJob(o, stdout, stderr, tell).run(ctx, atOnce, lost)
+	status, err := newJob(*o, c.Stdout, c.Stderr, c.Tell).run(c.Ctx, c.AtOnce, lost)
 	if own != nil {
-		err = errors.Join(err, own.stop(atOnce))
+		err = cmp.Or(err, own.Stop(c.AtOnce))
 	}
 	if err != nil {
-		return failed(stderr, "run", cmp.Or(status, exitFail), err)
+		status = cmp.Or(status, cli.ExitFail)
 	}
-	return status
+	return cli.Exit(status, err)
 }
 
 // shared is a writer for several goroutines. Writes are not mixed.
@@ -95,65 +77,43 @@ func (s *shared) Write(p []byte) (int, error) {
 }
 
 // ownCluster starts a temporary cluster that only this command can use.
-func (o *runOptions) ownCluster(ctx context.Context, warn func(string)) (*nodes, error) {
+func (o *runOptions) ownCluster(c *cli.Call) (*daemon.Daemon, error) {
 	o.credential = mesosv1.Credential{Principal: "run", Secret: rand.Text()}
-	return startCluster(ctx, clusterConfig{listen: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}, agents: 1, rules: offer.StrictDRF(),
-		access: mesosv1.Access{Credentials: []mesosv1.Credential{o.credential}}}, warn)
+	d, err := daemon.StartLocal(c.Ctx, daemon.LocalConfig{Allocator: offer.Config{Rules: offer.StrictDRF()},
+		Server: daemon.Server{Access: mesosv1.Access{Credentials: []mesosv1.Credential{o.credential}}, Log: slog.New(slog.NewTextHandler(c.Stderr, nil))}})
+	if err == nil {
+		o.masters = []string{d.Status().URL}
+	}
+	return d, err
 }
 
-func runFlags(args []string, help io.Writer) (o runOptions, err error) {
-	f := newFlags("run")
-	master := f.String("master", "", "`URL` of a master, such as http://127.0.0.1:5050, or URLs of several masters, separated by commas (default: start a temporary cluster)")
+func runFlags(f *cli.Flags) (check, run cli.Action) {
+	var o runOptions
+	remote := o.flags(f, "start a temporary cluster")
 	cpus := f.String("cpus", "1", "number of `PROCESSORS` for the command")
 	mem := f.String("mem", "128", "`MIB` of memory for the command")
 	name := f.String("role", string(role.Default), "`ROLE` that gets the resources")
 	f.StringVar(&o.name, "name", "", "`NAME` of the task (default: the command's name)")
-	authorities := f.authorities()
-	credentials := f.String("credentials", "", "`FILE` with credentials, as for proffer local; the first one is used")
-	if err := f.parse(args, runUsage, help); err != nil {
-		return o, err
-	}
-	if o.command = f.Args(); len(o.command) == 0 || o.command[0] == "" {
-		return o, errors.New("name a command, as in: proffer run -- echo hello")
-	}
-	if o.name == "" {
-		o.name = path.Base(o.command[0])
-	}
-	for _, text := range append([]string{o.name}, o.command...) {
-		if !utf8.ValidString(text) {
-			return o, fmt.Errorf("%.80q is not UTF-8, and the HTTP API needs UTF-8; put the command into a script, and run the script", text)
+	return func(c *cli.Call) (err error) {
+		if o.command = c.Args; len(o.command) == 0 || o.command[0] == "" {
+			return errors.New("name a command, as in: proffer run -- echo hello")
 		}
-	}
-	if o.needs, err = needs(*cpus, *mem); err != nil {
-		return o, err
-	}
-	if o.role, err = typedRole("role", *name); err != nil {
-		return o, err
-	}
-	at := &url.URL{}
-	if *master != "" {
-		for text := range strings.SplitSeq(*master, ",") {
-			if at, err = masterURL(text); err != nil {
-				return o, err
+		if o.name == "" {
+			o.name = path.Base(o.command[0])
+		}
+		for _, text := range append([]string{o.name}, o.command...) {
+			if !utf8.ValidString(text) {
+				return fmt.Errorf("%.80q is not UTF-8, and the HTTP API needs UTF-8; put the command into a script, and run the script", text)
 			}
-			o.masters = append(o.masters, strings.TrimSuffix(at.String(), "/"))
 		}
-	}
-	if o.tls, err = authorities(at); err != nil {
-		return o, err
-	}
-	if *credentials == "" {
-		return o, nil
-	}
-	if o.masters == nil {
-		return o, errors.New("--credentials needs --master; a temporary cluster makes its own credentials")
-	}
-	all, err := mesosv1.ReadCredentials(*credentials)
-	if err != nil {
-		return o, fmt.Errorf("--credentials: %w", err)
-	}
-	o.credential = all[0]
-	return o, nil
+		if o.needs, err = needs(*cpus, *mem); err != nil {
+			return err
+		}
+		if o.role, err = typedRole("role", *name); err != nil {
+			return err
+		}
+		return remote()
+	}, o.run
 }
 
 // needs reads the resources that a command needs.
@@ -167,18 +127,6 @@ func needs(cpus, mem string) (resource.Resources, error) {
 		all = append(all, resource.Resource{Name: n.name, Kind: resource.KindScalar, Scalar: amount})
 	}
 	return resource.New(all...)
-}
-
-// masterURL reads --master; host:port will do.
-func masterURL(text string) (*url.URL, error) {
-	if !strings.Contains(text, "://") {
-		text = "http://" + text
-	}
-	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" {
-		return nil, errors.New("--master: want a URL such as http://127.0.0.1:5050, without a password") // the text may contain one, so the error does not show it
-	}
-	return u, nil
 }
 
 // userName returns the user of this program, for FrameworkInfo.

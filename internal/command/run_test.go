@@ -20,6 +20,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/transport/mesosv1"
@@ -40,7 +41,7 @@ func TestRunOnItsOwnCluster(t *testing.T) {
 		{[]string{"--", "sh", "-c", "echo hello; echo oops >&2; exit 3"}, 3, "hello\n", "oops\n"},
 		{[]string{"--cpus", "0.1", "--mem", "32", "--role", "dev", "--name", "a name", "printf", "%s.", "a b", "$HOME", ""}, 0, "a b.$HOME..", "TASK_FINISHED"},
 		{[]string{"--", "sh", "-c", "kill -9 $$"}, 137, "", "signal Killed"},
-		{[]string{"--", "no-such-program"}, exitFail, "", "not found"},
+		{[]string{"--", "no-such-program"}, cli.ExitFail, "", "not found"},
 		{[]string{"--", "own-program"}, 0, "found\n", ""}, // in the PATH of whoever runs it
 		{[]string{"--", "head", "-c", "3000000", "/dev/zero"}, 0, strings.Repeat("\x00", 3_000_000), ""},
 	} {
@@ -65,11 +66,11 @@ func TestRunOnAMaster(t *testing.T) {
 	require.Equal(t, 5, run([]string{"run", "--master", "127.0.0.1:1," + strings.TrimPrefix(s.master, "http://"), "--credentials", file, "--", "sh", "-c", "echo hello; exit 5"}, nil, &out, &told), told.String())
 	require.Equal(t, "hello\n", out.String())
 	told.Reset()
-	require.Equal(t, exitFail, run([]string{"run", "--master", s.master, "--", "true"}, nil, io.Discard, &told))
+	require.Equal(t, cli.ExitFail, run([]string{"run", "--master", s.master, "--", "true"}, nil, io.Discard, &told))
 	require.Contains(t, told.String(), "401 Unauthorized")
 	s.end(t, syscall.SIGTERM)
 	told.Reset()
-	require.Equal(t, exitFail, run([]string{"run", "--master", s.master, "--", "true"}, nil, io.Discard, &told))
+	require.Equal(t, cli.ExitFail, run([]string{"run", "--master", s.master, "--", "true"}, nil, io.Discard, &told))
 	require.Contains(t, told.String(), "connection refused")
 }
 
@@ -200,7 +201,7 @@ func TestRunInterruptedWithoutMaster(t *testing.T) {
 	interrupt()
 	<-told.seen
 	leave()
-	require.Equal(t, exitInterrupted, <-status)
+	require.Equal(t, cli.ExitInterrupted, <-status)
 	s.end(t, syscall.SIGTERM)
 }
 
@@ -233,7 +234,7 @@ func TestRunInterrupted(t *testing.T) {
 	}{
 		{"echo ready; exec sleep 300", false, 128 + int(syscall.SIGTERM)},
 		{"trap 'echo bye; exit 4' TERM; echo ready; while :; do sleep 0.01; done", false, 4},
-		{"trap '' TERM; echo ready; sleep 300", true, exitInterrupted},
+		{"trap '' TERM; echo ready; sleep 300", true, cli.ExitInterrupted},
 	} {
 		out, told := &lines{want: "ready", seen: make(chan struct{})}, &bytes.Buffer{}
 		first, interrupt := context.WithCancel(t.Context())
@@ -274,14 +275,14 @@ func TestRunRefuses(t *testing.T) {
 		"--cpus 0 true":             `--cpus "0": want a number of processors above 0`,
 		"--mem 1GB true":            `--mem "1GB": want a number of MiB`,
 		"--role a//b true":          "--role: ",
-		"--master ftp://x true":     "want a URL such as http://127.0.0.1:5050",
+		"--master ftp://x true":     "want http://HOST:PORT http://127.0.0.1:5050",
 		"--credentials /x true":     "--credentials needs --master",
 		"--master h:1 --name x":     "name a command",
-		"--master http://u:p@h tru": "want a URL such as",
+		"--master http://u:p@h tru": "want http://HOST:PORT",
 		"cat a\xff":                 `"a\xff" is not UTF-8`,
 	} {
 		var told bytes.Buffer
-		require.Equal(t, exitUsage, run(append([]string{"run"}, strings.Fields(args)...), nil, io.Discard, &told), args)
+		require.Equal(t, cli.ExitUsage, run(append([]string{"run"}, strings.Fields(args)...), nil, io.Discard, &told), args)
 		require.Contains(t, told.String(), want)
 		require.Equal(t, 1, strings.Count(told.String(), "\n"), told.String())
 	}
@@ -309,7 +310,7 @@ func TestCommandStatus(t *testing.T) {
 		{msg.TaskKilled, "Command exited with status 0", 0},
 		{msg.TaskFailed, "Command terminated with signal Segmentation fault", 139},
 		{msg.TaskFailed, "Command terminated with signal Killed; it ran longer than its maximum of 1m0s", 137},
-		{msg.TaskKilled, "killed before its command was started", exitInterrupted},
+		{msg.TaskKilled, "killed before its command was started", cli.ExitInterrupted},
 		{msg.TaskLost, "the agent is gone", 1},
 	} {
 		require.Equal(t, c.status, commandStatus(msg.TaskStatus{State: c.state, Message: c.message}), c.message)

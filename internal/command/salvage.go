@@ -2,10 +2,10 @@ package command
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 
+	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/offer/agent/dirstore"
 	"github.com/proffer-go/proffer/offer/registry"
 	"github.com/proffer-go/proffer/offer/registry/filestore"
@@ -18,36 +18,33 @@ lost. It changes nothing in DIR. Stop the master or agent first; then start it w
 
 `
 
-// runSalvage copies a registry or, if the files say so, a checkpoint.
-func runSalvage(args []string, _ io.Reader, stdout, stderr io.Writer) int {
-	flags := newFlags("salvage")
-	checkpoint := flags.Bool("checkpoint", false, "treat DIR as an agent's checkpoint, even if its files are too damaged to show it")
-	dirs, err := flags.parseAll(args, salvageUsage, stdout)
-	switch {
-	case errors.Is(err, flag.ErrHelp):
-		return exitOK
-	case err == nil && (len(dirs) != 2 || dirs[0] == "" || dirs[1] == ""):
-		err = errors.New("name the damaged directory and a new one: proffer salvage DIR NEWDIR")
-	}
-	if err != nil {
-		return failed(stderr, "salvage", exitUsage, err)
+var salvageCommand = cli.Command{Name: "salvage", Summary: "copy the undamaged records of a registry or checkpoint", Usage: salvageUsage, Args: cli.ArgsAnywhere,
+	Flags: func(f *cli.Flags) (check, run cli.Action) {
+		checkpoint := f.Bool("checkpoint", false, "treat DIR as an agent's checkpoint, even if its files are too damaged to show it")
+		return nil, func(c *cli.Call) error { return salvage(c.Args, *checkpoint, c.Stdout) }
+	}}
+
+// salvage copies a registry or, if the files say so, a checkpoint.
+func salvage(dirs []string, checkpoint bool, stdout io.Writer) (err error) {
+	if len(dirs) != 2 || dirs[0] == "" || dirs[1] == "" {
+		return cli.Exit(cli.ExitUsage, errors.New("name the damaged directory and a new one: proffer salvage DIR NEWDIR"))
 	}
 	var lost []string
-	if !*checkpoint {
+	if !checkpoint {
 		lost, err = filestore.Salvage(dirs[0], dirs[1])
 	}
-	if *checkpoint || errors.Is(err, registry.ErrCorrupt) { // the files are not a registry's
+	if checkpoint || errors.Is(err, registry.ErrCorrupt) { // the files are not a registry's
 		var other error
-		if lost, other = dirstore.Salvage(dirs[0], dirs[1]); other == nil || *checkpoint {
+		if lost, other = dirstore.Salvage(dirs[0], dirs[1]); other == nil || checkpoint {
 			err = other
 		}
 	}
 	if err != nil {
-		return failed(stderr, "salvage", exitFail, err)
+		return err
 	}
 	for _, l := range lost {
 		fmt.Fprintln(stdout, l)
 	}
 	fmt.Fprintf(stdout, "%s has all undamaged records\n", dirs[1])
-	return exitOK
+	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/agent/dirstore"
 	"github.com/proffer-go/proffer/offer/registry"
@@ -40,7 +41,7 @@ func TestSalvage(t *testing.T) {
 		b[len(b)*2/3] ^= 1 // in the second record
 		require.NoError(t, os.WriteFile(log, b, 0o600))
 		var out, told bytes.Buffer
-		require.Equal(t, exitOK, run([]string{"salvage", dir, dir + ".new"}, nil, &out, &told), told.String())
+		require.Equal(t, cli.ExitOK, run([]string{"salvage", dir, dir + ".new"}, nil, &out, &told), told.String())
 		require.Contains(t, out.String(), log+": commit 2 is lost\n")
 		require.Contains(t, out.String(), dir+".new has all undamaged records\n")
 	}
@@ -51,7 +52,7 @@ func TestSalvage(t *testing.T) {
 	require.NoError(t, c.Close())
 	require.Equal(t, []string{"a", "c"}, keys)
 
-	for status, args := range map[int][]string{exitUsage: {records}, exitFail: {top, filepath.Join(top, "other")}} {
+	for status, args := range map[int][]string{cli.ExitUsage: {records}, cli.ExitFail: {top, filepath.Join(top, "other")}} {
 		var told bytes.Buffer
 		require.Equal(t, status, run(append([]string{"salvage"}, args...), nil, io.Discard, &told))
 		require.Regexp(t, `^proffer salvage: (name the damaged directory|.*holds no registry).*\n$`, told.String())

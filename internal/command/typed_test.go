@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/cli"
 )
 
 // What a shell or a script leaves around a role makes no other role.
@@ -16,7 +18,7 @@ func TestTypedRoles(t *testing.T) {
 	for _, text := range []string{`"eng"`, "'eng'", "=eng", "#eng", "“eng”", "eng\u200b", "\u00a0eng"} {
 		for _, args := range [][]string{{"detect", "--default-role", text}, {"run", "--role", text, "true"}} {
 			var told bytes.Buffer
-			require.Equal(t, exitUsage, run(args, nil, io.Discard, &told), text)
+			require.Equal(t, cli.ExitUsage, run(args, nil, io.Discard, &told), text)
 			require.Contains(t, told.String(), "remove the")
 		}
 	}
@@ -38,7 +40,7 @@ func TestTypedResources(t *testing.T) {
 	for _, args := range [][]string{{"detect"}, {"demo"}, {"demo", "--no-detect"}} {
 		var out, told bytes.Buffer
 		resources := file("resources", "cpus:8;memory:4096;mem:2048;disk:4096\r\n")
-		require.Equal(t, exitOK, run(append(args, "--resources", resources, "--attributes", attributes), nil, &out, &told), told.String())
+		require.Equal(t, cli.ExitOK, run(append(args, "--resources", resources, "--attributes", attributes), nil, &out, &told), told.String())
 		require.Contains(t, out.String(), "rack=r7")
 		require.Contains(t, out.String(), "memory:4096")
 		require.Empty(t, told.String(), "mem is stated: memory is meant as it is written")
@@ -49,13 +51,9 @@ func TestTypedResources(t *testing.T) {
 		require.Contains(t, told.String(), "\"cpu\" is a resource of its own, and ")
 		require.Contains(t, told.String(), "did you mean \"cpus\"?\n")
 	}
-	require.Equal(t, "cpus:3", *resourcesCommand(t, "", file("one", "cpus:3\n"))[0].Text)
-	lines := resourcesCommand(t, "", "file:///no/such/file")
+	require.Equal(t, "cpus:3", *runResources(t, "", file("one", "cpus:3\n"))[0].Text)
+	lines := runResources(t, "", "file:///no/such/file")
 	require.False(t, *lines[0].OK)
 	require.Contains(t, lines[0].Error, "no such file")
-	shares, warnings, err := shareHost(t.Context(), 1, "CPUs:8", attributes, dir)
-	require.NoError(t, err)
-	require.Equal(t, "rack=r7", shares[0].attributes.String())
-	require.Len(t, warnings, 1)
-	require.Contains(t, warnings[0], `did you mean "cpus"?`)
+
 }

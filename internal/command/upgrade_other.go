@@ -2,7 +2,7 @@
 
 package command
 
-import "context"
+import "github.com/proffer-go/proffer/internal/cli"
 
-// orUpgrade returns ctx, because this system has no signal for upgrades.
-func orUpgrade(ctx context.Context) (context.Context, func()) { return ctx, func() {} }
+// endAtUpgrade does nothing, because this system has no signal for upgrades.
+func endAtUpgrade(*cli.Call) (stop func()) { return func() {} }

@@ -1,12 +1,11 @@
 package command
 
 import (
-	"errors"
-	"flag"
 	"fmt"
-	"io"
 	"runtime"
 	"runtime/debug"
+
+	"github.com/proffer-go/proffer/internal/cli"
 )
 
 const versionUsage = `usage: proffer version
@@ -15,22 +14,12 @@ Prints the version of this program, and the Go version and system that it was bu
 
 `
 
-// runVersion prints the version: proffer version.
-func runVersion(args []string, _ io.Reader, stdout, stderr io.Writer) int {
-	f := newFlags("version")
-	err := f.parse(args, versionUsage, stdout)
-	if errors.Is(err, flag.ErrHelp) {
-		return exitOK
+var versionCommand = cli.Command{Name: "version", Summary: "print the version", Usage: versionUsage, Flags: func(*cli.Flags) (check, run cli.Action) {
+	return nil, func(c *cli.Call) error {
+		_, err := fmt.Fprintf(c.Stdout, "proffer %s %s %s/%s\n", buildVersion(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+		return err
 	}
-	if err == nil && f.NArg() > 0 {
-		err = fmt.Errorf("unexpected argument %q", f.Arg(0))
-	}
-	if err != nil {
-		return failed(stderr, "version", exitUsage, err)
-	}
-	fmt.Fprintf(stdout, "proffer %s %s %s/%s\n", buildVersion(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
-	return exitOK
-}
+}}
 
 // buildVersion returns the module's version, or the commit if the program was built from a checkout.
 func buildVersion() string {

@@ -1,0 +1,161 @@
+// Package cli runs the commands of the program proffer. It is the one place for help, flags, settings, signals and exit statuses.
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// Exit statuses, the same for all commands.
+const (
+	ExitOK          = 0
+	ExitFail        = 1   // the command ran, and failed or found a problem
+	ExitUsage       = 2   // the arguments are invalid; one line says why
+	ExitInterrupted = 130 // as in a shell, after an interrupt has ended a program
+)
+
+// A Command is what follows proffer on a command line. It has either Flags or Commands.
+type Command struct {
+	Name       string
+	Summary    string // for the list of commands; "": not listed
+	Usage      string // the help, before the list of flags
+	Args       Args
+	Settings   bool // variables and a --config file can set its flags, too
+	Interrupts int  // how many interrupts it handles, up to 2: see Call. The next one ends the process
+	// Flags declares the flags, and does nothing else. After they are parsed, check and run are called. An error of check has the
+	// status ExitUsage, and one of run ExitFail, unless it comes from Exit. check may be nil.
+	Flags    func(f *Flags) (check, run Action)
+	Commands []Command
+}
+
+// Args says where the arguments of a command may be. Everything after -- is an argument.
+type Args int
+
+// The places of arguments.
+const (
+	NoArgs       Args = iota
+	ArgsAnywhere      // before, between and after the flags
+	ArgsLast          // the first one ends the flags
+)
+
+// An Action is a step of a command.
+type Action func(*Call) error
+
+// A Call is one run of a command.
+type Call struct {
+	Name           string // such as "proffer volume create"
+	Args           []string
+	Stdin          io.Reader
+	Stdout, Stderr io.Writer       // a failed write to Stdout makes the command fail
+	Ctx, AtOnce    context.Context // they end with the first and the second interrupt; nil before Run: context.Background()
+}
+
+// Tell prints a line on Stderr.
+func (c *Call) Tell(text string) { fmt.Fprintf(c.Stderr, "%s: %s\n", c.Name, text) }
+
+// Exit returns an error that ends a command with a status. If err is nil, nothing is printed.
+func Exit(status int, err error) error { return exit{status, err} }
+
+type exit struct {
+	status int
+	err    error
+}
+
+func (e exit) Error() string { return fmt.Sprint(e.err) }
+func (e exit) Unwrap() error { return e.err }
+
+// Run runs the command that c.Args name, prints its error in one line, and returns the exit status.
+func Run(commands []Command, c Call) int {
+	out := &output{w: c.Stdout}
+	c.Name, c.Stdout = "proffer", out
+	err := c.choose(commands, commands)
+	e := exit{ExitFail, err}
+	if errors.As(err, &e); err == nil || e == (exit{}) {
+		e, err = exit{ExitFail, out.err}, out.err
+	}
+	switch {
+	case err == nil, errors.Is(err, syscall.EPIPE): // the reader of the output has read enough
+		return ExitOK
+	case e.err != nil:
+		c.Tell(strings.ReplaceAll(err.Error(), "\n", "; "))
+	}
+	return e.status
+}
+
+// choose runs one of commands. all are those of the whole program.
+func (c *Call) choose(commands, all []Command) error {
+	if len(c.Args) == 0 {
+		c.list(c.Stderr, commands)
+		return Exit(ExitUsage, nil)
+	}
+	if slices.Contains([]string{"help", "-h", "--help"}, c.Args[0]) {
+		if len(c.Args) == 1 {
+			c.list(c.Stdout, commands)
+			return nil
+		}
+		c.Args = append([]string{c.Args[1], "-h"}, c.Args[2:]...) // help COMMAND is COMMAND -h
+	}
+	names := []string{"help"}
+	for _, command := range commands {
+		if command.Name == c.Args[0] {
+			c.Name, c.Args = c.Name+" "+command.Name, c.Args[1:]
+			if command.Commands != nil {
+				return c.choose(command.Commands, all)
+			}
+			return c.run(command, all)
+		}
+		names = append(names, command.Name)
+	}
+	return Exit(ExitUsage, fmt.Errorf("no command %q%s", c.Args[0], cmp.Or(suggest(c.Args[0], names, nil), "; "+c.Name+" help lists the commands")))
+}
+
+func (c *Call) list(w io.Writer, commands []Command) {
+	fmt.Fprintf(w, "usage: %s COMMAND [flags]\n", c.Name)
+	for _, command := range commands {
+		if command.Summary != "" {
+			fmt.Fprintf(w, "  %-10s %s\n", command.Name, command.Summary)
+		}
+	}
+	fmt.Fprintf(w, "%s help COMMAND, or %[1]s COMMAND -h, lists the flags of a command\n", c.Name)
+}
+
+func (c *Call) run(command Command, all []Command) (err error) {
+	defer c.catch(command.Interrupts)()
+	f, check, run := command.declare(c.Name)
+	if c.Args, err = f.parse(c.Args, command.Args); errors.Is(err, flag.ErrHelp) {
+		fmt.Fprint(c.Stdout, command.Usage, f.help())
+		return nil
+	}
+	if err == nil && command.Settings {
+		err = f.readSettings(c, all)
+	}
+	if err == nil && check != nil {
+		err = check(c)
+	}
+	switch {
+	case err == nil:
+		return run(c)
+	case errors.As(err, new(exit)):
+		return err
+	}
+	return Exit(ExitUsage, err)
+}
+
+// output remembers the first write error, because a command whose output is lost has failed.
+type output struct {
+	w   io.Writer
+	err error
+}
+
+func (o *output) Write(p []byte) (int, error) {
+	n, err := o.w.Write(p)
+	o.err = cmp.Or(o.err, err)
+	return n, err
+}

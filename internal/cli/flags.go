@@ -1,0 +1,120 @@
+package cli
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Flags holds the flags of one command. They are written --flag; -flag works as well.
+type Flags struct {
+	*flag.FlagSet
+	pairName, pairWant string
+	pair               *[]string
+}
+
+// declare returns the flags and the steps of a command. name is its whole name.
+func (command Command) declare(name string) (f *Flags, check, run Action) {
+	f = &Flags{FlagSet: flag.NewFlagSet(name, flag.ContinueOnError)}
+	f.SetOutput(io.Discard) // Run prints errors, in one line
+	if command.Settings {
+		f.String(configFlag, "", "`FILE` with flags, one on each line, such as listen = 10.0.0.1:5050. Variables such as PROFFER_LISTEN override the file, and flags override both")
+	}
+	check, run = command.Flags(f)
+	return f, check, run
+}
+
+// PairVar declares the one flag with two values, which package flag cannot read. want says what they are. Usage must describe it.
+func (f *Flags) PairVar(to *[]string, name, want string) {
+	f.pair, f.pairName, f.pairWant = to, name, want
+}
+
+func (f *Flags) names() (all []string) {
+	f.VisitAll(func(g *flag.Flag) { all = append(all, g.Name) })
+	return all
+}
+
+func (f *Flags) help() string {
+	var text strings.Builder
+	f.SetOutput(&text)
+	f.PrintDefaults()
+	return singleDash.ReplaceAllString(text.String(), "  --$1")
+}
+
+var (
+	singleDash = regexp.MustCompile(`(?m)^  -([^-])`)
+	namedFlag  = regexp.MustCompile(`(defined: |argument: |flag |for )-([^-\s:]+)`)
+)
+
+// parse reads the flags and returns the arguments. For -h it returns flag.ErrHelp.
+func (f *Flags) parse(args []string, where Args) (rest []string, err error) {
+	for f.pair != nil {
+		i := slices.IndexFunc(args, func(a string) bool { return a == "--"+f.pairName || a == "-"+f.pairName })
+		if i < 0 {
+			break
+		} else if len(args) < i+3 || *f.pair != nil {
+			return nil, fmt.Errorf("--%s needs %s, and can be used only once", f.pairName, f.pairWant)
+		}
+		*f.pair, args = args[i+1:i+3], slices.Concat(args[:i], args[i+3:])
+	}
+	for {
+		if err := f.Parse(args); errors.Is(err, flag.ErrHelp) {
+			return nil, err
+		} else if err != nil { // package flag has no typed errors
+			text := namedFlag.ReplaceAllString(err.Error(), "$1--$2")
+			if name, unknown := strings.CutPrefix(text, "flag provided but not defined: --"); unknown {
+				text += suggest(name, f.names(), func(near string) string { return "--" + near })
+			}
+			return nil, errors.New(text)
+		}
+		switch ended := len(args) - f.NArg() - 1; {
+		case f.NArg() > 0 && where == NoArgs:
+			return nil, fmt.Errorf("unexpected argument %q; %s takes flags only", f.Arg(0), f.Name())
+		case f.NArg() == 0 || where == ArgsLast || ended >= 0 && args[ended] == "--":
+			return append(rest, f.Args()...), nil
+		}
+		rest, args = append(rest, f.Arg(0)), f.Args()[1:]
+	}
+}
+
+// suggest asks whether the user meant the word that is most like name, or returns "" if none is. spell may be nil.
+func suggest(name string, words []string, spell func(string) string) (question string) {
+	best := min(2, len(name)/2) + 1
+	for _, w := range words {
+		if d := edits(strings.ToLower(name), w); d < best {
+			if spell != nil {
+				w = spell(w)
+			}
+			best, question = d, "; did you mean "+w+"?"
+		}
+	}
+	return question
+}
+
+// edits counts the typing errors between a and b: missing, extra, wrong and swapped letters.
+func edits(a, b string) int {
+	rows := make([][]int, len(a)+1)
+	for i := range rows {
+		rows[i] = make([]int, len(b)+1)
+		rows[i][0] = i
+		for j := 1; j <= len(b); j++ {
+			if i == 0 {
+				rows[i][j] = j
+				continue
+			}
+			wrong := 1
+			if a[i-1] == b[j-1] {
+				wrong = 0
+			}
+			rows[i][j] = min(rows[i-1][j]+1, rows[i][j-1]+1, rows[i-1][j-1]+wrong)
+			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
+				rows[i][j] = min(rows[i][j], rows[i-2][j-2]+1)
+			}
+		}
+	}
+	return rows[len(a)][len(b)]
+}

@@ -1,0 +1,180 @@
+package cli
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/proffer-go/proffer/internal/usertext"
+)
+
+const (
+	configFlag     = "config"
+	variablePrefix = "PROFFER_"
+	maxConfig      = 1 << 20 // bytes
+)
+
+// readSettings takes a flag that was not typed from the environment, and then from the file that --config names. No error and no warning
+// shows a value of the environment.
+func (f *Flags) readSettings(c *Call, all []Command) error {
+	for _, name := range f.names() {
+		if value := os.Getenv(Variable(name)); value != "" && !f.Has(name) && f.Set(name, value) != nil {
+			return fmt.Errorf("the environment variable %s is not %s", Variable(name), wanted(f.Lookup(name)))
+		}
+	}
+	var known []string // commands may share an environment
+	for _, command := range all {
+		if command.Settings {
+			other, _, _ := command.declare("")
+			known = append(known, other.names()...)
+		}
+	}
+	for _, entry := range os.Environ() {
+		name, _, _ := strings.Cut(entry, "=")
+		meant, ours := strings.CutPrefix(name, variablePrefix)
+		meant = strings.ToLower(strings.ReplaceAll(meant, "_", "-"))
+		if ours && !slices.Contains(known, meant) && !strings.HasPrefix(meant, "test") { // variables for the tests
+			c.Tell(name + " in the environment sets no flag" + suggest(meant, known, Variable))
+		}
+	}
+	if file := f.Lookup(configFlag).Value.String(); file != "" {
+		if err := f.setFromFile(file); err != nil {
+			return fmt.Errorf("--%s: %w", configFlag, err)
+		}
+	}
+	return nil
+}
+
+// Variable returns the name of the environment variable that sets a flag.
+func Variable(flag string) string {
+	return variablePrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+}
+
+// Has reports whether a flag was set.
+func (f *Flags) Has(name string) (set bool) {
+	f.Visit(func(g *flag.Flag) { set = set || g.Name == name })
+	return set
+}
+
+// setFromFile sets the flags that neither the command line nor the environment has set.
+func (f *Flags) setFromFile(file string) error {
+	lines, err := readLines(file)
+	if err != nil {
+		return err
+	}
+	seen := map[string]int{}
+	for i, line := range lines {
+		name, value, err := readSetting(line)
+		if name == "" && err == nil {
+			continue
+		}
+		if err == nil && seen[name] > 0 {
+			err = fmt.Errorf("%s is also in line %d; remove one", name, seen[name])
+		}
+		if err == nil {
+			seen[name] = i + 1
+			err = f.setFromLine(name, value, f.Has(name))
+		}
+		if err != nil {
+			return fmt.Errorf("%s, line %d: %w", file, i+1, err)
+		}
+	}
+	return nil
+}
+
+// setFromLine sets a flag. If it is overridden, it only checks that the flag exists.
+func (f *Flags) setFromLine(name string, value *string, overridden bool) error {
+	g := f.Lookup(name)
+	if g == nil || name == configFlag {
+		cure := suggest(name, slices.DeleteFunc(f.names(), func(n string) bool { return n == configFlag }), nil)
+		return fmt.Errorf("%s has no flag %q that a file can set%s", f.Name(), name, cmp.Or(cure, "; "+f.Name()+" -h lists the flags"))
+	}
+	switch {
+	case value == nil && isSwitch(g):
+		value = new("true")
+	case value == nil || *value == "":
+		return fmt.Errorf("%s has no value; write %s = VALUE, or remove the line", name, name)
+	}
+	if !overridden && f.Set(name, *value) != nil {
+		return fmt.Errorf("%s is not %s", name, wanted(g))
+	}
+	return nil
+}
+
+// isSwitch reports whether a flag needs no value.
+func isSwitch(g *flag.Flag) bool {
+	b, ok := g.Value.(interface{ IsBoolFlag() bool })
+	return ok && b.IsBoolFlag()
+}
+
+// wanted describes the valid values of a flag, such as "a number".
+func wanted(g *flag.Flag) string {
+	if isSwitch(g) {
+		return "true or false"
+	}
+	return "a whole number"
+}
+
+// ReadFile reads a file of settings, which must be small.
+func ReadFile(file string) ([]byte, error) {
+	f, err := os.Open(file)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, maxConfig+1))
+	if err == nil && len(text) > maxConfig {
+		err = fmt.Errorf("%s has more than %d bytes", file, maxConfig)
+	}
+	return text, err
+}
+
+// readLines reads the lines of a text file. It accepts the encodings and line ends of common editors.
+func readLines(file string) ([]string, error) {
+	text, err := ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	if text, err = usertext.Decode(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text)), "\n"), nil
+}
+
+// readSetting reads a line: "flag = value", "flag value" or "flag". A comment begins with # at the start of the line or after a space. A
+// value that contains this must be in quotes. value is nil if the line has only a flag. name is "" if the line has no flag.
+func readSetting(line string) (name string, value *string, err error) {
+	line = strings.TrimSpace(line)
+	if line == "" || line[0] == '#' {
+		return "", nil, nil
+	}
+	end := strings.IndexFunc(line, func(c rune) bool { return c == '=' || unicode.IsSpace(c) })
+	if end < 0 {
+		end = len(line)
+	}
+	name = strings.TrimLeft(line[:end], "-") // it may be written as on the command line
+	text, assigned := strings.CutPrefix(strings.TrimSpace(line[end:]), "=")
+	text = strings.TrimSpace(text)
+	if text != "" && (text[0] == '"' || text[0] == '\'') {
+		inner, after, closed := strings.Cut(text[1:], text[:1])
+		if after = strings.TrimSpace(after); !closed || after != "" && after[0] != '#' {
+			return name, nil, fmt.Errorf("the value of %s must end with the quote that it begins with", name)
+		}
+		return name, &inner, nil
+	}
+	if at := comment.FindStringIndex(text); at != nil {
+		text = text[:at[0]]
+	}
+	if text == "" && !assigned {
+		return name, nil, nil
+	}
+	return name, &text, nil
+}
+
+var comment = regexp.MustCompile(`(^|\s+)#.*`)

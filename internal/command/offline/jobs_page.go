@@ -1,0 +1,205 @@
+package offline
+
+import (
+	"bytes"
+	_ "embed"
+	"fmt"
+	"html/template"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/offer/queue/workload"
+)
+
+//go:embed jobs_page.html
+var jobsPageText string
+
+var jobsPageTemplate = template.Must(template.New("jobs").Parse(jobsPageText))
+
+// jobsPage collects the data for the page about a replay.
+type jobsPage struct {
+	began         time.Duration // the first submission
+	ended         time.Duration // since then
+	used, waiting series        // processors
+	waits         []int         // jobs in each of waitClasses
+}
+
+// waitClasses are the upper limits of the classes of waiting times. The last class has no limit.
+var waitClasses = []struct {
+	most time.Duration
+	name string
+}{
+	{0, "none"}, {time.Minute, "up to 1 min"}, {10 * time.Minute, "up to 10 min"}, {time.Hour, "up to 1 h"}, {6 * time.Hour, "up to 6 h"},
+	{day, "up to 1 day"}, {7 * day, "up to 1 week"}, {math.MaxInt64, "longer"},
+}
+
+// behindTexts describes the values of --behind.
+var behindTexts = map[queue.Behind]string{
+	queue.Wait:     "Jobs start in their order.",
+	queue.Backfill: "While a job does not fit, others start if that does not delay it, by the times that they asked for.",
+	queue.Pass:     "While a job does not fit, others start.",
+}
+
+func newJobsPage(t *workload.Trace) *jobsPage {
+	return &jobsPage{began: t.Jobs[0].Submitted, waits: make([]int, len(waitClasses))}
+}
+
+// started records the start of a job.
+func (p *jobsPage) started(s workload.Start) {
+	at, count := s.At-p.began, float64(s.Job.Count)
+	p.used.add(at, at+s.Runs, count)
+	p.waiting.add(s.Job.Submitted-p.began, at, count)
+	p.ended = max(p.ended, at+s.Runs)
+	for i, c := range waitClasses {
+		if s.At-s.Job.Submitted <= c.most {
+			p.waits[i]++
+			break
+		}
+	}
+}
+
+// bar is a part of a whole, in percent.
+type bar struct {
+	Name string
+	Part float64
+	Text string
+}
+
+// chart is an amount over time. Ticks are in percent of its height and width.
+type chart struct {
+	Title, About string
+	Area         string // path in a box of 1000 by 100
+	Levels       []tick
+	Times        []tick
+}
+
+type tick struct {
+	At   float64
+	Text string
+}
+
+// Down is At, measured from the top.
+func (m tick) Down() float64 { return 100 - m.At }
+
+// write writes the page.
+func (p *jobsPage) write(file string, o jobsOptions, r *workload.Result) error {
+	name := filepath.Base(o.trace)
+	if name == "-" {
+		name = "Standard input"
+	}
+	var text bytes.Buffer
+	err := jobsPageTemplate.Execute(&text, map[string]any{
+		"Trace":   name,
+		"CPUs":    amountText(r.CPUs),
+		"Behind":  behindTexts[o.Queue.Behind],
+		"Figures": jobsFigures(r),
+		"Charts": []chart{
+			p.chart("Processors in use", &p.used, r.CPUs),
+			p.chart("Processors that waiting jobs need", &p.waiting, 0),
+		},
+		"Waits": p.waitBars(r.Jobs),
+		"Roles": roleBars(r),
+	})
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, text.Bytes(), 0o644)
+}
+
+// chart draws a series with top as the upper end of the scale; 0: the largest value.
+func (p *jobsPage) chart(title string, s *series, top float64) chart {
+	means := s.means(p.ended)
+	step := levelStep(max(top, slices.Max(append(means, 1))))
+	if top == 0 {
+		top = step * math.Ceil(slices.Max(append(means, 1))/step)
+	}
+	c := chart{Title: title, About: "Each step is the mean of " + spanText(s.width()) + "."}
+	for y := 0.0; y < 0.9*top; y += step { // a line nearer to the top would cover its text
+		c.Levels = append(c.Levels, tick{100 * y / top, amountText(y)})
+	}
+	c.Levels = append(c.Levels, tick{100, amountText(top)})
+	for at, every := time.Duration(0), timeStep(p.ended); at <= p.ended; at += every {
+		c.Times = append(c.Times, tick{100 * float64(at) / float64(max(p.ended, 1)), spanText(at)})
+	}
+	var area strings.Builder
+	area.WriteString("M0 100")
+	for i, m := range means {
+		left := time.Duration(i) * s.width()
+		right := left + min(s.width(), p.ended-left)
+		fmt.Fprintf(&area, "V%.1fH%.1f", 100-100*m/top, 1000*float64(right)/float64(p.ended))
+	}
+	c.Area = area.String() + "V100Z"
+	return c
+}
+
+// levelStep returns a round distance between the lines of a scale up to top.
+func levelStep(top float64) float64 {
+	for step := math.Pow(10, math.Floor(math.Log10(top))-1); ; step *= 10 {
+		for _, by := range []float64{1, 2, 2.5, 5} {
+			if step*by*4 >= top {
+				return step * by
+			}
+		}
+	}
+}
+
+// timeStep returns a round distance between the marks of a time scale.
+func timeStep(span time.Duration) time.Duration {
+	steps := []time.Duration{time.Second, 5 * time.Second, 15 * time.Second, time.Minute, 5 * time.Minute, 15 * time.Minute, time.Hour, 3 * time.Hour,
+		6 * time.Hour, day, 2 * day, 5 * day, 10 * day, 20 * day, 50 * day, 100 * day, 200 * day, 500 * day}
+	for _, s := range steps {
+		if span/s <= 7 {
+			return s
+		}
+	}
+	return span / 7 / day * day
+}
+
+// spanText returns a duration in its largest unit.
+func spanText(d time.Duration) string {
+	if d == 0 {
+		return "0"
+	}
+	for _, u := range []struct {
+		length time.Duration
+		name   string
+	}{{day, "d"}, {time.Hour, "h"}, {time.Minute, "min"}} {
+		if d >= u.length {
+			return amountText(math.Round(10*float64(d)/float64(u.length))/10) + " " + u.name
+		}
+	}
+	return amountText(d.Seconds()) + " s"
+}
+
+func amountText(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
+
+func (p *jobsPage) waitBars(jobs int) (bars []bar) {
+	for i, n := range p.waits {
+		bars = append(bars, bar{waitClasses[i].name, 100 * float64(n) / float64(max(jobs, 1)), strconv.Itoa(n)})
+	}
+	return bars
+}
+
+// roleBars returns bars for the same roles that the command prints.
+func roleBars(r *workload.Result) (bars []bar) {
+	if len(r.Roles) < 2 {
+		return nil
+	}
+	names, more := largestRoles(r)
+	rest := 100.0
+	for _, name := range names {
+		part := 100 * r.Roles[name]
+		rest -= part
+		bars = append(bars, bar{string(name), part, fmt.Sprintf("%.1f %%", part)})
+	}
+	if more > 0 {
+		bars = append(bars, bar{fmt.Sprintf("%d more", more), rest, fmt.Sprintf("%.1f %%", rest)})
+	}
+	return bars
+}

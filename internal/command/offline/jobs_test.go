@@ -1,0 +1,98 @@
+package offline
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/cli"
+)
+
+// smallTrace is four jobs on 5 processors: one that runs, a large one that waits for it, a short one that may go before that,
+// and a long one that may not. Fields: number, submitted, -, ran, processors, -, -, processors asked, time asked, -, -, user …
+const smallTrace = `; MaxProcs: 5
+1  0 -1 10 3 -1 -1 3 10 -1 1 1 1 -1 1 -1 -1 -1
+2  1 -1  5 5 -1 -1 5  5 -1 1 1 1 -1 1 -1 -1 -1
+3  2 -1  8 1 -1 -1 1  8 -1 1 2 1 -1 1 -1 -1 -1
+4  3 -1 20 1 -1 -1 1 20 -1 1 2 1 -1 1 -1 -1 -1
+5  4 -1 -1 1 -1 -1 1 20 -1 0 2 1 -1 1 -1 -1 -1
+`
+
+func TestJobs(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "trace.swf.gz")
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	_, err := z.Write([]byte(smallTrace))
+	require.NoError(t, err)
+	require.NoError(t, z.Close())
+	require.NoError(t, os.WriteFile(file, packed.Bytes(), 0o600))
+
+	for behind, waits := range map[string][]float64{
+		"wait":      {0, 9, 13, 12}, // 2 starts at 10, 3 and 4 at 15
+		"estimates": {0, 9, 0, 12},  // 3 ends at 10
+		"pass":      {0, 22, 0, 0},  // 4 ends at 23
+	} {
+		var out, errors bytes.Buffer
+		require.Zero(t, run([]string{"jobs", "--json", "--behind", behind, file}, nil, &out, &errors), errors.String())
+		var got struct {
+			Jobs        int                `json:"jobs"`
+			MeanWait    float64            `json:"mean_wait_s"`
+			LongestWait float64            `json:"longest_wait_s"`
+			Slowdown    float64            `json:"bounded_slowdown"`
+			Utilisation float64            `json:"utilisation"`
+			Roles       map[string]float64 `json:"roles"`
+			Skipped     int                `json:"skipped"`
+		}
+		require.NoError(t, json.Unmarshal(out.Bytes(), &got))
+		sum, longest := 0.0, 0.0
+		for _, w := range waits {
+			sum, longest = sum+w, max(longest, w)
+		}
+		require.Equal(t, 4, got.Jobs)
+		require.Equal(t, 1, got.Skipped)
+		require.InDelta(t, sum/4, got.MeanWait, 1e-9, behind)
+		require.Equal(t, longest, got.LongestWait, behind)
+		require.Equal(t, map[string]float64{"all": 1}, got.Roles)
+	}
+}
+
+func TestJobsForPeople(t *testing.T) {
+	var out, errors bytes.Buffer
+	require.Zero(t, run([]string{"jobs", "-", "--roles", "user", "--agents=4"}, strings.NewReader(smallTrace), &out, &errors), errors.String())
+	require.Equal(t, `jobs              4
+mean wait         6 s (6s)
+longest wait      22 s (22s)
+bounded slowdown  1.4
+utilisation       59.3 %
+skipped           1, which never ran
+
+role                 part of the cpu-seconds used
+user-1                66.3 %
+user-2                33.7 %
+`, out.String())
+}
+
+func TestJobsMisused(t *testing.T) {
+	for _, c := range []struct {
+		args       []string
+		trace, say string
+	}{
+		{[]string{"jobs"}, "", "proffer jobs: name one trace, not 0; - reads standard input\n"},
+		{[]string{"jobs", "--behind", "x", "-"}, "", "proffer jobs: --behind \"x\": want wait, estimates or pass\n"},
+		{[]string{"jobs", "-"}, "", "proffer jobs: the file has no job that ran: not a trace in the Standard Workload Format\n"},
+		{[]string{"jobs", "-"}, "1 2 3\n", "proffer jobs: line 1: not a trace in the Standard Workload Format: the line has 3 numbers, but a job needs 18\n"},
+		{[]string{"jobs", "-"}, strings.TrimPrefix(smallTrace, "; MaxProcs: 5\n"),
+			"proffer jobs: 0 processors for 1 agents: the resources of an agent cannot be derived from the trace: set them with --resources, such as cpus:100\n"},
+	} {
+		var out, errors bytes.Buffer
+		require.Equal(t, cli.ExitUsage, run(c.args, strings.NewReader(c.trace), &out, &errors))
+		require.Equal(t, c.say, errors.String())
+		require.Empty(t, out.String())
+	}
+}

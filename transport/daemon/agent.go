@@ -1,0 +1,182 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"github.com/proffer-go/proffer/offer/agent"
+	"github.com/proffer-go/proffer/offer/agent/dirstore"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/transport"
+	"github.com/proffer-go/proffer/transport/host"
+	"github.com/proffer-go/proffer/transport/httplink"
+	"github.com/proffer-go/proffer/transport/mesosv1"
+)
+
+// StartAgent starts an agent, and returns when it serves. It looks for the leading master until one answers; Notify tells when it has
+// joined. Tasks run as this program's user. If that is root, a command can name another user; with Authorize, a command that names
+// none runs as its framework's user.
+func StartAgent(ctx context.Context, cfg AgentConfig) (*Daemon, error) {
+	switch {
+	case len(cfg.Masters) == 0:
+		return nil, &ConfigError{"Masters", errors.New("name at least one master")}
+	case cfg.WorkDir == "":
+		return nil, &ConfigError{"WorkDir", errors.New("name a directory; the agent keeps its tasks' files there")}
+	}
+	links := httplink.Config{TLS: cfg.MasterTLS, Principal: cfg.Credential.Principal, Secret: cfg.Credential.Secret}
+	return start(ctx, cfg.Server, func(d *Daemon) error { return d.serve(links, cfg.start) })
+}
+
+func (cfg AgentConfig) start(ctx context.Context, c *nodes) error {
+	dir, shares, err := c.prepare(ctx, cfg.Worker, cfg.WorkDir, 1)
+	if err != nil {
+		return err
+	}
+	checkpoint, err := c.openCheckpoint(dir)
+	if err != nil {
+		return err
+	}
+	listener, key, err := c.listenAgain(dir)
+	if err != nil {
+		return err
+	}
+	name, err := nodeName(dir, c.hostname())
+	if err != nil {
+		return &ConfigError{"WorkDir", err}
+	}
+	if cfg.Credential.Principal != "" { // owns the names with this prefix
+		name = cfg.Credential.Principal + "/" + name
+	}
+	leader, follow := c.followMasters(cfg.Masters)
+	a := &agentNode{AgentConfig: cfg, name: name, dir: dir, share: shares[0], executorKey: key, report: c.daemon.report}
+	if err := c.startAgent(ctx, a, listener, logAgent(c.Log, leader, a.report), follow, checkpoint); err != nil {
+		return err
+	}
+	a.report(Status{State: Searching})
+	c.run(a.name, a.node.Run)
+	return nil
+}
+
+// prepare makes the work directory and returns its absolute path, and the resources of each of n agents.
+func (c *nodes) prepare(ctx context.Context, w Worker, dir string, n int) (string, []hostShare, error) {
+	dir, err := filepath.Abs(dir)
+	if err == nil {
+		err = os.MkdirAll(dir, 0o755)
+	}
+	if err != nil {
+		return "", nil, &ConfigError{"WorkDir", err}
+	}
+	shares, warnings, err := shareHost(ctx, n, w, dir)
+	for _, text := range warnings {
+		c.Log.Warn(text)
+	}
+	return dir, shares, err
+}
+
+// openCheckpoint opens an agent's checkpoint. This also locks its directory against other agents.
+func (c *nodes) openCheckpoint(dir string) (host.Option, error) {
+	store, err := dirstore.Open(filepath.Join(dir, "checkpoint"))
+	if err != nil {
+		return nil, &ConfigError{"WorkDir", err}
+	}
+	c.closeLast(store.Close)
+	return host.WithCheckpoint(store), nil
+}
+
+// agentNode is one agent of a daemon.
+type agentNode struct {
+	AgentConfig
+	name, dir   string // dir has its sandboxes, volumes and checkpoint
+	share       hostShare
+	backoff     time.Duration // longest wait after the first attempt to register; 0: 1 s
+	executorKey []byte        // of the executors' tokens; nil: a new one
+	report      func(Status)  // is told when the agent has joined
+
+	node     *host.AgentNode
+	launcher host.Launcher
+}
+
+// startAgent opens an agent's node and serves its HTTP API on l. The caller runs the node.
+func (c *nodes) startAgent(ctx context.Context, a *agentNode, l net.Listener, observe host.Observer, opts ...host.Option) error {
+	at := l.Addr().(*net.TCPAddr)
+	config := agent.Config{
+		Node: msg.Node(a.name),
+		Info: msg.AgentInfo{Hostname: c.hostname(), IP: reachable(at.IP).String(), Port: at.Port, TLS: c.certificate != nil,
+			Resources: a.share.resources, Attributes: a.share.attributes},
+		WorkDir:  filepath.ToSlash(a.dir),
+		Timeouts: agent.Timeouts{RegistrationBackoff: a.backoff},
+	}
+	api, err := c.newLauncher(a, config.Info)
+	if err != nil {
+		return err
+	}
+	status := AgentStatus{URL: c.url(c.address(l))}
+	opts = append(opts, host.WithLauncher(a.launcher), host.WithSandboxAge(a.KeepSandboxes), host.Observe(func(o host.Observation) {
+		observe(o)
+		if e, ok := o.What.(host.AgentEvent); ok && (e.Event.Kind == agent.EventRegistered || e.Event.Kind == agent.EventReregistered) {
+			status.ID = a.node.Machine().ID() // observers run on the node's goroutine
+			a.report(Status{State: Joined, Agents: []AgentStatus{status}})
+		}
+	}))
+	if a.node, err = host.OpenAgent(ctx, api, config, nil, opts...); err != nil {
+		return err
+	}
+	c.agents = append(c.agents, a)
+	userOf := a.userOf
+	if c.master != nil { // the master also remembers frameworks that have ended
+		userOf = c.userOf
+	}
+	c.serveHTTP(c.certificate.listenForExecutors(l), c.certificate.protect(api.Handler(c.Access,
+		mesosv1.AgentAPI{Files: mesosv1.Sandboxes{WorkDir: a.dir}, MayRead: c.mayRead(userOf), Do: a.node.Do})))
+	return nil
+}
+
+// end ends an agent and its tasks. It closes the agent instead of stopping it, because a stopped agent unregisters and loses its id.
+func (a *agentNode) end(ctx context.Context, leave bool) {
+	if l, ok := a.launcher.(interface{ Leave() }); ok && leave {
+		l.Leave()
+	}
+	if l, ok := a.launcher.(interface{ Shutdown(context.Context) }); ok {
+		l.Shutdown(ctx)
+	}
+	a.node.Close()
+	_ = a.launcher.Close()
+}
+
+// followMasters makes an agent follow the master that leads; leader returns its node. A single master is dialed without asking who leads:
+// behind a proxy the master does not know the address that the agent uses.
+func (c *nodes) followMasters(addresses []string) (leader func() msg.Node, follow host.Option) {
+	last := map[msg.Node]string{}
+	masters := httplink.Masters{Transport: c.network, Agent: true, Failed: func(master msg.Node, cause error) {
+		if text := cause.Error(); last[master] != text {
+			last[master] = text
+			c.Log.Warn("a master did not name the leader", "master", master, "cause", text)
+		}
+	}}
+	for _, a := range addresses {
+		masters.Addresses = append(masters.Addresses, msg.Node(a))
+	}
+	if only := masters.Addresses[0]; len(addresses) == 1 {
+		return func() msg.Node { return only }, host.Leader(only)
+	}
+	d := &lastLeader{Detector: masters}
+	return func() msg.Node { n, _ := d.found.Load().(msg.Node); return n }, host.WithDetector(d)
+}
+
+// lastLeader is a Detector that remembers the last leader.
+type lastLeader struct {
+	transport.Detector
+	found atomic.Value
+}
+
+func (d *lastLeader) Detect(ctx context.Context, self msg.Node, found func(msg.Node)) (stop func(), err error) {
+	return d.Detector.Detect(ctx, self, func(leader msg.Node) {
+		d.found.Store(leader)
+		found(leader)
+	})
+}

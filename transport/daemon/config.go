@@ -1,0 +1,82 @@
+package daemon
+
+import (
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/agent/process"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/registry"
+	"github.com/proffer-go/proffer/transport"
+	"github.com/proffer-go/proffer/transport/host"
+	"github.com/proffer-go/proffer/transport/mesosv1"
+)
+
+// Server has the settings of every daemon. The zero value serves HTTP to programs of this machine, on a free port.
+type Server struct {
+	Listen    string // HOST:PORT. An address that other machines can reach needs Access.Credentials or Access.Insecure
+	Advertise string // HOST:PORT at which others reach a master; "": the address of Listen
+	Access    mesosv1.Access
+	Authorize func(master.Request) error // see package acl; it needs Access.Credentials. nil: everybody may do everything
+	// CertFile and KeyFile name PEM files, and turn on HTTPS. They are read again when they change. KeyFile "": the key is in CertFile.
+	CertFile, KeyFile string
+	Log               *slog.Logger // nil: no log
+	Notify            func(Status) // is told each new state, one call at a time, and must return soon. It may be nil
+}
+
+// Worker has the settings of agents: what they offer, and how they run tasks.
+type Worker struct {
+	WorkDir               string        // for sandboxes, volumes and state; it is created if it is missing
+	Resources, Attributes string        // as in detect.Options. Missing resources are detected
+	MaxOutput             int64         // bytes: see process.Options. 0: no limit
+	KeepSandboxes         time.Duration // how long the files of an ended task stay; 0: a week
+	// NewLauncher returns the launcher of an agent, whose executors reach it over links. nil: process.New(links, options). The daemon
+	// closes it. Before that, Stop calls its method Shutdown(context.Context), and Leave its method Leave(), if it has them.
+	NewLauncher func(links transport.Transport, options process.Options) (host.Launcher, error)
+}
+
+// MasterConfig configures a master. It needs either RegistryDir or Registry.
+type MasterConfig struct {
+	Server
+	Allocator   offer.Config // rules and policy
+	RegistryDir string       // on a local disk. While another master uses it, this one is a standby, and does not listen
+	// Registry is another store; close it after the daemon has ended. Masters on several machines can share it if it is also a
+	// transport.Contender and a transport.Detector, as etcdstore is. Then a master that loses the lead becomes a standby.
+	Registry registry.Store
+}
+
+// AgentConfig configures an agent. It needs Masters and WorkDir.
+type AgentConfig struct {
+	Server
+	Worker
+	Masters    []string           // HOST:PORT of the master and its standbys
+	MasterTLS  *tls.Config        // nil: the masters speak plain HTTP
+	Credential mesosv1.Credential // for the masters, if they have credentials
+	NoLimits   bool               // do not limit tasks to their cpus and mem
+	// ExecutorArguments make this program call RunExecutor when they are its arguments. With them, and without NewLauncher, tasks of
+	// frameworks that checkpoint survive Leave and a crash. nil: tasks end with this program.
+	ExecutorArguments []string
+}
+
+// LocalConfig configures a master and agents in one process. Without a WorkDir they use a temporary directory and remember nothing.
+type LocalConfig struct {
+	Server    // of the master. Agents take the ports after it, or free ones. Only warnings are logged
+	Worker    // of each agent. Detected resources and all ports are divided among the agents
+	Allocator offer.Config
+	Agents    int // 0: one
+}
+
+// ErrExposed means that other machines could use a daemon without credentials, and Access.Insecure does not allow this.
+var ErrExposed = errors.New("other machines could run commands here")
+
+// A ConfigError says which field of a configuration is invalid, or names something that cannot be used.
+type ConfigError struct {
+	Field string // such as "WorkDir"
+	Err   error
+}
+
+func (e *ConfigError) Error() string { return e.Field + ": " + e.Err.Error() }
+func (e *ConfigError) Unwrap() error { return e.Err }

@@ -1,0 +1,59 @@
+package daemon
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"github.com/proffer-go/proffer/offer/agent/process"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/transport/mesosv1"
+)
+
+// newLauncher gives an agent its launcher, and returns the API that executors use to reach it. No other agent may use its directory.
+func (c *nodes) newLauncher(a *agentNode, info msg.AgentInfo) (api *mesosv1.ExecutorAPI, err error) {
+	api = mesosv1.WrapAgent(c.network, net.JoinHostPort(info.IP, strconv.Itoa(info.Port)),
+		mesosv1.Options{Files: &mesosv1.Sandboxes{WorkDir: a.dir}, ExecutorKey: a.executorKey})
+	options := process.Options{SwitchUser: c.Authorize != nil, MaxOutput: a.MaxOutput, ExecutorEnv: api.Env}
+	if path := os.Getenv("PATH"); path != "" { // so that tasks find the same programs as the user
+		options.Env = []msg.EnvVar{{Name: "PATH", Value: path}}
+	}
+	if !a.NoLimits {
+		if limits, err := process.OpenLimits(fmt.Sprintf("%x", sha256.Sum256([]byte(a.dir)))[:12]); err != nil {
+			c.Log.Info("tasks are not limited to their cpus and mem", "why", err)
+		} else {
+			options.Limits = limits
+			c.closeLast(limits.Close)
+		}
+	}
+	switch {
+	case a.NewLauncher != nil:
+		if a.launcher, err = a.NewLauncher(c.network, options); err != nil {
+			return nil, &ConfigError{"NewLauncher", err}
+		}
+	case a.ExecutorArguments != nil:
+		lasting := process.Lasting{Dir: filepath.Join(a.dir, "containers"), Arguments: a.ExecutorArguments}
+		if a.launcher, err = process.NewLasting(c.network, lasting, options); err != nil {
+			return nil, &ConfigError{"WorkDir", err}
+		}
+	default:
+		a.launcher = process.New(c.network, options)
+	}
+	return api, nil
+}
+
+// RunExecutor runs the tasks that an agent has started this process for: see AgentConfig.ExecutorArguments. It returns when they have
+// ended. If ctx ends, it asks them to end; the program should end ctx at SIGTERM.
+func RunExecutor(ctx context.Context) error {
+	e, err := process.NewExecutor()
+	if err != nil {
+		return &ConfigError{"ExecutorArguments", err}
+	}
+	defer e.Close()
+	defer context.AfterFunc(ctx, e.End)()
+	return mesosv1.RunExecutor(context.WithoutCancel(ctx), e)
+}

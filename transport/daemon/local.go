@@ -1,0 +1,134 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/registry/filestore"
+	"github.com/proffer-go/proffer/transport/host"
+	"github.com/proffer-go/proffer/transport/httplink"
+)
+
+const (
+	joinTimeout = time.Minute // agents in this process register within milliseconds, unless the disk is slow
+	maxAgents   = 1000        // each agent needs a port and some files
+)
+
+// StartLocal starts a master and agents in this process, and returns when all have joined. More agents can join it. Tasks are not
+// limited to their resources, and end with the daemon.
+func StartLocal(ctx context.Context, cfg LocalConfig) (*Daemon, error) {
+	if cfg.Agents < 0 || cfg.Agents > maxAgents {
+		return nil, &ConfigError{"Agents", fmt.Errorf("want 1 to %d, not %d", maxAgents, cfg.Agents)}
+	}
+	if rules := cfg.Authorize; rules != nil {
+		cfg.Authorize = func(r master.Request) error {
+			if r.Action == master.RegisterAgent && r.Principal == "" { // only agents of this process have no principal; they need no rule
+				return nil
+			}
+			return rules(r)
+		}
+	}
+	return start(ctx, cfg.Server, func(d *Daemon) error { return d.serve(httplink.Config{}, cfg.start) })
+}
+
+func (cfg LocalConfig) start(ctx context.Context, c *nodes) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, joinTimeout, errors.New("the agents did not register in time"))
+	defer cancel()
+	listener, err := c.listen(0)
+	if err != nil {
+		return err
+	}
+	dir := cfg.WorkDir
+	if dir == "" {
+		if dir, err = os.MkdirTemp("", "proffer-"); err != nil {
+			return err
+		}
+		temporary := dir
+		c.closeLast(func() error { return removeAll(temporary) })
+		if err := os.Chmod(dir, 0o711); err != nil { // tasks may run as other users, who must reach their sandboxes
+			return err
+		}
+	}
+	dir, shares, err := c.prepare(ctx, cfg.Worker, dir, max(cfg.Agents, 1))
+	if err != nil {
+		return err
+	}
+	var opts []host.Option
+	if cfg.WorkDir != "" {
+		store, err := filestore.Open(filepath.Join(dir, "master"))
+		if err != nil {
+			return &ConfigError{"WorkDir", err}
+		}
+		c.closeLast(store.Close)
+		opts = append(opts, host.WithStore(store))
+	}
+	status := Status{State: Leading, URL: c.url(c.address(listener))}
+	if err := c.startMaster(ctx, cfg.Allocator, listener, host.DefaultMaster, opts...); err != nil {
+		return err
+	}
+	for i, s := range shares { // one after the other, so that ids and names have the same order
+		a, err := c.startNear(ctx, cfg.Worker, i+1, s, dir)
+		if err != nil {
+			return fmt.Errorf("agent %d: %w", i+1, err)
+		}
+		status.Agents = append(status.Agents, a)
+	}
+	c.daemon.report(status)
+	return nil
+}
+
+// startNear starts the n-th agent beside the master, and waits until the master knows it.
+func (c *nodes) startNear(ctx context.Context, w Worker, n int, s hostShare, dir string) (none AgentStatus, err error) {
+	l, err := c.listen(min(c.at.Port, 1) * (c.at.Port + n)) // 0 stays 0
+	if err != nil {
+		return none, err
+	}
+	name, joined := fmt.Sprintf("agent-%d", n), make(chan AgentStatus, 1)
+	a := &agentNode{AgentConfig: AgentConfig{Worker: w, NoLimits: true}, name: name, dir: filepath.Join(dir, name), share: s,
+		backoff: time.Millisecond} // agents of one process cannot flood their master
+	a.report = func(s Status) {
+		if len(joined) == 0 {
+			joined <- s.Agents[0]
+		}
+	}
+	var opts []host.Option
+	if w.WorkDir != "" {
+		checkpoint, err := c.openCheckpoint(a.dir)
+		if err != nil {
+			return none, err
+		}
+		opts = append(opts, checkpoint)
+	}
+	if err := c.startAgent(ctx, a, l, func(host.Observation) {}, opts...); err != nil {
+		return none, err
+	}
+	c.run(name, a.node.Run)
+	select {
+	case status := <-joined:
+		return status, nil
+	case err := <-c.ended:
+		return none, err
+	case <-ctx.Done():
+		return none, context.Cause(ctx)
+	}
+}
+
+// removeAll removes a directory, even if tasks have made a part of it read-only.
+func removeAll(dir string) error {
+	if os.RemoveAll(dir) == nil {
+		return nil
+	}
+	_ = filepath.WalkDir(dir, func(at string, d fs.DirEntry, err error) error {
+		if d != nil && d.IsDir() {
+			_ = os.Chmod(at, 0o700)
+		}
+		return nil
+	})
+	return os.RemoveAll(dir)
+}

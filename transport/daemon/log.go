@@ -1,0 +1,139 @@
+package daemon
+
+import (
+	"log/slog"
+	"slices"
+	"strings"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/agent"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/transport/host"
+)
+
+// logMaster returns an observer that logs the events of a master for its operator.
+func logMaster(log *slog.Logger) host.Observer {
+	connected := map[offer.AgentID]bool{}
+	states := map[offer.FrameworkID]master.FrameworkState{}
+	refused := map[string]string{}
+	framework := func(f master.FrameworkReport) {
+		if states[f.Info.ID] != f.State {
+			states[f.Info.ID] = f.State
+			log.Info("framework "+f.State.String(), "framework", f.Info.ID, "name", f.Info.Name, "principal", f.Info.Principal)
+		}
+	}
+	return func(o host.Observation) {
+		switch what := o.What.(type) {
+		case host.Refused:
+			logRefusal(log, what, refused)
+		case host.MasterEvent:
+			switch e := what.Event.(type) {
+			case master.AgentsInherited:
+				log.Info("agents of the registry", "to_come_back", len(e.Recovered), "unreachable", len(e.Unreachable), "gone", len(e.Gone))
+			case master.AgentAdded:
+				connected[e.Agent.Info.ID] = true
+				delete(refused, "agent"+e.Agent.Info.Hostname)
+				log.Info("agent joined", "agent", e.Agent.Info.ID, "host", e.Agent.Info.Hostname, "node", e.Agent.Node, "resources", e.Agent.Total)
+			case master.AgentUpdated:
+				id := e.Agent.Info.ID
+				switch {
+				case connected[id] && !e.Agent.Connected:
+					log.Warn("agent disconnected; it is removed unless it comes back: look at its log", "agent", id, "host", e.Agent.Info.Hostname)
+				case !connected[id] && e.Agent.Connected:
+					log.Info("agent came back", "agent", id, "host", e.Agent.Info.Hostname)
+				}
+				connected[id] = e.Agent.Connected
+			case master.AgentRemoved:
+				delete(connected, e.Agent)
+				log.Warn("agent lost", "agent", e.Agent, "cause", e.Why)
+			case master.FrameworkAdded:
+				framework(e.Framework)
+			case master.FrameworkUpdated:
+				framework(e.Framework)
+			case master.FrameworkRemoved:
+				delete(states, e.Framework)
+				log.Info("framework removed", "framework", e.Framework, "cause", e.Why)
+			}
+		}
+	}
+}
+
+// logRefusal logs that an agent or a framework could not join. Both retry for ever, so a cause is logged only once: latest has the last
+// cause of each.
+func logRefusal(log *slog.Logger, r host.Refused, latest map[string]string) {
+	e, _ := r.Input.(msg.Envelope)
+	what, name := "", ""
+	switch b := e.Body.(type) {
+	case msg.RegisterAgent:
+		what, name = "agent", b.Info.Hostname
+	case msg.ReregisterAgent:
+		what, name = "agent", b.Info.Hostname
+	case msg.Subscribe:
+		what, name = "framework", b.Framework.Name
+	default:
+		return
+	}
+	if cause := r.Err.Error(); latest[what+name] != cause {
+		if len(latest) >= maxRefused {
+			clear(latest)
+		}
+		latest[what+name] = cause
+		log.Error(what+" refused", "name", name, "cause", cause)
+	}
+}
+
+// maxRefused limits the memory that unknown clients can use.
+const maxRefused = 1000
+
+// logAgent returns an observer that logs the events of an agent for its operator. A repeated cause is logged once.
+func logAgent(log *slog.Logger, leader func() msg.Node, report func(Status)) host.Observer {
+	last := ""
+	return func(o host.Observation) {
+		switch what := o.What.(type) {
+		case host.LinkDown:
+			if what.Peer == leader() && what.Cause != last {
+				last = what.Cause
+				text := "cannot reach the master; trying again"
+				if what.Link != 0 {
+					text = "lost the master; trying again"
+				}
+				log.Error(text, "master", what.Peer, "cause", what.Cause, "cure", cureFor(what.Cause))
+				report(Status{State: Searching})
+			}
+		case host.AgentEvent:
+			switch e := what.Event; e.Kind {
+			case agent.EventRegistered, agent.EventReregistered:
+				last = ""
+				log.Info("joined the master", "master", leader())
+			case agent.EventRefused:
+				if e.Text != last {
+					last = e.Text
+					log.Error("refused by the master; trying again", "master", leader(), "cause", e.Text,
+						"cure", "add a rule to register_agents in the master's --acls, or show another credential with --master-credentials")
+				}
+			case agent.EventRecovered:
+				log.Info("recovered", "what", e.Text)
+			case agent.EventDraining, agent.EventDrainEnded, agent.EventStopped:
+				log.Info(e.Kind.String(), "cause", e.Text)
+			}
+		}
+	}
+}
+
+// cures says what to do if an agent cannot reach a master. The first entry whose words are in the cause applies. The words are those of HTTP
+// and of Go's library: a link reports its cause only as text.
+var cures = []struct{ words, cure string }{
+	{"401 Unauthorized", "add this agent's credential to the master's --credentials, or name another one with --master-credentials"},
+	{"signed by unknown authority", "name the authority that signed the master's certificate with --tls-ca"},
+	{"certificate is", "use a name that the master's certificate has in --master, and renew it in time"},
+	{"HTTPS server", "begin --master with https://"},
+	{"HTTPS client", "begin --master with http://"},
+	{"TLS handshake", "begin --master with http://"},
+	{"", "see whether a master runs there, and what its log says"},
+}
+
+func cureFor(cause string) string {
+	i := slices.IndexFunc(cures, func(c struct{ words, cure string }) bool { return strings.Contains(cause, c.words) })
+	return cures[i].cure
+}

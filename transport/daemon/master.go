@@ -1,0 +1,206 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/registry/filestore"
+	"github.com/proffer-go/proffer/transport"
+	"github.com/proffer-go/proffer/transport/console"
+	"github.com/proffer-go/proffer/transport/host"
+	"github.com/proffer-go/proffer/transport/httplink"
+	"github.com/proffer-go/proffer/transport/mesosv1"
+)
+
+const (
+	mesosVersion  = "1.12.0"        // clients expect a version of Mesos, and the API behaves like this one
+	registryRetry = time.Second     // how long a standby waits before it tries the registry again
+	dialTimeout   = 5 * time.Second // how long an agent that dials waits until the master has read its registry
+)
+
+// election is a registry that masters share.
+type election interface {
+	transport.Contender
+	transport.Detector
+}
+
+// StartMaster starts a master, and returns when it leads or is a standby. A standby takes over when the leader ends.
+func StartMaster(ctx context.Context, cfg MasterConfig) (*Daemon, error) {
+	if (cfg.RegistryDir == "") == (cfg.Registry == nil) {
+		return nil, &ConfigError{"RegistryDir", errors.New("set either this field or Registry")}
+	}
+	_, shared := cfg.Registry.(election)
+	return start(ctx, cfg.Server, func(d *Daemon) error {
+		for {
+			err := d.serve(httplink.Config{}, cfg.start)
+			if !shared || d.asked.Err() != nil || !errors.Is(err, master.ErrResigned) {
+				return err
+			}
+			d.server.Log.Error("lost the lead; this master is a standby now", "cause", err)
+			d.report(Status{State: Standby})
+			if sleep(d.asked, registryRetry) != nil { // the same cause may end the next master at once
+				return nil
+			}
+		}
+	})
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-time.After(d):
+		return nil
+	}
+}
+
+// start opens the registry, starts the master, and waits until it leads.
+func (cfg MasterConfig) start(ctx context.Context, c *nodes) (err error) {
+	if cfg.Registry == nil {
+		if cfg.Registry, err = c.openRegistry(ctx, cfg.RegistryDir); err != nil {
+			return &ConfigError{"RegistryDir", err}
+		}
+	}
+	listener, err := c.listen(0)
+	if err != nil {
+		return err
+	}
+	c.at = listener.Addr().(*net.TCPAddr) // the next master of this daemon has the same address
+	c.self = cmp.Or(c.Advertise, c.address(listener))
+	self, url := msg.Node(c.self), c.url(c.self)
+	opts := []host.Option{host.Observe(logMaster(c.Log)), host.WithStore(cfg.Registry)}
+	e, shared := cfg.Registry.(election)
+	if shared {
+		opts = append(opts, host.WithContender(e))
+		stop, err := e.Detect(ctx, self, func(leader msg.Node) {
+			if c.leader.Set(leader); leader != self && leader != "" {
+				c.Log.Info("standby: another master leads", "leader", leader, "master", self)
+				c.daemon.report(Status{State: Standby, URL: url})
+			}
+		})
+		if err != nil {
+			return &ConfigError{"Registry", err}
+		}
+		c.closeLast(func() error { stop(); return nil })
+	}
+	if err := c.startMaster(ctx, cfg.Allocator, listener, self, opts...); err != nil {
+		return err
+	}
+	if !shared {
+		c.leader.Set(self)
+	}
+	c.Log.Info("leading", "master", url)
+	c.daemon.report(Status{State: Leading, URL: url})
+	return nil
+}
+
+// openRegistry waits while another master has the registry.
+func (c *nodes) openRegistry(ctx context.Context, dir string) (*filestore.Store, error) {
+	for waited := false; ; waited = true {
+		store, err := filestore.Open(dir)
+		if err == nil {
+			c.closeLast(store.Close)
+		}
+		if !errors.Is(err, filestore.ErrLocked) {
+			return store, err
+		}
+		if !waited {
+			c.Log.Info("standby: another master uses the registry; this one takes over when that one ends", "registry", dir)
+			c.daemon.report(Status{State: Standby})
+		}
+		if err := sleep(ctx, registryRetry); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// startMaster serves the HTTP API, the page and the links of agents on l. It waits until the master has read its registry and leads.
+func (c *nodes) startMaster(ctx context.Context, allocator offer.Config, l net.Listener, self msg.Node, opts ...host.Option) error {
+	var node atomic.Pointer[host.MasterNode]
+	api := mesosv1.Wrap(c.network, mesosv1.Options{
+		Leading: func() bool { n := node.Load(); return n != nil && n.Leading() },
+		Leader:  func() string { return string(c.leader.Node()) },
+		Address: c.self,
+		Hand:    func(e msg.Envelope, answered func(error)) { node.Load().Hand(e, answered) },
+		Ask: func(ctx context.Context, principal string, call msg.OperatorCall) (master.Result, error) {
+			return node.Load().Ask(ctx, principal, call)
+		},
+		Follow: func(ctx context.Context, principal string, queue int, first func(master.EventsResult) error, next func(master.Event) error) error {
+			return node.Load().Follow(ctx, principal, queue, first, next)
+		},
+	})
+	n, err := host.OpenMaster(ctx, api, master.Config{Version: mesosVersion, Allocator: allocator, Authorize: c.Authorize}, append(opts, host.As(self))...)
+	if err != nil {
+		return err
+	}
+	node.Store(n)
+	c.master = n
+	c.run("the master", n.Run)
+	page := console.New(n, api, console.Options{MayRead: c.mayRead(c.userOf)})
+	c.closeLast(page.Close)
+	c.serveHTTP(c.certificate.listen(l), c.Access.Protect(c.withLinks(page, self)))
+	for !n.Leading() {
+		select {
+		case err := <-c.ended: // a master that cannot lead ends by itself
+			return err
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-time.After(10 * time.Millisecond):
+		}
+	}
+	close(c.leads)
+	return nil
+}
+
+// withLinks adds links to the master and the name of the leader to the master's HTTP API. Every link goes to the master, so agents may
+// dial it by any address of this machine.
+func (c *nodes) withLinks(api http.Handler, self msg.Node) http.Handler {
+	var principal func(*http.Request) string
+	if len(c.Access.Credentials) > 0 {
+		principal = func(r *http.Request) string { return mesosv1.Principal(r.Context()) }
+	}
+	accept := c.network.Handler(principal)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case httplink.LeaderPath:
+			c.leader.ServeHTTP(w, r)
+		case httplink.Path:
+			if err := c.awaitTurn(r.Context()); err != nil {
+				http.Error(w, err.Error(), http.StatusServiceUnavailable)
+				return
+			}
+			r = r.Clone(r.Context())
+			query := r.URL.Query()
+			query.Set("to", string(self))
+			r.URL.RawQuery = query.Encode()
+			accept.ServeHTTP(w, r)
+		default:
+			api.ServeHTTP(w, r)
+		}
+	})
+}
+
+// awaitTurn makes agents that dial wait while this master reads its registry. It refuses them if another master leads: a standby would
+// never answer.
+func (c *nodes) awaitTurn(ctx context.Context) error {
+	if leader := string(c.leader.Node()); leader != "" && leader != c.self {
+		return fmt.Errorf("this master is a standby, and %s leads; give the agent the addresses of all masters", leader)
+	}
+	select {
+	case <-c.leads:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(dialTimeout):
+		return errors.New("this master does not lead, and does not know the leader; try again soon")
+	}
+}

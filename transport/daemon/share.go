@@ -1,0 +1,110 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/proffer-go/proffer/detect"
+	"github.com/proffer-go/proffer/resource"
+)
+
+// hostShare holds the resources and attributes of one of several agents on this machine.
+type hostShare struct {
+	resources  resource.Resources
+	attributes resource.Attributes
+}
+
+// shareHost detects the resources of this machine and divides them among n agents. Stated resources are not divided: each agent has
+// them in full. Only ports are always divided, because two agents cannot use the same port.
+func shareHost(ctx context.Context, n int, w Worker, dir string) (all []hostShare, warnings []string, err error) {
+	field := "Attributes"
+	defer func() {
+		if err != nil {
+			err = &ConfigError{field, err}
+		}
+	}()
+	attributes, err := detect.ReadSource(w.Attributes)
+	if err == nil {
+		_, err = resource.ParseAttributes(attributes)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	field = "Resources"
+	text, err := detect.ReadSource(w.Resources)
+	if err != nil {
+		return nil, nil, err
+	}
+	items, err := resource.ParseItems(text)
+	if err != nil {
+		return nil, nil, err
+	}
+	found, err := detect.Host(ctx, detect.Options{Resources: text, Attributes: attributes, StatedAttributesOnly: true, WorkDir: dir})
+	if err == nil {
+		err = detect.CheckSourcesIn(dir, found.Resources)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	all = make([]hostShare, n)
+	for i := range all {
+		all[i].attributes = found.Attributes
+		var own []resource.Resource
+		for r, count := range found.Resources.All() {
+			if n > 1 && r.Disk != nil && r.Disk.Source != nil {
+				return nil, nil, fmt.Errorf("%v has one disk source, which %d agents cannot share; use one agent", r, n)
+			}
+			if !slices.ContainsFunc(items, func(s resource.Resource) bool { return s.Name == r.Name }) || r.Kind == resource.KindRanges {
+				r = part(r, i, n)
+			}
+			for range count {
+				own = append(own, r)
+			}
+		}
+		if all[i].resources, err = resource.New(own...); err != nil {
+			return nil, nil, err
+		}
+		if len(all[i].resources.Names()) < len(found.Resources.Names()) {
+			return nil, nil, fmt.Errorf("%v is too little for %d agents; use fewer agents, or state the resources", found.Resources, n)
+		}
+	}
+	for _, f := range found.Failed {
+		warnings = append(warnings, fmt.Sprintf("probe %s failed: %v; %s:%v is stated instead", f.Probe, f.Err, f.Probe, f.Used))
+	}
+	for _, w := range found.Warnings {
+		warnings = append(warnings, w.String())
+	}
+	return all, warnings, nil
+}
+
+// part returns the i-th of n parts of r. Scalars are divided into whole units if there are enough. Ranges are divided in their order.
+func part(r resource.Resource, i, n int) resource.Resource {
+	switch r.Kind {
+	case resource.KindScalar:
+		r.Scalar /= resource.Scalar(n)
+		if r.Name != "cpus" && r.Scalar > resource.Whole(1) {
+			r.Scalar -= r.Scalar % resource.Whole(1)
+		}
+	case resource.KindRanges:
+		size := r.Ranges.Size()
+		r.Ranges = stretch(r.Ranges, size*uint64(i)/uint64(n), size*uint64(i+1)/uint64(n))
+	}
+	return r
+}
+
+// stretch returns the integers of r whose positions are from first up to, but not including, last.
+func stretch(r resource.Ranges, first, last uint64) resource.Ranges {
+	var kept []resource.Range
+	at := uint64(0) // how many integers lie before
+	for span := range r.All() {
+		size := span.End - span.Begin + 1
+		from, to := max(first, at), min(last, at+size)
+		if from < to {
+			kept = append(kept, resource.Range{Begin: span.Begin + from - at, End: span.Begin + to - at - 1})
+		}
+		at += size
+	}
+	part, _ := resource.NewRanges(kept...) // parts of valid ranges are valid
+	return part
+}

@@ -1,0 +1,93 @@
+package daemon
+
+import (
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/transport/mesosv1"
+)
+
+// docs/resources.md §6: what is detected is divided, what is stated counts for each agent, and no port is there twice.
+func TestShareHost(t *testing.T) {
+	shares, _, err := shareHost(t.Context(), 3, Worker{Resources: "cpus:4;mem:1000", Attributes: "rack:r1"}, t.TempDir())
+	require.NoError(t, err)
+	require.Len(t, shares, 3)
+	all := resource.Ranges{}
+	for _, s := range shares {
+		require.Equal(t, resource.Whole(4), s.resources.Quantity("cpus"))
+		require.Equal(t, resource.Whole(1000), s.resources.Quantity("mem"))
+		require.Equal(t, shares[0].resources.Quantity("disk"), s.resources.Quantity("disk"))
+		require.Equal(t, "rack=r1", s.attributes.String())
+		ports, _ := s.resources.Ranges("ports")
+		require.Greater(t, ports.Size(), uint64(300))
+		require.True(t, all.Intersect(ports).IsEmpty())
+		all = all.Add(ports)
+	}
+	require.Equal(t, "[31000-32000]", all.String())
+	_, _, err = shareHost(t.Context(), 2, Worker{Resources: "ports:[7-7]"}, t.TempDir())
+	require.ErrorContains(t, err, "too little for 2 agents")
+	_, _, err = shareHost(t.Context(), 1, Worker{Resources: "cpus:x"}, t.TempDir())
+	require.ErrorContains(t, err, "Resources: item 0")
+}
+
+func TestPart(t *testing.T) {
+	r := resource.MustParse("cpus:1;mem:100;ports:[1-3,10-11,20-29]")
+	var got []string
+	for i := range 3 {
+		var own []resource.Resource
+		for x := range r.All() {
+			own = append(own, part(x, i, 3))
+		}
+		parts, err := resource.New(own...)
+		require.NoError(t, err)
+		got = append(got, parts.String())
+	}
+	require.Equal(t, []string{
+		"cpus:0.333; mem:33; ports:[1-3, 10-11]", "cpus:0.333; mem:33; ports:[20-24]", "cpus:0.333; mem:33; ports:[25-29]",
+	}, got)
+}
+
+// Beyond loopback nobody listens by accident. Nothing is opened here.
+func TestListenAddress(t *testing.T) {
+	for _, text := range []string{"127.0.0.1:5050", "localhost:0", "[::1]:5050", "127.1.2.3:1"} {
+		require.NoError(t, Server{Listen: text}.Check(), text)
+	}
+	for _, text := range []string{":5050", "0.0.0.0:5050", "[::]:5050", "192.0.2.1:5050"} {
+		require.ErrorIs(t, Server{Listen: text}.Check(), ErrExposed, text)
+		s, err := newServer(Server{Listen: text, Access: mesosv1.Access{Insecure: true}})
+		require.NoError(t, err)
+		require.False(t, s.at.IP.IsLoopback())
+	}
+	for _, text := range []string{"5050", "localhost", "127.0.0.1:x", "127.0.0.1:70000"} {
+		require.ErrorContains(t, Server{Listen: text}.Check(), "want HOST:PORT", text)
+	}
+	require.Equal(t, "192.0.2.1", reachable(net.ParseIP("192.0.2.1")).String())
+	require.False(t, reachable(net.IPv4zero).IsUnspecified())
+}
+
+// docs/resources.md §6: the relative root of a disk lies in the agent's work directory.
+func TestShareRelativeRoot(t *testing.T) {
+	dir := t.TempDir()
+	disk := `[{"name":"disk","type":"SCALAR","scalar":{"value":5},"disk":{"source":{"type":"PATH","path":{"root":"data"}}}}]`
+	_, _, err := shareHost(t.Context(), 1, Worker{Resources: disk}, dir)
+	require.NoError(t, err)
+	require.DirExists(t, filepath.Join(dir, "data"))
+}
+
+// docs/resources.md §1: a text may be in a file, and a name that is almost a predefined one is told.
+func TestShareTypedTexts(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "attributes"), []byte("\ufeffrack:r7\n"), 0o600))
+	attributes := "file:///" + strings.TrimPrefix(filepath.ToSlash(dir), "/") + "/attributes"
+	shares, warnings, err := shareHost(t.Context(), 1, Worker{Resources: "CPUs:8", Attributes: attributes}, dir)
+	require.NoError(t, err)
+	require.Equal(t, "rack=r7", shares[0].attributes.String())
+	require.Len(t, warnings, 1)
+	require.Contains(t, warnings[0], `did you mean "cpus"?`)
+}

@@ -1,0 +1,63 @@
+package daemon
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// endpoint is the port of an agent's API, and the key of the executors' tokens. The agent keeps both in its work directory, because
+// executors that outlive the agent reconnect to the same endpoint.
+type endpoint struct {
+	Port int
+	Key  []byte
+}
+
+// listenAgain listens for an agent, and returns the key of its first run. For port 0 it uses the port of its last run, if that is free.
+func (c *nodes) listenAgain(dir string) (l net.Listener, key []byte, err error) {
+	file, e := filepath.Join(dir, "endpoint"), endpoint{Key: []byte(rand.Text())}
+	text, err := os.ReadFile(file)
+	if err == nil {
+		err = json.Unmarshal(text, &e)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, nil, &ConfigError{"WorkDir", err}
+	}
+	if c.at.Port != 0 {
+		e.Port = 0
+	}
+	if l, err = c.listen(e.Port); err != nil {
+		return nil, nil, err
+	}
+	e.Port = l.Addr().(*net.TCPAddr).Port
+	text, _ = json.Marshal(e) // a number and bytes always have a JSON form
+	if err := replaceFile(file, text); err != nil {
+		return nil, nil, &ConfigError{"WorkDir", err}
+	}
+	return l, e.Key, nil
+}
+
+// nodeName returns the name by which the master knows the agent of a work directory. It does not depend on the address, and exists before
+// the master assigns an id. It must be unique: if two agents register with one name, the master removes the first.
+func nodeName(dir, hostname string) (string, error) {
+	file := filepath.Join(dir, "node")
+	text, err := os.ReadFile(file)
+	if name := strings.TrimSpace(string(text)); name != "" || err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return name, err
+	}
+	name := hostname + "-" + strings.ToLower(rand.Text()[:10])
+	return name, replaceFile(file, []byte(name+"\n"))
+}
+
+// replaceFile writes a private file. Readers see its old or its new text, never a part.
+func replaceFile(name string, text []byte) error {
+	if err := os.WriteFile(name+".new", text, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(name+".new", name)
+}

@@ -35,7 +35,7 @@ func localFlags(f *cli.Flags) (check, run cli.Action) {
 	f.StringVar(&cfg.Resources, "resources", "", "`RESOURCES` of each agent, such as cpus:4;mem:1024. Missing ones are detected and divided among the agents; ports are always divided")
 	f.StringVar(&cfg.Attributes, "attributes", "", "`ATTRIBUTES` of each agent, such as rack:abc;level:10")
 	f.StringVar(&cfg.WorkDir, "work-dir", "", "`DIR` for sandboxes, volumes and the cluster's state. With it, ids, reservations and volumes survive a restart (default: a temporary directory)")
-	server := serverFlags(f, &cfg.Server, "127.0.0.1:5050", "`HOST:PORT` of the master; agents take the ports after it, or free ones")
+	server := serverFlags(f, &cfg.Server, defaultMaster, "`HOST:PORT` of the master; agents take the ports after it, or free ones")
 	sandboxes := sandboxFlags(f, &cfg.Worker)
 	rules := rulesFlag(f, &cfg.Allocator, "mesos") // with these rules an offer stays valid while a user types
 	return func(c *cli.Call) error {

@@ -34,7 +34,7 @@ func masterFlags(f *cli.Flags) (check, run cli.Action) {
 	var cfg daemon.MasterConfig
 	f.StringVar(&cfg.RegistryDir, "registry", "", "`REGISTRY` for the state of the masters: a directory, which is created if it is missing"+registryForms())
 	f.StringVar(&cfg.Advertise, "advertise", "", "`HOST:PORT` at which agents, frameworks and other masters reach this master (default: the address of --listen)")
-	server := serverFlags(f, &cfg.Server, "127.0.0.1:5050", "`HOST:PORT` for agents, frameworks and operators")
+	server := serverFlags(f, &cfg.Server, defaultMaster, "`HOST:PORT` for agents, frameworks and operators")
 	rules := rulesFlag(f, &cfg.Allocator, "v1")
 	choose := registryFlags(f)
 	var open func(context.Context, bool, *slog.Logger) (SharedRegistry, error)

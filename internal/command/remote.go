@@ -22,14 +22,27 @@ type remote struct {
 	tls        *tls.Config // for the masters and their agents; nil: plain HTTP
 }
 
-const authoritiesUsage = "PEM `FILE` with the certificate authorities to trust for the master (default: those of this system)"
+const authoritiesUsage = "PEM `FILE` with the certificate authorities to trust for the master"
 
-// flags adds --master, --credentials and --tls-ca. without says what the command does if no master is named. check completes r.
+const defaultMaster = "127.0.0.1:5050"
+
+// flags adds --master, --credentials and --tls-ca, which their variables can set, too. without says what the command does if no master is
+// named: then r.masters stays nil. If it is "", the command uses the default address of proffer local and proffer master. check completes r.
 func (r *remote) flags(f *cli.Flags, without string) (check func() error) {
-	master := f.String("master", "", "`URL` of a master, such as http://127.0.0.1:5050, or URLs of several masters, separated by commas (default: "+without+")")
-	authorities := f.String("tls-ca", "", authoritiesUsage)
-	credentials := f.String("credentials", "", "`FILE` with credentials, as for proffer local; the first one is used")
+	master := f.String("master", "", "`URL` of a master, such as http://127.0.0.1:5050, or URLs of several masters, separated by commas (default: $PROFFER_MASTER, else "+cmp.Or(without, defaultMaster)+")")
+	authorities := f.String("tls-ca", "", authoritiesUsage+" (default: $PROFFER_TLS_CA, else those of this system)")
+	credentials := f.String("credentials", "", "`FILE` with credentials, as for proffer local; the first one is used (default: $PROFFER_CREDENTIALS)")
 	return func() error {
+		inherit := func(name string, value *string, applies bool) {
+			if applies && !f.Has(name) {
+				*value = os.Getenv(cli.Variable(name))
+			}
+		}
+		if inherit("master", master, true); without == "" {
+			*master = cmp.Or(*master, defaultMaster)
+		}
+		inherit("credentials", credentials, *master != "")
+		inherit("tls-ca", authorities, strings.Contains(strings.ToLower(*master), "https://"))
 		switch {
 		case *master == "" && *authorities != "":
 			return errPlainMaster

@@ -21,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry/filestore"
 	"github.com/proffer-go/proffer/transport/mesosv1"
@@ -195,6 +196,7 @@ func TestAgentJoinsLocal(t *testing.T) {
 //
 // docs/allocator.md §8
 func TestOfferRules(t *testing.T) {
+	long.Only(t, "starts six daemons")
 	for flags, want := range map[string]bool{"": false, "--offer-rules mesos": true} {
 		dir := t.TempDir()
 		master, words := startDaemon(t, append([]string{"master", "--registry", dir + "/registry"}, strings.Fields(flags)...)...)

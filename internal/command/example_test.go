@@ -15,6 +15,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/long"
 )
 
 // runExample runs the scheduler until it ends, and returns what the tasks printed into the sandboxes of each work directory.
@@ -42,6 +44,7 @@ func runExample(t *testing.T, scheduler, master, executor string, workDirs ...st
 
 // The two programs of transport/mesosv1/example print hello into their sandboxes.
 func TestExample(t *testing.T) {
+	long.Only(t, "builds two programs")
 	programs := t.TempDir()
 	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", programs, "../../transport/mesosv1/example/...").CombinedOutput()
 	require.NoError(t, err, string(out))

@@ -99,6 +99,7 @@ func (hostile) call(body string, more ...any) string {
 // An executor that forks, ignores SIGTERM, writes without end, floods its agent with updates and claims to be another one harms nobody: the
 // agent answers, another task runs on to its end, and a kill ends all of it.
 func TestHostileExecutor(t *testing.T) {
+	long.Only(t, "floods an agent for seconds")
 	c := startLasting(t)
 	o := c.offer(t)
 	resources := resource.MustParse("cpus:0.1;mem:32")

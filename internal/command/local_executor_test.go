@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
@@ -58,6 +59,7 @@ func executorOfTest(t *testing.T) msg.ExecutorInfo {
 //
 // docs/http.md §1
 func TestLocalServesExecutors(t *testing.T) {
+	long.Only(t, "starts executors in several languages")
 	commands := map[string]msg.CommandInfo{"go": *executorOfTest(t).Command}
 	if python, err := exec.LookPath("python3"); err == nil {
 		script, err := filepath.Abs("../../transport/mesosv1/testdata/executor.py")

@@ -12,15 +12,13 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/proffer-go/proffer/internal/testcert"
 )
 
 // A cluster starts with the files of the manual as they stand there, and the calls that take a machine out work on it.
 func TestManualOfOperators(t *testing.T) {
 	page, err := os.ReadFile("../../docs/operating.md")
 	require.NoError(t, err)
-	ca, dir := testcert.New(t), t.TempDir()
+	ca, dir := newAuthority(t), t.TempDir()
 	here := strings.NewReplacer("/etc/proffer", dir, "/var/lib/proffer", dir, "master.example.com:5050", "127.0.0.1:0", "agent-1.example.com:5051", "127.0.0.1:0").Replace
 	write := func(name, text string) string {
 		file := filepath.Join(dir, name)
@@ -34,9 +32,9 @@ func TestManualOfOperators(t *testing.T) {
 	}
 	write("credentials", regexp.MustCompile(`\{"credentials".*`).FindString(string(page)))
 	for _, name := range []string{"cert.pem", "key.pem"} {
-		require.NoError(t, os.Symlink(ca.Server(t, "127.0.0.1"), filepath.Join(dir, name)))
+		require.NoError(t, os.Symlink(ca.server(t, "127.0.0.1"), filepath.Join(dir, name)))
 	}
-	require.NoError(t, os.Symlink(ca.CA(), filepath.Join(dir, "ca.pem")))
+	require.NoError(t, os.Symlink(ca.ca(), filepath.Join(dir, "ca.pem")))
 
 	master, lines := startProffer(t, "master", "--config", filepath.Join(dir, "master.conf"))
 	require.True(t, lines.Scan())
@@ -54,7 +52,7 @@ func TestManualOfOperators(t *testing.T) {
 			require.NoError(t, err)
 			r.Header.Set("Content-Type", "application/json")
 			r.SetBasicAuth("ann", "…")
-			answer, err := ca.Client().Do(r)
+			answer, err := ca.client().Do(r)
 			require.NoError(t, err)
 			defer answer.Body.Close()
 			require.Contains(t, []int{http.StatusOK, http.StatusServiceUnavailable}, answer.StatusCode, call[1])

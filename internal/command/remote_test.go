@@ -1,3 +1,5 @@
+//go:build unix
+
 package command
 
 import (
@@ -9,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/cli"
-	"github.com/proffer-go/proffer/internal/testcert"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
@@ -18,7 +19,7 @@ func TestVariablesOfClients(t *testing.T) {
 	credentials := filepath.Join(t.TempDir(), "credentials")
 	require.NoError(t, os.WriteFile(credentials, []byte("ann a\n"), 0o600))
 	t.Setenv("PROFFER_CREDENTIALS", credentials)
-	t.Setenv("PROFFER_TLS_CA", testcert.New(t).CA())
+	t.Setenv("PROFFER_TLS_CA", newAuthority(t).ca())
 	read := func(without string, args ...string) (r remote) {
 		t.Helper()
 		var told bytes.Buffer

@@ -275,7 +275,7 @@ func TestRunRefuses(t *testing.T) {
 		"--cpus 0 true":             `--cpus "0": want a number of processors above 0`,
 		"--mem 1GB true":            `--mem "1GB": want a number of MiB`,
 		"--role a//b true":          "--role: ",
-		"--master ftp://x true":     "want http://HOST:PORT http://127.0.0.1:5050",
+		"--master ftp://x true":     "want http://HOST:PORT",
 		"--credentials /x true":     "--credentials needs --master",
 		"--master h:1 --name x":     "name a command",
 		"--master http://u:p@h tru": "want http://HOST:PORT",

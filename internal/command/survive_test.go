@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/transport/mesosv1"
@@ -71,6 +72,7 @@ func (c *lastingCluster) launch(t *testing.T, id msg.TaskID, line string) {
 // docs/failures.md §6: tasks of a framework that checkpoints outlive their agent, whether it is killed or ends for an upgrade. What ended
 // meanwhile is told as it was. SIGTERM ends them all.
 func TestTasksOutliveTheirAgent(t *testing.T) {
+	long.Only(t, "restarts an agent several times")
 	c := startLasting(t)
 	file := func(name string) string { return filepath.Join(c.dir, name) }
 	line := func(name string) string {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
@@ -18,6 +19,7 @@ import (
 // docs/reservations.md §3, §4: a volume is a directory of the agent. Its files outlive tasks and a crash of the agent, two tasks share
 // them, and only DESTROY removes them.
 func TestVolumesOutliveTheirAgent(t *testing.T) {
+	long.Only(t, "restarts an agent")
 	disk := resource.Resource{Name: "disk", Kind: resource.KindScalar, Scalar: 10_000,
 		Reservations: []resource.Reservation{{Type: resource.Dynamic, Role: "dev", Principal: new("ann")}}}
 	reserved, err := resource.New(disk)

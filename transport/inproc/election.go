@@ -145,6 +145,24 @@ func (e *Election) Notice() {
 	e.settle()
 }
 
+// expire ends the lease of self without telling it. It returns a function that tells it.
+func (e *Election) expire(self msg.Node) (tell func()) {
+	e.mu.Lock()
+	i := slices.IndexFunc(e.standing, func(o *candidacy) bool { return o.self == self })
+	if i < 0 {
+		e.mu.Unlock()
+		return func() {}
+	}
+	x := e.standing[i]
+	e.drop(x)
+	e.settle()
+	return func() {
+		e.mu.Lock()
+		e.lose(x)
+		e.settle()
+	}
+}
+
 // Blind hides changes of the leader from self until See. It reports whether self asks for the leader.
 func (e *Election) Blind(self msg.Node) bool { return e.look(self, true) }
 

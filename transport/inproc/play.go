@@ -26,8 +26,9 @@ type Player struct {
 // lasting is a fault that is active.
 type lasting struct {
 	Fault
-	pairs []direction // the affected directions
-	said  int         // Snip: messages to B so far
+	pairs  []direction // the affected directions
+	said   int         // Snip: messages to B so far; Rescind: offers so far
+	paused []*entry    // Pause: the stopped processes
 }
 
 // Play applies s from now on, as time moves: the times of s count from now.
@@ -47,6 +48,9 @@ func (c *Cluster) Play(s Schedule, restart func(f Fault), told func(f Fault, beg
 	c.FailRecords(p.recordFault)
 	if slices.ContainsFunc(s, func(f Fault) bool { return f.Kind == Snip }) {
 		c.Observe(p.countForSnip)
+	}
+	if slices.ContainsFunc(s, func(f Fault) bool { return f.Kind == Rescind }) {
+		c.Observe(p.rescind)
 	}
 	for _, f := range s {
 		c.After(f.At, func() { p.begin(f) })
@@ -92,7 +96,7 @@ func (p *Player) begin(f Fault) {
 	p.injected[f.Kind]++
 	p.told(f, true)
 	switch {
-	case f.Kind == Kill || f.Kind == Destroy:
+	case f.Kind == Kill || f.Kind == Destroy || f.Kind == Reboot:
 		p.c.After(f.For, func() { p.start(f.A) })
 	case u.lasts:
 		p.lasting = append(p.lasting, l)
@@ -120,8 +124,10 @@ func (p *Player) hit(l *lasting) bool {
 			p.c.net.Break(d.from, d.to)
 		}
 		return any
-	case Kill, Destroy:
+	case Kill, Destroy, Reboot:
 		return p.kill(l.Fault)
+	case Pause:
+		return p.pause(l)
 	case KillExecutor:
 		all := p.named(l.A + "/*")
 		if len(all) == 0 {
@@ -197,7 +203,7 @@ func (p *Player) kill(f Fault) bool {
 		return false
 	}
 	p.c.Kill(f.A)
-	if f.Kind == Destroy {
+	if f.Kind != Kill {
 		for _, n := range p.named(f.A + "/*") {
 			p.c.Kill(n)
 		}
@@ -281,6 +287,8 @@ func (p *Player) undo(l *lasting) {
 		p.c.election.See(l.A)
 	case Isolate:
 		p.c.election.Notice()
+	case Pause:
+		p.resume(l)
 	}
 }
 

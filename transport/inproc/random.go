@@ -1,7 +1,6 @@
 package inproc
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -14,28 +13,37 @@ type Targets struct {
 	Masters    []msg.Node
 	Agents     []msg.Node
 	Schedulers []msg.Node
-	Kinds      []Kind        // empty: all kinds
+	Kinds      []Kind        // empty: those of Kinds(); a kind that is listed twice is drawn twice as often
 	Over       time.Duration // the time in which faults begin
 }
 
 // RandomSchedule draws n faults. Equal seeds and targets give equal schedules. Most faults are short; some last longer than the
 // pings (75 s), and some longer than an agent's time to return (10 min). A master is down, or a clock ahead, for
-// a few minutes at most.
+// a few minutes at most. It draws only faults that have a target, and returns none if no kind has one.
 func RandomSchedule(seed uint64, n int, t Targets) Schedule {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 0xfa017)), Targets: t}
 	if len(g.Kinds) == 0 {
 		g.Kinds = Kinds()
 	}
-	s := make(Schedule, 0, n)
-	for range n {
-		s = append(s, g.fault())
+	s := make(Schedule, 0, max(n, 0))
+	for misses := 0; len(s) < n && misses < maxMisses; {
+		g.missed = false
+		if f := g.fault(); g.missed {
+			misses++
+		} else {
+			s, misses = append(s, f), 0
+		}
 	}
 	s.sort()
 	return s
 }
 
+// maxMisses is the number of faults in a row without a target after which RandomSchedule gives up.
+const maxMisses = 10_000
+
 type generator struct {
-	rng *rand.Rand
+	rng    *rand.Rand
+	missed bool // the latest fault needs a node of an empty list
 	Targets
 }
 
@@ -61,12 +69,18 @@ func (g *generator) fault() Fault {
 		if slices.Contains(g.Masters, f.A) {
 			f.For = g.within(2 * time.Minute)
 		}
-	case Destroy, KillExecutor:
+	case Pause:
+		f.A = g.sleeper()
+		if slices.Contains(g.Masters, f.A) {
+			f.For = g.within(3 * time.Minute)
+		}
+	case Destroy, KillExecutor, Reboot:
 		f.A = pick(g, g.Agents)
 	case Clock:
 		f.A, f.By = g.mortal(), g.within(4*time.Minute)
 	case Blind:
 		if f.A = pick(g, g.Agents); g.rng.IntN(2) == 0 {
+			g.missed = false
 			f.A = pick(g, g.Schedulers)
 		}
 	case Slow:
@@ -111,6 +125,11 @@ func (g *generator) mortal() msg.Node {
 	return pick(g, g.Agents)
 }
 
+// sleeper draws a node for a pause. Half of them are masters, because a master's timeouts affect everybody.
+func (g *generator) sleeper() msg.Node {
+	return pick(g, pick(g, [][]msg.Node{g.Masters, g.Masters, g.Agents, g.Schedulers}))
+}
+
 // length draws the duration of a fault.
 func (g *generator) length() time.Duration {
 	switch g.rng.IntN(6) {
@@ -128,12 +147,13 @@ func (g *generator) length() time.Duration {
 
 // within draws a duration up to d, in milliseconds.
 func (g *generator) within(d time.Duration) time.Duration {
-	return time.Duration(g.rng.Int64N(int64(d/time.Millisecond)+1)) * time.Millisecond
+	return time.Duration(g.rng.Int64N(int64(max(d, 0)/time.Millisecond)+1)) * time.Millisecond
 }
 
 func pick[T any](g *generator, list []T) T {
 	if len(list) == 0 {
-		panic(fmt.Sprintf("inproc: RandomSchedule needs at least one target of type %T", *new(T)))
+		g.missed = true
+		return *new(T)
 	}
 	return list[g.rng.IntN(len(list))]
 }

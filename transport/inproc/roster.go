@@ -20,12 +20,15 @@ type roster struct {
 
 // entry is a node of the cluster.
 type entry struct {
-	name   msg.Node
-	node   node
-	queued bool // is in this or next
-	gone   bool // was removed
-	due    offer.Time
-	place  int // index in alarms; -1: it waits for no time
+	name    msg.Node
+	node    node
+	queued  bool       // is in this or next
+	gone    bool       // was removed
+	pauses  int        // active pauses; while there is one, the node is not polled
+	since   offer.Time // when the first of these pauses began
+	expired func()     // tells a master that its lease ended during a pause; nil: it did not
+	due     offer.Time
+	place   int // index in alarms; -1: it waits for no time
 }
 
 func newRoster() roster { return roster{entries: map[msg.Node]*entry{}} }
@@ -51,7 +54,7 @@ func (r *roster) remove(name msg.Node) {
 // wake schedules a poll of a node: in the current round if its turn is still to come, else in the next.
 func (r *roster) wake(name msg.Node) {
 	e := r.entries[name]
-	if e == nil || e.queued {
+	if e == nil || e.queued || e.pauses > 0 {
 		return
 	}
 	e.queued = true
@@ -94,7 +97,7 @@ func (r *roster) has(name msg.Node) bool { return r.entries[name] != nil }
 func (r *roster) turn() *entry {
 	for len(r.this) > 0 {
 		e := heap.Pop(&r.this).(*entry)
-		if e.queued = false; !e.gone {
+		if e.queued = false; !e.gone && e.pauses == 0 {
 			r.at = e.name
 			return e
 		}

@@ -3,6 +3,7 @@ package inproc
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -68,6 +69,21 @@ const (
 	Clock Kind = "clock"
 )
 
+// More kinds of faults. RandomSchedule draws them only if Targets.Kinds names them, so that a seed always gives the same faults.
+const (
+	// Pause stops the process of A, like SIGSTOP. Its links stay, messages for it wait, and its clock runs on. With elections, a
+	// master loses its lease after 10 seconds, and learns that a second after it wakes.
+	Pause Kind = "pause"
+	// Reboot kills agent A and its executors, like a power failure, and starts it again after For. Its disk stays.
+	Reboot Kind = "reboot"
+	// Rescind takes back the next Number offers while they are on their way. It waits for them at most For.
+	Rescind Kind = "rescind"
+	// FailTask makes one task fail; Number selects it. A Player only reports this fault: tasks belong to the caller's executors.
+	FailTask Kind = "fail-task"
+)
+
+var moreKinds = []Kind{FailTask, Pause, Reboot, Rescind}
+
 // Fault is one fault, as data. A name that ends in * matches every node with that prefix: agent-1/* are the executors of agent-1.
 type Fault struct {
 	At     time.Duration // since the schedule began
@@ -118,13 +134,19 @@ var uses = map[Kind]use{
 	Isolate:       {lasts: true},
 	Blind:         {nodes: 1, lasts: true},
 	Clock:         {nodes: 1, by: true},
+	Pause:         {nodes: 1, lasts: true},
+	Reboot:        {nodes: 1, lasts: true},
+	Rescind:       {number: true, lasts: true},
+	FailTask:      {number: true},
 }
 
-// Kinds lists all kinds, sorted.
+// Kinds lists the kinds that RandomSchedule draws by default, sorted: all except FailTask, Pause, Reboot and Rescind.
 func Kinds() []Kind {
 	list := make([]Kind, 0, len(uses))
 	for k := range uses {
-		list = append(list, k)
+		if !slices.Contains(moreKinds, k) {
+			list = append(list, k)
+		}
 	}
 	slices.Sort(list)
 	return list
@@ -195,7 +217,7 @@ func ParseFault(line string) (f Fault, err error) {
 	f.Kind = Kind(words[1])
 	u, known := uses[f.Kind]
 	if !known {
-		return fail("unknown kind %q; use one of %v", words[1], Kinds())
+		return fail("unknown kind %q; use one of %v", words[1], slices.Sorted(maps.Keys(uses)))
 	}
 	if words = words[2:]; len(words) < u.nodes {
 		return fail("%s needs %d nodes", f.Kind, u.nodes)

@@ -34,6 +34,28 @@ func TestSchedulesAreText(t *testing.T) {
 	require.Len(t, seen, len(inproc.Kinds()), "every kind is drawn")
 }
 
+// Faults are drawn for the nodes that exist, whichever lists are empty.
+//
+// docs/failures.md §1
+func TestSchedulesWithoutSomeTargets(t *testing.T) {
+	all := append(inproc.Kinds(), inproc.Pause, inproc.Reboot, inproc.Rescind, inproc.FailTask)
+	for has := range 8 {
+		targets := inproc.Targets{Kinds: all, Over: time.Minute}
+		for i, list := range []*[]msg.Node{&targets.Masters, &targets.Agents, &targets.Schedulers} {
+			if has>>i&1 == 1 {
+				*list = []msg.Node{"node"}
+			}
+		}
+		s := inproc.RandomSchedule(1, 200, targets)
+		require.Len(t, s, 200)
+		read, err := inproc.ParseSchedule(s.String())
+		require.NoError(t, err)
+		require.Equal(t, s, read)
+		require.NotContains(t, s.String(), " /*")
+	}
+	require.Empty(t, inproc.RandomSchedule(1, 5, inproc.Targets{Kinds: []inproc.Kind{inproc.Destroy}}))
+}
+
 // An invalid line is refused, with the reason.
 //
 // docs/failures.md §1

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/proffer-go/proffer/internal/shrink"
 	"github.com/proffer-go/proffer/transport/inproc"
 )
 
@@ -50,20 +51,13 @@ func (s *shrinker) fails(p Plan) bool {
 	return true
 }
 
-// smaller removes parts of a list: first one half, in the end single elements.
+// smaller removes parts of one list of the best plan.
 func smaller[T any](s *shrinker, list []T, set func(*Plan, []T)) []T {
-	for size := (len(list) + 1) / 2; size > 0; size /= 2 {
-		for at := 0; at < len(list); {
-			rest := slices.Concat(list[:at], list[min(at+size, len(list)):])
-			p := s.best
-			if set(&p, rest); s.fails(p) {
-				list = rest
-			} else {
-				at += size
-			}
-		}
-	}
-	return list
+	return shrink.List(list, func(rest []T) bool {
+		p := s.best
+		set(&p, rest)
+		return s.fails(p)
+	})
 }
 
 // shorter ends the run soon after its last piece of work has begun.

@@ -27,6 +27,9 @@ func newByHand(cfg config, observe host.Observer) *byHand {
 		e.election = e.c.HoldElections()
 	}
 	e.c.Observe(observe)
+	if cfg.trial {
+		return e // a check of all books after each step would take most of the time
+	}
 	e.c.AfterStep(func() {
 		if e.wrong == nil {
 			e.wrong = e.c.Check()
@@ -70,8 +73,8 @@ func (e *byHand) startAgent(s agentSpec, executors host.Executors) error {
 	return e.c.Err()
 }
 
-func (e *byHand) startScheduler(_ msg.Node, cfg framework.SchedulerConfig, s framework.Scheduler) (framework.Driver, error) {
-	d := e.c.AddScheduler(cfg.Framework, s, func(c *framework.SchedulerConfig) { *c = cfg })
+func (e *byHand) startScheduler(name msg.Node, cfg framework.SchedulerConfig, s framework.Scheduler) (framework.Driver, error) {
+	d := e.c.AddSchedulerAs(name, cfg.Framework, s, func(c *framework.SchedulerConfig) { *c = cfg })
 	return d, e.c.Err()
 }
 

@@ -256,6 +256,20 @@ func TestDump(t *testing.T) {
 	require.Equal(t, string(want), r.logged[0], "PROFFER_REWRITE=1 rewrites the file")
 }
 
+// After hours of routine offers, a dump still shows the fault and what happened to the task.
+// docs/frameworks.md
+func TestDumpFoldsRoutine(t *testing.T) {
+	c := offertest.New(t, offertest.WithAgents(2, "cpus:1;mem:128"), offertest.WithEvents(10))
+	c.Scheduler(web(), &runner{todo: []msg.TaskInfo{task("task-1")}})
+	c.KillAgent(c.Task("task-1").Agent)
+	c.Advance(2 * time.Hour)
+	dump := c.Dump()
+	for _, want := range []string{"test: kills agent-", "StatusUpdate task-1 TASK_RUNNING", "StatusUpdate task-1 TASK_UNREACHABLE", "routine: ", "; offers: 14"} {
+		require.Contains(t, dump, want)
+	}
+	require.Less(t, strings.Count(dump, "\n"), 40, dump)
+}
+
 // Equal seeds and equal calls give equal events. Another seed gives others.
 // docs/design.md §4
 func TestEqualRuns(t *testing.T) {

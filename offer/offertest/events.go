@@ -22,7 +22,7 @@ type events struct {
 
 	mu      sync.Mutex
 	list    []event
-	dropped int
+	story   story // the events for dumps
 	known   map[string]bool
 	short   []string // pairs for strings.NewReplacer: a long id and its short form
 	masters int
@@ -32,9 +32,10 @@ type events struct {
 
 // event is one event. Its text is only made when it is read.
 type event struct {
-	at   offer.Time
-	node msg.Node
-	what fmt.Stringer
+	at     offer.Time
+	node   msg.Node
+	what   fmt.Stringer
+	number int // counts from 1; only set in the story
 }
 
 // plain is an event of the test itself.
@@ -50,14 +51,14 @@ func (e *events) add(o host.Observation) {
 	case host.Sent, host.Delivered:
 		return
 	case host.Callback:
-		e.put(event{o.Time, o.Node, callback{w.Call}})
+		e.put(event{at: o.Time, node: o.Node, what: callback{w.Call}})
 	case host.ExecutorCallback:
-		e.put(event{o.Time, o.Node, executorCallback{w.Call}})
+		e.put(event{at: o.Time, node: o.Node, what: executorCallback{w.Call}})
 	case host.MasterEvent:
 		e.operation(w.Event)
-		e.put(event{o.Time, o.Node, w})
+		e.put(event{at: o.Time, node: o.Node, what: w})
 	default:
-		e.put(event{o.Time, o.Node, w})
+		e.put(event{at: o.Time, node: o.Node, what: w})
 	}
 }
 
@@ -76,10 +77,7 @@ func (e *events) operation(x master.Event) {
 	o.Unacknowledged = false
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.done = append(e.done, o)
-	if len(e.done) > 2*keptEvents {
-		e.done = slices.Clone(e.done[len(e.done)-keptEvents:])
-	}
+	e.done = keep(e.done, o)
 }
 
 // operations returns the latest recorded operations.
@@ -95,11 +93,16 @@ func (e *events) put(x event) {
 	if _, run, ok := strings.Cut(string(x.node), "/"); ok { // an executor is named <agent>/<container>
 		e.shorten(run, func() string { e.runs++; return fmt.Sprintf("X%d", e.runs) })
 	}
-	e.list = append(e.list, x)
-	if len(e.list) > 2*keptEvents {
-		e.dropped += len(e.list) - keptEvents
-		e.list = slices.Clone(e.list[len(e.list)-keptEvents:])
+	e.list = keep(e.list, x)
+	e.story.add(x)
+}
+
+// keep appends x to a list, and drops old entries if the list has become too long.
+func keep[T any](list []T, x T) []T {
+	if len(list) >= 2*keptEvents {
+		list = slices.Clone(list[len(list)-keptEvents:])
 	}
+	return append(list, x)
 }
 
 // touch locks and unlocks the mutex of put, for its memory ordering: see live.settle.
@@ -116,16 +119,13 @@ func (e *events) shorten(id string, name func() string) {
 	}
 }
 
-// lines returns the last n events, one line each, and the number of earlier events.
-func (e *events) lines(n int) (lines []string, before int) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	from := max(len(e.list)-n, 0)
+// lines returns one line for each event. The caller has the lock.
+func (e *events) lines(list []event) (lines []string) {
 	r := strings.NewReplacer(e.short...)
-	for _, x := range e.list[from:] {
+	for _, x := range list {
 		lines = append(lines, r.Replace(fmt.Sprintf("%9.3fs %s: %s", x.at.Sub(e.begin).Seconds(), x.node, x.what)))
 	}
-	return lines, e.dropped + from
+	return lines
 }
 
 // brief replaces the long ids in text by their short forms.
@@ -136,7 +136,9 @@ func (e *events) brief(text string) string {
 }
 
 // note records an action of the test.
-func (c *Cluster) note(what string) { c.events.put(event{c.Now(), "test", plain(what)}) }
+func (c *Cluster) note(what string) {
+	c.events.put(event{at: c.Now(), node: "test", what: plain(what)})
+}
 
 // nameMaster makes the ids of a new master readable: they are shown as M1-S0, M1-O1, M1-0000.
 func (c *Cluster) nameMaster(id msg.MasterID) {
@@ -149,8 +151,9 @@ func (c *Cluster) nameMaster(id msg.MasterID) {
 // actions of the test. It keeps at least the latest 10,000. Ids that were assigned by master number n begin with M<n>.
 // With New, equal runs give equal lines.
 func (c *Cluster) Events() []string {
-	lines, _ := c.events.lines(2 * keptEvents)
-	return lines
+	c.events.mu.Lock()
+	defer c.events.mu.Unlock()
+	return c.events.lines(c.events.list)
 }
 
 // callback prints a callback of a scheduler.

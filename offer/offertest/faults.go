@@ -151,6 +151,11 @@ func (c *Cluster) StartMaster() {
 		c.t.Fatalf("offertest: a master still runs; use KillLeader first, or WithStandbys")
 		return
 	}
+	c.startMaster(name)
+}
+
+func (c *Cluster) startMaster(name msg.Node) {
+	c.t.Helper()
 	c.note("starts " + string(name))
 	cfg := c.cfg.master()
 	cfg.Node = name

@@ -34,6 +34,7 @@ type Cluster struct {
 	events  *events
 	cuts    []string // the current partitions and stalls
 	told    bool     // an engine failure or inconsistent books were already reported
+	trial   *trial   // nil outside of CheckScheduler
 
 	mu     sync.Mutex
 	played map[taskKey]*Task
@@ -51,7 +52,7 @@ type client struct {
 // like Mesos. All agents are registered when New returns. After every step it checks the books of all machines.
 func New(t TB, opts ...Option) *Cluster {
 	t.Helper()
-	return start(t, opts, func(cfg config, e *events) engine { return newByHand(cfg, e.add) })
+	return start(t, collect(opts, 1), runByHand)
 }
 
 // Live returns the same cluster with real goroutines, for schedulers that sleep or have their own goroutines. They all
@@ -61,12 +62,13 @@ func New(t TB, opts ...Option) *Cluster {
 // data of its callbacks until its next sleep. When the test ends, all goroutines of the cluster have ended.
 func Live(t TB, opts ...Option) *Cluster {
 	t.Helper()
-	return start(t, opts, func(cfg config, e *events) engine { return newLive(cfg, e.add, e.touch) })
+	return start(t, collect(opts, 1), func(cfg config, e *events) engine { return newLive(cfg, e.add, e.touch) })
 }
 
-func start(t TB, opts []Option, run func(config, *events) engine) *Cluster {
+func runByHand(cfg config, e *events) engine { return newByHand(cfg, e.add) }
+
+func start(t TB, cfg config, run func(config, *events) engine) *Cluster {
 	t.Helper()
-	cfg := collect(opts)
 	c := &Cluster{t: t, cfg: cfg, events: newEvents(), played: map[taskKey]*Task{}}
 	if len(cfg.errs) > 0 {
 		t.Fatalf("offertest: %v", errors.Join(cfg.errs...))
@@ -79,7 +81,9 @@ func start(t TB, opts []Option, run func(config, *events) engine) *Cluster {
 	}
 	c.begin = c.engine.now()
 	c.events.begin = c.begin
-	t.Cleanup(c.end)
+	if !cfg.trial { // CheckScheduler ends its clusters itself
+		t.Cleanup(c.end)
+	}
 	for range 1 + cfg.standbys {
 		c.StartMaster()
 	}
@@ -155,7 +159,7 @@ func (c *Cluster) Scheduler(info msg.FrameworkInfo, s framework.Scheduler) frame
 func (c *Cluster) SchedulerOf(cfg framework.SchedulerConfig, s framework.Scheduler) framework.Driver {
 	c.t.Helper()
 	name := msg.Node(fmt.Sprintf("scheduler-%d", len(c.clients)+1))
-	d, err := c.engine.startScheduler(name, cfg, s)
+	d, err := c.startScheduler(name, cfg, s)
 	if err != nil {
 		c.t.Fatalf("offertest: add scheduler %s: %v", cfg.Framework.Name, err)
 		return framework.NewDriver(func(msg.Input) error { return &framework.StatusError{Status: msg.DriverNotStarted} })
@@ -163,6 +167,17 @@ func (c *Cluster) SchedulerOf(cfg framework.SchedulerConfig, s framework.Schedul
 	c.clients = append(c.clients, client{name, cfg.Framework.Name, d})
 	c.note(fmt.Sprintf("adds %s as %s", name, cfg.Framework.Name))
 	return d
+}
+
+// startScheduler starts a scheduler. In CheckScheduler, it is watched for mistakes.
+func (c *Cluster) startScheduler(name msg.Node, cfg framework.SchedulerConfig, s framework.Scheduler) (framework.Driver, error) {
+	if c.trial == nil {
+		return c.engine.startScheduler(name, cfg, s)
+	}
+	w := c.trial.watch(name, cfg, s)
+	d, err := c.engine.startScheduler(name, cfg, w)
+	w.driver = watchedDriver{d, w}
+	return w.driver, err
 }
 
 // SchedulerNode returns the node of a framework's latest scheduler, for methods such as Partition. The first added

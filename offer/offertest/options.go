@@ -10,12 +10,13 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/transport/host"
+	"github.com/proffer-go/proffer/transport/inproc"
 )
 
 // DefaultAgent has the resources of the single agent of a cluster without WithAgents and WithAgent.
 const DefaultAgent = "cpus:4;mem:4096;disk:10240;ports:[31000-32000]"
 
-// An Option changes how New and Live make a cluster.
+// An Option changes how New, Live and CheckScheduler make a cluster.
 type Option func(*config)
 
 type config struct {
@@ -31,6 +32,13 @@ type config struct {
 	play      func(*Task)
 	shown     int
 	errs      []error
+
+	// The settings of CheckScheduler.
+	ownRules bool             // WithRules was given
+	runs     int              // 0: the default
+	replay   *inproc.Schedule // nil: faults are drawn
+	allowed  []Mistake
+	trial    bool // the cluster is one run of CheckScheduler
 }
 
 // agentSpec has the data to start an agent, also several times.
@@ -39,13 +47,14 @@ type agentSpec struct {
 	info msg.AgentInfo
 }
 
-func collect(opts []Option) config {
+// collect applies the options. If they name no agent, the cluster gets the given number of default agents.
+func collect(opts []Option, agents int) config {
 	c := config{seed: 1, rules: offer.StrictDRF(), executors: host.Executors{}, play: RunUntilEnded, shown: 50}
 	for _, f := range opts {
 		f(&c)
 	}
 	if len(c.agents) == 0 {
-		WithAgents(1, DefaultAgent)(&c)
+		WithAgents(agents, DefaultAgent)(&c)
 	}
 	return c
 }
@@ -80,7 +89,7 @@ func WithAgent(name msg.Node, info msg.AgentInfo) Option {
 
 // WithRules sets the rules for offers. The default is offer.StrictDRF, which follows Mesos. Masters of Proffer use
 // offer.DefaultRules(offer.V1) by default: the package documentation lists the differences.
-func WithRules(r offer.Rules) Option { return func(c *config) { c.rules = r } }
+func WithRules(r offer.Rules) Option { return func(c *config) { c.rules, c.ownRules = r, true } }
 
 // WithPolicy sets your own allocation policy. newPolicy is called for every master that is started. The quota rules
 // become those of the role tree, because policies need them.

@@ -186,15 +186,10 @@ func nodes(agents []master.AgentReport) string {
 func orNone(s string) string { return cmp.Or(s, "none") }
 
 // Dump returns the text that a failing test logs: the snapshot and the last events, one line each, in a fixed order.
+// Routine events, such as declined offers, are folded into one line. Earlier faults and changes of tasks are shown, too.
 // Ids that were assigned by master number n begin with M<n>. The runs of executors are X<n>.
 func (c *Cluster) Dump() string {
 	c.t.Helper()
-	lines, before := c.events.lines(c.cfg.shown)
-	var b strings.Builder
-	fmt.Fprintf(&b, "the cluster (seed %d):\n%s", c.cfg.seed, c.events.brief(c.Snapshot().String()))
-	fmt.Fprintf(&b, "the last %d of %d events:\n", len(lines), before+len(lines))
-	for _, l := range lines {
-		b.WriteString(l + "\n")
-	}
-	return b.String()
+	state := c.Snapshot().String()
+	return fmt.Sprintf("the cluster (seed %d):\n%s%s", c.cfg.seed, c.events.brief(state), c.events.tell(c.cfg.shown))
 }

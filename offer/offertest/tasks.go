@@ -176,6 +176,14 @@ func (c *Cluster) Task(id msg.TaskID) *Task {
 	return nil
 }
 
+// Tasks settles and returns the simulated tasks that really run, in the order of their ids. They include tasks that the
+// master cannot reach, or has reported as lost.
+func (c *Cluster) Tasks() []*Task {
+	c.t.Helper()
+	c.Settle()
+	return c.playedTasks()
+}
+
 // Finish ends a task with TASK_FINISHED.
 func (c *Cluster) Finish(id msg.TaskID) {
 	c.t.Helper()

@@ -1,0 +1,18 @@
+// Package pace lets mesosv1test run offertest.CheckScheduler with a scheduler outside of the cluster, without an export of offertest.
+package pace
+
+import "time"
+
+// Test is a test that wants to control the time of each run. offertest.CheckScheduler looks for this method on its TB.
+type Test interface {
+	// Pace is called at the start of a run with the run's own offertest.TB and its *offertest.Cluster.
+	Pace(t, cluster any) Run
+}
+
+// Run controls the time of one run.
+type Run interface {
+	// Advance lets d of cluster time pass.
+	Advance(d time.Duration)
+	// Hold calls f while no other goroutine uses the cluster.
+	Hold(f func())
+}

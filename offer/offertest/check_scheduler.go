@@ -1,0 +1,187 @@
+package offertest
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/proffer-go/proffer/internal/shrink"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/transport/inproc"
+)
+
+// The default number of runs. A scheduler with much work gets fewer, so that its test stays short. The limit counts
+// steps of the machines and not seconds, so every computer makes the same runs.
+const (
+	defaultRuns  = 200
+	leastRuns    = 4
+	defaultSteps = 600_000
+)
+
+// fewFaults is the number of faults that ends the search. After a failure with more, another seed may give a simpler one.
+const fewFaults = 2
+
+// CheckScheduler tests schedulers under random faults. Each run has a new cluster as from New, by default with three
+// agents. start adds a new scheduler to it with Cluster.Scheduler, or several with different names. It returns want,
+// which says what must be true in the end, or nil. Use Cluster.Now and Cluster.After as the scheduler's clock, and for
+// work that arrives later.
+//
+// Faults begin in the next five minutes of cluster time. Agents crash, lose power, lose their disk and are cut off.
+// Masters change, processes pause, links break and stall, offers are taken back, and tasks fail. The scheduler only
+// crashes after Cluster.AllowRestart. Then everything heals, 15 minutes pass, and want is called. If it returns an error
+// or a check of the cluster fails, it is called again for up to an hour, because work may be unfinished.
+//
+// A run also fails at every Mistake, and at a panic. The test then shows the fewest faults that cause the same failure,
+// as options that repeat the run.
+//
+// Odd seeds use Mesos's rules and even seeds Proffer's own, unless WithRules is given. The first seed is that of
+// WithSeed. Messages take a few milliseconds, unless WithLatency sets a delay. For a scheduler that sleeps or has
+// goroutines, use mesosv1test.CheckScheduler.
+func CheckScheduler(t TB, start func(c *Cluster) (want func() error), opts ...Option) {
+	t.Helper()
+	cfg := collect(opts, 3)
+	if start == nil {
+		cfg.errs = append(cfg.errs, errors.New("CheckScheduler needs a function that adds the scheduler"))
+	}
+	if len(cfg.errs) > 0 {
+		t.Fatalf("offertest: %v", errors.Join(cfg.errs...))
+		return
+	}
+	if cfg.trial = true; cfg.latency == 0 && cfg.jitter == 0 {
+		cfg.latency, cfg.jitter = 2*time.Millisecond, 3*time.Millisecond // without a delay, no fault could hit a message
+	}
+	var best outcome
+	for run, steps := 0, 0; cfg.hasRun(run, steps); run++ {
+		o := runTrial(t, cfg.forRun(run), start)
+		if o.failure != nil {
+			o = fewestFaults(t, o, start)
+			if best.failure == nil || len(o.faults) < len(best.faults) {
+				best = o
+			}
+			if len(best.faults) <= fewFaults {
+				break
+			}
+		}
+		steps += o.steps
+	}
+	if best.failure != nil {
+		t.Errorf("%s", best.report())
+	}
+}
+
+// hasRun reports whether the run with this number is made, after so many steps of earlier runs.
+func (c *config) hasRun(run, steps int) bool {
+	switch {
+	case c.runs > 0:
+		return run < c.runs
+	case c.replay != nil:
+		return run == 0 || run == 1 && !c.ownRules
+	}
+	return run < leastRuns || run < defaultRuns && steps < defaultSteps
+}
+
+// forRun returns the settings of the run with this number.
+func (c config) forRun(run int) config {
+	if c.seed += uint64(run); !c.ownRules && c.seed%2 == 0 {
+		c.rules = offer.DefaultRules(offer.V1)
+	}
+	return c
+}
+
+// fewestFaults returns the run with the fewest faults that fails like o. Its steps are those of all attempts.
+func fewestFaults(t TB, o outcome, start func(*Cluster) func() error) outcome {
+	fails := func(faults inproc.Schedule) bool {
+		cfg := o.cfg
+		cfg.replay = &faults
+		next := runTrial(t, cfg, start)
+		o.steps += next.steps
+		if next.failure == nil || next.failure.mistake != o.failure.mistake {
+			return false
+		}
+		next.steps = o.steps
+		o = next
+		return true
+	}
+	if len(o.faults) == 0 || fails(nil) {
+		return o
+	}
+	for before := len(o.faults) + 1; 1 < len(o.faults) && len(o.faults) < before; {
+		before = len(o.faults)
+		shrink.List(o.faults, func(rest inproc.Schedule) bool { return len(rest) > 0 && fails(rest) })
+	}
+	return o
+}
+
+// report says what failed, and how to repeat it.
+func (o outcome) report() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "offertest: %s\n", o.failure.text)
+	if m := o.failure.mistake; m != "" {
+		fmt.Fprintf(&b, "If that is intended, add offertest.WithoutChecks(offertest.%s).\n", m)
+	}
+	for _, note := range o.notes {
+		fmt.Fprintf(&b, "Note: %s\n", note)
+	}
+	rules := ""
+	switch {
+	case o.cfg.ownRules:
+	case o.cfg.seed%2 == 0:
+		rules = " offertest.WithRules(offer.DefaultRules(offer.V1)),"
+	default:
+		rules = " offertest.WithRules(offer.StrictDRF()),"
+	}
+	fmt.Fprintf(&b, "To repeat this run, add these options:\n\toffertest.WithSeed(%d),%s offertest.WithFaults(`", o.cfg.seed, rules)
+	for _, f := range o.faults {
+		fmt.Fprintf(&b, "\n\t\t%v", f)
+	}
+	return b.String() + "`)\n" + o.dump
+}
+
+// AllowRestart lets CheckScheduler crash the scheduler of a framework. Later it starts the result of next in its place,
+// with the framework's id. The crashed scheduler gets no more callbacks and its driver refuses calls, but functions
+// that it gave to After are still called.
+func (c *Cluster) AllowRestart(frameworkName string, next func() framework.Scheduler) {
+	c.t.Helper()
+	if c.trial == nil || next == nil {
+		c.t.Fatalf("offertest: AllowRestart needs a function, and a cluster of CheckScheduler; otherwise use KillScheduler, then Scheduler")
+		return
+	}
+	if _, ok := c.client(frameworkName); ok {
+		c.trial.conductOf(frameworkName).next = next
+	}
+}
+
+// WithRuns sets the number of runs of CheckScheduler. Each has the next seed. The default is 200, or fewer if they have
+// much work.
+func WithRuns(n int) Option {
+	return func(c *config) {
+		if c.runs = n; n < 1 {
+			c.errs = append(c.errs, fmt.Errorf("WithRuns(%d): the number must be at least 1", n))
+		}
+	}
+}
+
+// WithFaults makes CheckScheduler play these faults instead of random ones, once for each set of rules. It takes the
+// lines that a failed test prints (see inproc.ParseSchedule).
+func WithFaults(lines string) Option {
+	return func(c *config) {
+		faults, err := inproc.ParseSchedule(lines)
+		if c.replay = &faults; err != nil {
+			c.errs = append(c.errs, fmt.Errorf("WithFaults: %w", err))
+		}
+	}
+}
+
+// WithoutChecks makes CheckScheduler accept these mistakes.
+func WithoutChecks(accepted ...Mistake) Option {
+	return func(c *config) {
+		for _, m := range accepted {
+			if c.allowed = append(c.allowed, m); !slices.Contains(mistakes, m) {
+				c.errs = append(c.errs, fmt.Errorf("WithoutChecks: there is no check %q; use one of %v", m, mistakes))
+			}
+		}
+	}
+}

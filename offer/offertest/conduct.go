@@ -1,0 +1,179 @@
+package offertest
+
+import (
+	"slices"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+// conduct records what the schedulers of one framework heard and did in a run of CheckScheduler.
+type conduct struct {
+	r       *trial
+	name    string
+	next    func() framework.Scheduler // nil: it must not crash
+	current *watcher
+	node    msg.Node // of the latest scheduler
+	cfg     framework.SchedulerConfig
+	id      offer.FrameworkID
+	usedIDs map[msg.TaskID]bool
+
+	// What the scheduler knows. It forgets this in a crash.
+	tasks      map[msg.TaskID]*belief
+	lostAgents map[offer.AgentID]bool
+	suppressed bool
+
+	// What the current subscription owes.
+	offers         map[msg.OfferID]offer.Time // when each unanswered offer arrived
+	unacknowledged map[msg.UUID]debt
+	mustReconcile  bool
+
+	stopped bool   // the scheduler or the master has ended the session
+	refusal string // the master's reason
+	minute  tally  // the calls of the current minute
+	rest    tally  // the calls since the scheduler should be at rest
+}
+
+// belief is what a scheduler last heard of a task.
+type belief struct {
+	state    msg.TaskState
+	agent    offer.AgentID
+	changed  offer.Time // when it heard the state first
+	returned bool       // the task ran after it was lost or unreachable
+	killed   offer.Time // when it first asked to kill the task; 0: never
+}
+
+// debt is an update that needs an acknowledgement.
+type debt struct {
+	of    string
+	since offer.Time
+}
+
+// tally counts what a scheduler did since some time.
+type tally struct {
+	since offer.Time
+	calls map[string]int
+	all   int
+	news  int // changes of tasks that came from their agents: each justifies some calls
+	waste int // launches that were refused, and tasks that were killed
+}
+
+// Names in tally.calls for several methods of a driver.
+const (
+	answerCall = "Answer"
+	ackCall    = "Acknowledge"
+)
+
+// conductOf returns the conduct of a framework. It makes one if there is none.
+func (r *trial) conductOf(name string) *conduct {
+	if i := slices.IndexFunc(r.conducts, func(k *conduct) bool { return k.name == name }); i >= 0 {
+		return r.conducts[i]
+	}
+	k := &conduct{r: r, name: name, usedIDs: map[msg.TaskID]bool{}, tasks: map[msg.TaskID]*belief{}, lostAgents: map[offer.AgentID]bool{},
+		offers: map[msg.OfferID]offer.Time{}, unacknowledged: map[msg.UUID]debt{}}
+	k.minute, k.rest = k.newTally(), k.newTally()
+	r.conducts = append(r.conducts, k)
+	return k
+}
+
+// conductAt returns the conduct of the scheduler that a fault names, or nil.
+func (r *trial) conductAt(n msg.Node) *conduct {
+	for _, k := range r.conducts {
+		if k.target() == n {
+			return k
+		}
+	}
+	return nil
+}
+
+// target returns the name of the scheduler in faults. Over HTTP, each subscription has a new node.
+func (k *conduct) target() msg.Node {
+	if _, inside := k.r.clock.(ownPace); !inside {
+		return "scheduler-*"
+	}
+	return k.node
+}
+
+func (k *conduct) now() offer.Time { return k.r.net.Now() }
+
+func (k *conduct) newTally() tally { return tally{since: k.now(), calls: map[string]int{}} }
+
+// forget records a crash of the scheduler, and returns the settings of the next one.
+func (k *conduct) forget() framework.SchedulerConfig {
+	clear(k.tasks)
+	clear(k.lostAgents)
+	k.suppressed = false
+	cfg := k.cfg
+	if k.id != "" {
+		cfg.Framework.ID = k.id
+	}
+	return cfg
+}
+
+func (k *conduct) subscribed(id offer.FrameworkID) {
+	if k.mustReconcile = k.id == id; k.id != id { // a new framework has no tasks
+		clear(k.usedIDs)
+		clear(k.tasks)
+	}
+	k.id = id
+}
+
+// disconnect records the end of a subscription. Its offers are void, and its updates will come again.
+func (k *conduct) disconnect() {
+	k.judgeOffers()
+	clear(k.offers)
+	clear(k.unacknowledged)
+}
+
+func (k *conduct) answered(ids []msg.OfferID) {
+	for _, id := range ids {
+		delete(k.offers, id)
+	}
+}
+
+func (k *conduct) launched(t msg.TaskInfo) {
+	if k.usedIDs[t.ID] {
+		k.fail(ReusedTaskID, "launches a second task with the id %s; a late update of the first would be taken for the second, so use a new id each time", t.ID)
+	}
+	k.usedIDs[t.ID], k.tasks[t.ID] = true, &belief{state: msg.TaskStaging, agent: t.Agent, changed: k.now()}
+}
+
+func (k *conduct) killed(id msg.TaskID) {
+	if k.tasks[id] == nil {
+		k.tasks[id] = &belief{state: msg.TaskUnknown}
+	}
+	if b := k.tasks[id]; b.killed == 0 {
+		b.killed = k.now()
+		k.rest.waste++
+	}
+}
+
+func (k *conduct) told(s msg.TaskStatus) {
+	b := k.tasks[s.Task]
+	if b == nil {
+		b = &belief{state: msg.TaskUnknown}
+		k.tasks[s.Task] = b
+	}
+	switch {
+	case b.state == s.State:
+	case b.state == msg.TaskStaging && s.Source == msg.SourceMaster && s.State.Terminal():
+		k.rest.waste++
+	default:
+		k.minute.news++
+		k.rest.news++
+	}
+	if b.state != s.State {
+		b.changed = k.now()
+		b.returned = b.returned || s.State == msg.TaskRunning && (b.state == msg.TaskLost || b.state == msg.TaskUnreachable)
+	}
+	if b.state = s.State; s.Agent != "" {
+		b.agent = s.Agent
+	}
+}
+
+func (k *conduct) expectAck(id msg.UUID, of string) {
+	if _, known := k.unacknowledged[id]; k.cfg.ExplicitAck && !id.IsZero() && !known {
+		k.unacknowledged[id] = debt{of, k.now()}
+	}
+}

@@ -1,0 +1,235 @@
+package offertest
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/agent"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/transport/host"
+)
+
+// Mistake is a common mistake of schedulers that CheckScheduler finds by itself. WithoutChecks accepts one.
+type Mistake string
+
+// The mistakes.
+const (
+	// UnansweredOffer means that the scheduler holds an offer for five minutes. With WithRules it also means that it
+	// holds one until the master's timeout.
+	UnansweredOffer Mistake = "UnansweredOffer"
+	// ReusedTaskID means that the framework launches two tasks with one id, also after a restart of its scheduler.
+	ReusedTaskID Mistake = "ReusedTaskID"
+	// UnknownTask means that a task runs in the end, and the restarted scheduler was never told about it.
+	UnknownTask Mistake = "UnknownTask"
+	// NoReconciliation means that the scheduler has missed the end or the return of a task, and has not called Reconcile
+	// since it last subscribed.
+	NoReconciliation Mistake = "NoReconciliation"
+	// ForgottenKill means that a task runs in the end, because the scheduler did not repeat a kill that was lost.
+	ForgottenKill Mistake = "ForgottenKill"
+	// UnacknowledgedUpdate means that a scheduler with ExplicitAck never acknowledges an update.
+	UnacknowledgedUpdate Mistake = "UnacknowledgedUpdate"
+	// CallFlood means more than 600 calls in a minute. Each agent allows 120 more, and each change of a task 20.
+	CallFlood Mistake = "CallFlood"
+	// NoRest means that ten minutes after the last fault the scheduler still kills task after task, launches tasks that
+	// are refused, or makes a call every second although no task changes. Answers to offers do not count.
+	NoRest Mistake = "NoRest"
+)
+
+var mistakes = []Mistake{UnansweredOffer, ReusedTaskID, UnknownTask, NoReconciliation, ForgottenKill, UnacknowledgedUpdate, CallFlood, NoRest}
+
+// The limits of the checks.
+const (
+	longestHold    = 5 * time.Minute  // of an offer
+	shortHold      = 30 * time.Second // an offer that times out sooner after its arrival was delayed by a fault
+	longestDebt    = 3 * time.Minute  // before an update is acknowledged, or a kill is repeated
+	callsPerMinute = 600
+	callsPerAgent  = 120 // in a minute: Mesos offers each agent once a second
+	callsPerChange = 20
+	mostWaste      = 4 // kills and refused launches at rest
+)
+
+// fail ends the run because of a mistake, unless the test accepts it.
+func (k *conduct) fail(m Mistake, format string, args ...any) {
+	if k.r.failure == nil && !slices.Contains(k.r.cfg.allowed, m) {
+		k.r.fail(m, k.sentence(format, args...))
+	}
+}
+
+func (k *conduct) sentence(format string, args ...any) string {
+	return fmt.Sprintf("the scheduler of %q %s.", k.name, fmt.Sprintf(format, args...))
+}
+
+// judgeOffers looks for an offer that is held too long.
+func (k *conduct) judgeOffers() {
+	for _, id := range slices.Sorted(maps.Keys(k.offers)) {
+		if held := k.now().Sub(k.offers[id]); held >= longestHold {
+			k.unanswered(id, held)
+		}
+	}
+}
+
+// judgeTimeout looks for an offer that the master takes back because it got no answer. That hides the mistake, which only
+// matters with WithRules: otherwise half of the runs have Mesos's rules, under which offers stay.
+func (r *trial) judgeTimeout(o host.Observation) {
+	e, _ := o.What.(host.MasterEvent)
+	ended, _ := e.Event.(master.OfferEnded)
+	if ended.How != master.OfferRescinded || ended.Why != offer.RescindTimeout {
+		return
+	}
+	for _, k := range r.conducts {
+		if since, open := k.offers[ended.Offer]; open && k.now().Sub(since) >= shortHold {
+			k.unanswered(ended.Offer, k.now().Sub(since))
+		}
+	}
+}
+
+func (k *conduct) unanswered(id msg.OfferID, held time.Duration) {
+	k.fail(UnansweredOffer, "has not answered offer %s for %v, so nobody can use these resources; decline every offer that you do not use",
+		id, held.Round(time.Second))
+}
+
+// count counts a call, and looks for a flood.
+func (k *conduct) count(call string) {
+	if k.now().Sub(k.minute.since) >= time.Minute {
+		k.minute = k.newTally()
+	}
+	for _, t := range []*tally{&k.minute, &k.rest} {
+		t.calls[call]++
+		t.all++
+	}
+	if t := k.minute; t.all > callsPerMinute+callsPerAgent*len(k.r.c.agents)+callsPerChange*t.news {
+		k.fail(CallFlood, "floods the master with %d calls in %v, most often %s; wait before you try again",
+			t.all, k.now().Sub(t.since).Round(time.Millisecond), mostCalled(t.calls))
+	}
+}
+
+func mostCalled(calls map[string]int) string {
+	return slices.MaxFunc(slices.Sorted(maps.Keys(calls)), func(a, b string) int { return cmp.Compare(calls[a], calls[b]) })
+}
+
+func (k *conduct) beginRest() { k.rest = k.newTally() }
+
+// judgeEnd looks for the mistakes that show when the cluster is calm.
+func (k *conduct) judgeEnd() {
+	if k.stopped {
+		return
+	}
+	var late []string
+	for _, d := range k.unacknowledged {
+		if k.now().Sub(d.since) >= longestDebt {
+			late = append(late, d.of)
+		}
+	}
+	if len(late) > 0 {
+		k.fail(UnacknowledgedUpdate, "never acknowledges an update of %s, so it gets no later ones; acknowledge every status with a uuid, also a repeated one", slices.Min(late))
+	}
+	live := k.liveTasks()
+	for _, id := range slices.Sorted(maps.Keys(live)) {
+		switch b := k.tasks[id]; {
+		case b == nil:
+			k.fail(UnknownTask, "was never told about task %s, which runs on %s; call Reconcile after each subscription, and again when agents had time to return", id, live[id])
+		case b.killed != 0 && k.now().Sub(b.killed) >= longestDebt && !k.masterKills(id):
+			k.fail(ForgottenKill, "asked to kill task %s, but the call was lost and the task still runs; repeat Kill until the task has ended", id)
+		}
+	}
+	if wrong := k.wrongBeliefs(live, k.lostAgents); k.mustReconcile && len(wrong) > 0 {
+		k.fail(NoReconciliation, "%s; updates can get lost, so call Reconcile after each subscription", wrong[0])
+	}
+	k.judgeRest()
+}
+
+func (k *conduct) judgeRest() {
+	calls := maps.Clone(k.rest.calls)
+	n := k.rest.all - calls[answerCall] - calls[ackCall]
+	delete(calls, answerCall)
+	delete(calls, ackCall)
+	switch {
+	case k.rest.waste > mostWaste:
+		k.fail(NoRest, "does not come to rest: in the last %v it killed %d tasks or had their launch refused, long after the last fault", restTime, k.rest.waste)
+	case n >= int(restTime/time.Second)+callsPerChange*k.rest.news:
+		k.fail(NoRest, "does not come to rest: in the last %v it made %d calls, most often %s, long after the last fault", restTime, n, mostCalled(calls))
+	}
+}
+
+// liveTasks returns the framework's tasks that have not ended, with their agents. It asks the agents, which also know the
+// tasks of a test's own executors.
+func (k *conduct) liveTasks() map[msg.TaskID]msg.Node {
+	live := map[msg.TaskID]msg.Node{}
+	for _, a := range k.r.c.agents {
+		k.r.c.engine.agent(a.name, func(m *agent.Machine) {
+			for _, t := range m.Tasks() {
+				if t.Framework == k.id && !t.State.Terminal() {
+					live[t.Info.ID] = a.name
+				}
+			}
+		})
+	}
+	return live
+}
+
+// masterKills reports whether the kill of a task has reached the master. Then the task is in its grace period.
+func (k *conduct) masterKills(id msg.TaskID) (kills bool) {
+	k.r.c.engine.master(func(m *master.Machine) {
+		kills = slices.ContainsFunc(m.Snapshot().Tasks, func(t master.TaskReport) bool { return t.Framework == k.id && t.ID == id && t.Killing })
+	})
+	return kills
+}
+
+// wrongBeliefs describes the tasks whose end or return the scheduler has missed. Tasks of lost agents count as
+// ended.
+func (k *conduct) wrongBeliefs(live map[msg.TaskID]msg.Node, lost map[offer.AgentID]bool) (wrong []string) {
+	for _, id := range slices.Sorted(maps.Keys(k.tasks)) {
+		b := k.tasks[id]
+		alive := !b.state.Terminal() && b.state != msg.TaskUnreachable && b.state != msg.TaskUnknown
+		switch on, runs := live[id]; {
+		case k.now().Sub(b.changed) < time.Minute: // the next update may be on its way
+		case runs && !alive:
+			wrong = append(wrong, fmt.Sprintf("last heard that task %s is %s, but it runs on %s", id, b.state, on))
+		case !runs && alive && !lost[b.agent] && !k.endsSoon(id):
+			wrong = append(wrong, fmt.Sprintf("last heard that task %s is %s, but it does not run", id, b.state))
+		}
+	}
+	return wrong
+}
+
+// endsSoon reports whether an agent still has a task, so that its last update is on the way.
+func (k *conduct) endsSoon(id msg.TaskID) (has bool) {
+	for _, a := range k.r.c.agents {
+		k.r.c.engine.agent(a.name, func(m *agent.Machine) {
+			has = has || slices.ContainsFunc(m.Tasks(), func(t msg.TaskReport) bool { return t.Framework == k.id && t.Info.ID == id })
+		})
+	}
+	return has
+}
+
+// mostNotes limits the notes on tasks in a report.
+const mostNotes = 3
+
+// notes returns facts that may explain a failure. It guesses more if no check has named a mistake.
+func (k *conduct) notes(guess bool) (notes []string) {
+	if k.refusal != "" {
+		notes = append(notes, k.sentence("was ended by the master: %s. Its FailoverTimeout is %v", k.refusal, k.cfg.Framework.FailoverTimeout))
+	}
+	if !guess || k.stopped {
+		return notes
+	}
+	live := k.liveTasks()
+	for _, id := range slices.Sorted(maps.Keys(live)) {
+		if b := k.tasks[id]; b != nil && b.returned && len(notes) < mostNotes {
+			notes = append(notes, k.sentence("heard that task %s was lost or unreachable, but it came back; kill it or its replacement", id))
+		}
+	}
+	wrong := k.wrongBeliefs(live, nil)
+	for _, text := range wrong[:min(len(wrong), mostNotes)] {
+		notes = append(notes, k.sentence("%s; name such tasks in Reconcile, and repeat that until there is an answer", text))
+	}
+	if k.suppressed && len(notes) == 0 {
+		notes = append(notes, k.sentence("has suppressed offers; it gets none until it calls Revive"))
+	}
+	return notes
+}

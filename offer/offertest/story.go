@@ -1,0 +1,156 @@
+package offertest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/transport/host"
+)
+
+// story has the events that a dump shows. Routine events that follow each other are folded into one entry.
+type story struct {
+	total   int
+	list    []event
+	routine int     // number of routine events at the end of list
+	fold    *folded // the last entry of list, if it is a fold
+	actions []event // of the test: faults
+	changes []event // of tasks, as schedulers heard them
+	heard   map[heardBy]msg.TaskState
+	refused map[[2]msg.Node]bool // the latest dial between these nodes failed
+}
+
+type heardBy struct {
+	scheduler msg.Node
+	task      msg.TaskID
+}
+
+// unfolded is the largest number of routine events in a row that are shown one by one.
+const unfolded = 3
+
+// folded counts routine events.
+type folded struct {
+	first, last            offer.Time
+	offers, dials, repeats int
+	events                 int
+}
+
+func (f *folded) add(x event) {
+	f.last = x.at
+	f.events++
+	switch w := x.what.(type) {
+	case host.MasterEvent:
+		if _, made := w.Event.(master.OfferMade); made {
+			f.offers++
+		}
+	case host.LinkDown:
+		f.dials++
+	case callback:
+		if _, is := w.call.(framework.OnStatus); is {
+			f.repeats++
+		}
+	}
+}
+
+func (f *folded) String() string {
+	text := fmt.Sprintf("%d events in %v", f.events, f.last.Sub(f.first).Round(time.Millisecond))
+	for _, part := range []struct {
+		what string
+		n    int
+	}{{"offers", f.offers}, {"failed dials", f.dials}, {"unchanged states of tasks", f.repeats}} {
+		if part.n > 0 {
+			text += fmt.Sprintf("; %s: %d", part.what, part.n)
+		}
+	}
+	return text
+}
+
+func (s *story) add(x event) {
+	s.total++
+	x.number = s.total
+	switch {
+	case !s.isRoutine(x):
+		s.list, s.routine, s.fold = keep(s.list, x), 0, nil
+	case s.fold != nil:
+		s.fold.add(x)
+	case s.routine < unfolded:
+		s.list = keep(s.list, x)
+		s.routine++
+	default:
+		from := len(s.list) - s.routine
+		s.fold = &folded{first: s.list[from].at}
+		for _, earlier := range s.list[from:] {
+			s.fold.add(earlier)
+		}
+		s.fold.add(x)
+		s.list = append(s.list[:from], event{at: s.fold.first, node: "routine", what: s.fold})
+	}
+}
+
+// isRoutine reports whether an event is no news. It also records faults and changes of tasks.
+func (s *story) isRoutine(x event) bool {
+	if s.heard == nil || len(s.heard)+len(s.refused) > 10*keptEvents {
+		s.heard, s.refused = map[heardBy]msg.TaskState{}, map[[2]msg.Node]bool{}
+	}
+	switch w := x.what.(type) {
+	case plain:
+		s.actions = keep(s.actions, x)
+	case host.LinkUp:
+		delete(s.refused, [2]msg.Node{x.node, w.Peer})
+	case host.LinkDown:
+		if pair := [2]msg.Node{x.node, w.Peer}; w.Link == 0 {
+			again := s.refused[pair]
+			s.refused[pair] = true
+			return again
+		}
+	case host.MasterEvent:
+		ended, is := w.Event.(master.OfferEnded)
+		_, made := w.Event.(master.OfferMade)
+		return made || is && (ended.How == master.OfferDeclined || ended.How == master.OfferRescinded && ended.Why == offer.RescindTimeout)
+	case callback:
+		switch call := w.call.(type) {
+		case framework.OnOffers, framework.OnRescinded:
+			return true
+		case framework.OnStatus:
+			key := heardBy{x.node, call.Status.Task}
+			if was, ok := s.heard[key]; ok && was == call.Status.State {
+				return call.Status.Reason == msg.ReasonReconciliation
+			}
+			s.heard[key], s.changes = call.Status.State, keep(s.changes, x)
+		}
+	}
+	return false
+}
+
+// tell returns the last n entries of the story. Before them come the last n faults and the last n changes of tasks that
+// are older.
+func (e *events) tell(n int) string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	s := &e.story
+	last := s.list[max(len(s.list)-n, 0):]
+	shown := 0
+	for _, x := range last {
+		if f, ok := x.what.(*folded); ok {
+			shown += f.events - 1
+		}
+		shown++
+	}
+	var earlier []event
+	for _, list := range [][]event{s.actions, s.changes} {
+		end, _ := slices.BinarySearchFunc(list, s.total-shown+1, func(x event, number int) int { return x.number - number })
+		earlier = append(earlier, list[max(end-n, 0):end]...)
+	}
+	slices.SortFunc(earlier, func(a, b event) int { return a.number - b.number })
+	var lines []string
+	if len(earlier) > 0 {
+		lines = append([]string{"earlier actions of the test and changes of tasks:"}, e.lines(earlier)...)
+	}
+	lines = append(lines, fmt.Sprintf("the last %d of %d events:", shown, s.total))
+	return strings.Join(append(lines, e.lines(last)...), "\n") + "\n"
+}

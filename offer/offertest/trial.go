@@ -1,0 +1,235 @@
+package offertest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/proffer-go/proffer/internal/pace"
+	"github.com/proffer-go/proffer/transport/inproc"
+)
+
+// The phases of a run, in cluster time.
+const (
+	stormTime = 5 * time.Minute // faults begin within this time
+	// calmTime passes after the last fault. It is longer than an agent's time to return, and than the longest wait before
+	// an update is sent again.
+	calmTime  = 15 * time.Minute
+	restTime  = 5 * time.Minute // the last part of calmTime: a scheduler should be at rest
+	extraTime = time.Hour       // for work that is unfinished after calmTime
+)
+
+// trial is one run of CheckScheduler.
+type trial struct {
+	outcome
+	t        *runTest
+	c        *Cluster
+	net      *inproc.Cluster
+	clock    pace.Run
+	conducts []*conduct // one for each framework
+	player   *inproc.Player
+}
+
+// outcome is the result of a run.
+type outcome struct {
+	cfg     config
+	faults  inproc.Schedule
+	steps   int
+	failure *failure // nil: the run passed
+	notes   []string // facts that may explain the failure
+	dump    string
+}
+
+// failure says why a run failed.
+type failure struct {
+	mistake Mistake // "": something else
+	text    string
+}
+
+// ownPace is the clock of a run whose schedulers are all within the cluster.
+type ownPace struct{ *Cluster }
+
+func (ownPace) Hold(f func()) { f() }
+
+// runTrial makes one run.
+func runTrial(t TB, cfg config, begin func(*Cluster) func() error) outcome {
+	r := &trial{outcome: outcome{cfg: cfg}, t: &runTest{name: t.Name()}}
+	defer r.close()
+	r.t.guard(func() {
+		r.c = start(r.t, cfg, runByHand)
+		r.c.trial, r.net, r.clock = r, r.c.engine.(*byHand).c, ownPace{r.c}
+		r.net.AfterStep(func() { r.steps++ })
+		if cfg.ownRules {
+			r.net.Observe(r.judgeTimeout)
+		}
+		if p, ok := t.(pace.Test); ok {
+			r.clock = p.Pace(r.t, r.c)
+		}
+		r.play(begin(r.c))
+	})
+	if r.c == nil {
+		r.failure = &failure{text: r.t.take()}
+		return r.outcome
+	}
+	var o outcome
+	r.clock.Hold(func() { r.conclude(); o = r.outcome })
+	return o
+}
+
+// close runs the cleanups of the run, and ends its cluster.
+func (r *trial) close() {
+	for _, f := range slices.Backward(r.t.cleanups) {
+		r.t.guard(f)
+	}
+	if r.c != nil {
+		r.c.engine.close()
+	}
+}
+
+// play plays the faults, lets the cluster calm down, and judges the result.
+func (r *trial) play(want func() error) {
+	var lasts time.Duration
+	r.clock.Hold(func() { lasts = r.startFaults() })
+	if !r.pass(lasts + calmTime - restTime) {
+		return
+	}
+	r.eachConduct((*conduct).beginRest)
+	if !r.pass(restTime) {
+		return
+	}
+	r.eachConduct((*conduct).judgeEnd)
+	for waited := time.Duration(0); want != nil && r.pass(0); waited += calmTime {
+		r.t.guard(func() {
+			if err := want(); err != nil {
+				r.t.Errorf("%v", err)
+			}
+		})
+		wrong := r.t.take()
+		if wrong == "" {
+			return
+		}
+		if waited >= extraTime {
+			r.clock.Hold(func() { r.fail("", "all faults have healed, but the result is wrong: "+wrong) })
+		}
+		r.pass(calmTime)
+	}
+}
+
+func (r *trial) eachConduct(f func(*conduct)) {
+	r.clock.Hold(func() {
+		for _, k := range r.conducts {
+			f(k)
+		}
+	})
+}
+
+// pass lets d pass, and reports whether the run goes on.
+func (r *trial) pass(d time.Duration) (ok bool) {
+	for {
+		r.eachConduct((*conduct).judgeOffers)
+		r.clock.Hold(func() { ok = r.failure == nil && !r.t.Failed() })
+		if !ok || d <= 0 {
+			return ok
+		}
+		r.clock.Advance(min(d, time.Minute))
+		d -= time.Minute
+	}
+}
+
+// fail ends the run at once, so that the dump shows the moment of the failure. The first failure counts.
+func (r *trial) fail(m Mistake, text string) {
+	if r.failure != nil {
+		return
+	}
+	r.failure, r.c.told = &failure{m, text}, true
+	r.net.Fail(errors.New(text))
+}
+
+// conclude completes the outcome.
+func (r *trial) conclude() {
+	if wrong := r.t.take(); wrong != "" {
+		r.fail("", wrong)
+	}
+	if r.failure == nil {
+		return
+	}
+	for _, k := range r.conducts {
+		r.notes = append(r.notes, k.notes(r.failure.mistake == "")...)
+	}
+	for i, note := range r.notes {
+		r.notes[i] = r.c.events.brief(note)
+	}
+	r.failure.text, r.dump = r.c.events.brief(r.failure.text), r.c.Dump()
+}
+
+// runTest is the test of one run. It records failures, because most runs are only attempts to shrink one.
+type runTest struct {
+	name     string
+	cleanups []func()
+
+	mu    sync.Mutex
+	wrong []string
+}
+
+// guard calls f, and returns also after a Fatalf or a panic.
+func (t *runTest) guard(f func()) {
+	defer func() {
+		if p := recover(); p != nil && p != any(runEnded{}) {
+			t.Errorf("panic: %v%s", p, panicPlace())
+		}
+	}()
+	f()
+}
+
+// panicPlace returns the innermost calls of a panic. Call it from the deferred function that recovers.
+func panicPlace() (text string) {
+	calls := make([]uintptr, 8)
+	frames := runtime.CallersFrames(calls[:runtime.Callers(3, calls)])
+	for more := true; more; {
+		var f runtime.Frame
+		if f, more = frames.Next(); !strings.HasPrefix(f.Function, "runtime.") {
+			text += fmt.Sprintf("\n\t%s:%d", f.File, f.Line)
+		}
+	}
+	return text
+}
+
+// runEnded is the value of the panic with which Fatalf ends a run.
+type runEnded struct{}
+
+// take returns the failures so far, and forgets them.
+func (t *runTest) take() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	text := strings.Join(t.wrong, "\n")
+	t.wrong = nil
+	return text
+}
+
+func (t *runTest) Helper()             {}
+func (t *runTest) Name() string        { return t.name }
+func (t *runTest) Logf(string, ...any) {}
+func (t *runTest) Cleanup(f func())    { t.cleanups = append(t.cleanups, f) }
+
+func (t *runTest) Errorf(format string, args ...any) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	text := strings.TrimPrefix(fmt.Sprintf(format, args...), "offertest: ")
+	t.wrong = append(t.wrong, cmp.Or(text, "an error without text"))
+}
+
+func (t *runTest) Fatalf(format string, args ...any) {
+	t.Errorf(format, args...)
+	panic(runEnded{})
+}
+
+func (t *runTest) Failed() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.wrong) > 0
+}

@@ -1,0 +1,216 @@
+package offertest
+
+import (
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/role"
+)
+
+// watcher stands between a scheduler and its driver, and tells the framework's conduct what both say. Messages would not
+// show enough: a driver drops calls while it has no master.
+type watcher struct {
+	*conduct
+	s      framework.Scheduler
+	driver framework.Driver // the one that s gets
+}
+
+var (
+	_ framework.OperationHandler    = (*watcher)(nil)
+	_ framework.InverseOfferHandler = (*watcher)(nil)
+)
+
+// watch returns the watcher of a new scheduler.
+func (r *trial) watch(node msg.Node, cfg framework.SchedulerConfig, s framework.Scheduler) *watcher {
+	k := r.conductOf(cfg.Framework.Name)
+	k.disconnect()
+	k.node, k.cfg, k.stopped = node, cfg, false
+	k.current = &watcher{conduct: k, s: s}
+	return k.current
+}
+
+// replaced reports whether a later scheduler has taken over the framework. Then the end of this one means nothing.
+func (w *watcher) replaced() bool { return w.current != w }
+
+func (w *watcher) Registered(_ framework.Driver, id offer.FrameworkID, m msg.MasterInfo) {
+	w.subscribed(id)
+	w.s.Registered(w.driver, id, m)
+}
+
+func (w *watcher) Reregistered(_ framework.Driver, m msg.MasterInfo) {
+	w.subscribed(w.id)
+	w.s.Reregistered(w.driver, m)
+}
+
+func (w *watcher) Disconnected(framework.Driver) {
+	if !w.replaced() {
+		w.disconnect()
+	}
+	w.s.Disconnected(w.driver)
+}
+
+func (w *watcher) ResourceOffers(_ framework.Driver, offers []msg.Offer) {
+	for _, o := range offers {
+		w.offers[o.ID] = w.now()
+	}
+	w.s.ResourceOffers(w.driver, offers)
+}
+
+func (w *watcher) OfferRescinded(_ framework.Driver, id msg.OfferID) {
+	delete(w.offers, id)
+	w.s.OfferRescinded(w.driver, id)
+}
+
+func (w *watcher) StatusUpdate(_ framework.Driver, s msg.TaskStatus) {
+	w.told(s)
+	w.expectAck(s.UUID, "task "+string(s.Task))
+	w.s.StatusUpdate(w.driver, s)
+}
+
+func (w *watcher) FrameworkMessage(_ framework.Driver, from msg.ExecutorRef, data []byte) {
+	w.s.FrameworkMessage(w.driver, from, data)
+}
+
+func (w *watcher) AgentLost(_ framework.Driver, id offer.AgentID) {
+	w.lostAgents[id] = true
+	w.s.AgentLost(w.driver, id)
+}
+
+func (w *watcher) ExecutorLost(_ framework.Driver, e msg.ExecutorRef, status int) {
+	w.s.ExecutorLost(w.driver, e, status)
+}
+
+func (w *watcher) Error(_ framework.Driver, err error) {
+	if !w.replaced() {
+		w.refusal = err.Error()
+	}
+	w.stop()
+	w.s.Error(w.driver, err)
+}
+
+func (w *watcher) stop() {
+	if !w.replaced() {
+		w.stopped = true
+		w.disconnect()
+	}
+}
+
+func (w *watcher) OperationUpdate(d framework.Driver, s msg.OperationStatus) {
+	if _, handles := w.s.(framework.OperationHandler); handles {
+		w.expectAck(s.UUID, "operation "+string(s.Operation))
+		d = w.driver
+	} else if !w.cfg.ExplicitAck {
+		return // the driver acknowledges it
+	}
+	framework.OnOperation{Status: s}.Invoke(w.s, d)
+}
+
+func (w *watcher) InverseOffers(_ framework.Driver, offers []msg.InverseOffer) {
+	framework.OnInverseOffers{Offers: offers}.Invoke(w.s, w.driver)
+}
+
+func (w *watcher) InverseOfferRescinded(_ framework.Driver, id msg.OfferID) {
+	framework.OnInverseRescinded{Offer: id}.Invoke(w.s, w.driver)
+}
+
+// watchedDriver is the driver of a watched scheduler.
+type watchedDriver struct {
+	framework.Driver
+	w *watcher
+}
+
+// made counts a call that the driver has taken, and records its effect.
+func (d watchedDriver) made(name string, err error, effect func()) error {
+	if err == nil {
+		d.w.count(name)
+		if effect != nil {
+			effect()
+		}
+	}
+	return err
+}
+
+func (d watchedDriver) Accept(ids []msg.OfferID, ops []msg.Operation, f msg.Filters) error {
+	//lint:ignore SA1019 framework.Answer calls it
+	return d.made(answerCall, d.Driver.Accept(ids, ops, f), func() {
+		d.w.answered(ids)
+		for _, op := range ops {
+			for _, t := range op.Tasks() {
+				d.w.launched(t)
+			}
+		}
+	})
+}
+
+func (d watchedDriver) Launch(ids []msg.OfferID, f msg.Filters, tasks ...msg.TaskInfo) error {
+	return d.Accept(ids, []msg.Operation{msg.Launch(tasks...)}, f)
+}
+
+func (d watchedDriver) Decline(f msg.Filters, ids ...msg.OfferID) error {
+	//lint:ignore SA1019 framework.Answer calls it
+	return d.made(answerCall, d.Driver.Decline(f, ids...), func() { d.w.answered(ids) })
+}
+
+func (d watchedDriver) Kill(id msg.TaskID, agent offer.AgentID, p msg.KillPolicy) error {
+	return d.made("Kill", d.Driver.Kill(id, agent, p), func() { d.w.killed(id) })
+}
+
+func (d watchedDriver) Acknowledge(s msg.TaskStatus) error {
+	return d.made(ackCall, d.Driver.Acknowledge(s), func() { delete(d.w.unacknowledged, s.UUID) })
+}
+
+func (d watchedDriver) AcknowledgeOperation(s msg.OperationStatus) error {
+	return d.made(ackCall, d.Driver.AcknowledgeOperation(s), func() { delete(d.w.unacknowledged, s.UUID) })
+}
+
+func (d watchedDriver) Reconcile(tasks ...msg.TaskRef) error {
+	return d.made("Reconcile", d.Driver.Reconcile(tasks...), func() { d.w.mustReconcile = false })
+}
+
+func (d watchedDriver) ReconcileOperations(ops ...msg.OperationRef) error {
+	return d.made("ReconcileOperations", d.Driver.ReconcileOperations(ops...), nil)
+}
+
+func (d watchedDriver) Shutdown(e msg.ExecutorRef) error {
+	return d.made("Shutdown", d.Driver.Shutdown(e), nil)
+}
+
+func (d watchedDriver) Suppress(roles ...role.Name) error {
+	return d.made("Suppress", d.Driver.Suppress(roles...), func() { d.w.suppressed = true })
+}
+
+func (d watchedDriver) Revive(roles ...role.Name) error {
+	return d.made("Revive", d.Driver.Revive(roles...), func() { d.w.suppressed = false })
+}
+
+func (d watchedDriver) Message(e msg.ExecutorRef, data []byte) error {
+	return d.made("Message", d.Driver.Message(e, data), nil)
+}
+
+func (d watchedDriver) SetHint(r role.Name, h *offer.Hint) error {
+	return d.made("SetHint", d.Driver.SetHint(r, h), nil)
+}
+
+func (d watchedDriver) UpdateFramework(f msg.FrameworkInfo) error {
+	return d.made("UpdateFramework", d.Driver.UpdateFramework(f), nil)
+}
+
+func (d watchedDriver) After(delay time.Duration, f func()) {
+	d.Driver.(framework.HostDriver).After(delay, f)
+}
+
+func (d watchedDriver) Framework() msg.FrameworkInfo {
+	return d.Driver.(framework.HostDriver).Framework()
+}
+
+func (d watchedDriver) Stop(failover bool) msg.DriverStatus {
+	d.w.stop()
+	return d.Driver.Stop(failover)
+}
+
+func (d watchedDriver) Abort() msg.DriverStatus {
+	d.w.stop()
+	return d.Driver.Abort()
+}

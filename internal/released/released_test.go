@@ -3,6 +3,8 @@
 // testdata/format1 was written by the code of commit 4267960, from one run of a cluster: the registry and the tape of its
 // master; the checkpoint and the tape of one of its agents, which was killed; the tapes of a scheduler and of an executor. The
 // text file beside each lists what that code read from it. The names in it are strange, but were legal.
+//
+// testdata/f9617c6 was written by that commit: the registry and the work directory of a real cluster that was killed, and tapes.
 package released_test
 
 import (

@@ -1,0 +1,60 @@
+package released_test
+
+import (
+	"archive/tar"
+	"compress/gzip"
+	"io"
+	"iter"
+	"os"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/offer/replay"
+)
+
+// archived returns the entries of an archive that commit f9617c6 wrote. Archives keep what git does not: modes, pipes and links.
+func archived(t *testing.T, name string) iter.Seq2[*tar.Header, io.Reader] {
+	return func(yield func(*tar.Header, io.Reader) bool) {
+		f, err := os.Open("testdata/f9617c6/" + name)
+		require.NoError(t, err)
+		defer f.Close()
+		z, err := gzip.NewReader(f)
+		require.NoError(t, err)
+		for r := tar.NewReader(z); ; {
+			h, err := r.Next()
+			if err == io.EOF {
+				return
+			}
+			require.NoError(t, err)
+			if !yield(h, r) {
+				return
+			}
+		}
+	}
+}
+
+// docs/design.md §7: tapes with digest form 2 replay without a difference, although faults of the machines were corrected since. They
+// are from proffer demo, and from a simulated cluster with random faults.
+func TestTapesOfForm2Replay(t *testing.T) {
+	steps := map[string]int{}
+	for h, text := range archived(t, "tapes.tar.gz") {
+		if h.Typeflag != tar.TypeReg {
+			continue
+		}
+		r, err := replay.NewReader(text)
+		require.NoError(t, err, h.Name)
+		p, err := replay.NewPlayer(r, replay.Known{})
+		require.NoError(t, err, h.Name)
+		for err == nil {
+			_, err = p.Next()
+		}
+		require.Equal(t, io.EOF, err, h.Name)
+		require.Empty(t, r.Note(), h.Name)
+		require.NoError(t, p.Machine().Check(), h.Name)
+		steps[r.Header().Machine()] += int(p.Step())
+	}
+	for _, machine := range []string{"master", "agent", "scheduler", "executor"} {
+		require.Greater(t, steps[machine], 100, machine)
+	}
+}

@@ -74,12 +74,12 @@ var table = map[string]rule{
 	"transport":                   {own: upToMsg, why: "the contract carries messages and knows no machine"},
 	"transport/host":              {own: slices.Concat(upToMsg, machines, []string{"offer/registry", "offer/replay", "transport", "internal/durations"}), why: "goroutines under the machines"},
 	"transport/inproc":            {own: upToHost, why: "the reference transport also runs hosts by hand"},
-	"transport/inproc/simulate":   {own: slices.Concat(upToHost, []string{"transport/inproc"}), why: "runs whole clusters from a seed; a command and tests call it, so no test libraries"},
+	"transport/inproc/simulate":   {own: slices.Concat(upToHost, []string{"transport/inproc", "internal/shrink"}), why: "runs whole clusters from a seed; a command and tests call it, so no test libraries"},
 	"transport/mesosv1":           {own: append(slices.Clone(upToHost), "transport/prometheus", "transport/mesosv1/internal/wire"), why: "the HTTP API of Mesos over any transport"},
 	"transport/console":           {own: append(slices.Clone(upToHost), "transport/mesosv1"), why: "the page of a cluster; its master serves it beside the HTTP API, which tells who asks"},
 	"transport/httplink":          {own: append(slices.Clone(upToMsg), "transport"), why: "links between machines; it carries messages and knows no machine"},
 	"transport/transporttest":     {own: append(slices.Clone(upToMsg), "transport"), extern: testModules, why: "tests any transport"},
-	"offer/offertest":             {own: slices.Concat(upToHost, []string{"transport/inproc", "internal/builtin"}), extern: testModules, why: "harness and property suite for users' tests; knows no wire"},
+	"offer/offertest":             {own: slices.Concat(upToHost, []string{"transport/inproc", "internal/builtin", "internal/pace", "internal/shrink"}), extern: testModules, why: "harness and property suite for users' tests; knows no wire"},
 	"resource/resourcetest":       {own: []string{"role", "resource"}, extern: testModules, why: "generators"},
 	"internal/scratch":            {pure: true, why: "memory for the checks of the allocator and the machines, which all go through everything after every step"},
 	"internal/durations":          {pure: true, why: "one form for the timings that a master and its host measure"},
@@ -93,16 +93,22 @@ var table = map[string]rule{
 	"internal/golden":             {extern: testModules, why: "one runner for all recorded files; only tests import it"},
 	"detect":                      {own: []string{"internal/cgroup", "internal/usertext", "role", "resource"}, extern: []string{"github.com/klauspost/cpuid/v2", "golang.org/x/sys"}, why: "reads the host, models nothing"},
 	"cmd/proffer":                 {own: []string{"internal/command"}, why: "the program"},
-	"internal/command":            {own: slices.Concat(upToHost, []string{"offer/master/acl", "offer/scenario", "offer/queue", "offer/queue/workload", "offer/registry/filestore", "offer/agent/dirstore", "offer/agent/process", "transport/httplink", "transport/inproc", "transport/inproc/simulate", "transport/console", "transport/mesosv1", "detect"}), why: "thin over all of it"},
+	"internal/command":            {own: slices.Concat(upToHost, []string{"internal/cli", "internal/command/offline", "internal/runner", "offer/master/acl", "offer/registry/filestore", "offer/agent/process", "transport/daemon", "transport/mesosv1", "detect"}), why: "parses and prints; transport/daemon runs the cluster"},
+	"internal/command/offline":    {own: slices.Concat(upToHost, []string{"internal/cli", "offer/scenario", "offer/queue", "offer/queue/workload", "transport/inproc", "transport/inproc/simulate", "detect"}), why: "the commands that need no real cluster"},
+	"internal/cli":                {own: []string{"internal/usertext"}, why: "flags, help, signals and exit statuses; knows no cluster"},
+	"internal/pace":               {why: "lets virtual time wait for real clients, for both harnesses"},
+	"internal/sandbox":            {why: "who may enter the directories of an agent"},
+	"internal/shrink":             {why: "finds the smallest list that fails, for the simulation and the harness"},
+	"transport/daemon":            {own: slices.Concat(upToHost, []string{"internal/sandbox", "offer/master/acl", "offer/registry/filestore", "offer/agent/dirstore", "offer/agent/process", "transport/httplink", "transport/inproc", "transport/console", "transport/mesosv1", "detect"}), why: "puts a real cluster together; reads no flags"},
 
-	"transport/mesosv1/internal/wire":        {own: append(slices.Clone(upToMsg), "offer/master"), extern: []string{"google.golang.org/protobuf"}, why: "the messages of the API in JSON and protobuf; knows no HTTP"},
+	"transport/mesosv1/internal/wire":        {own: append(slices.Clone(upToMsg), "offer/master", "offer/registry"), extern: []string{"google.golang.org/protobuf"}, why: "the messages of the API in JSON and protobuf; knows no HTTP"},
 	"transport/mesosv1/internal/sessiontest": {extern: testModules, why: "reads the worked examples; only tests import it"},
 
 	"transport/mesosv1/example/scheduler": {own: append(slices.Clone(upToHost), "transport/mesosv1"), why: "a framework to begin with"},
 	"transport/mesosv1/example/executor":  {own: append(slices.Clone(upToMsg), "offer/framework", "transport/mesosv1"), why: "the same"},
 
 	"transport/prometheus":          {own: slices.Concat(upToMsg, []string{"offer/master"}), extern: []string{"github.com/VictoriaMetrics/metrics"}, why: "figures as text; the one package that needs an encoder"},
-	"transport/mesosv1/mesosv1test": {own: slices.Concat(upToHost, []string{"transport/inproc", "transport/mesosv1", "offer/offertest"}), extern: testModules, why: "a harness's cluster behind the HTTP API, for tests of frameworks in any language"},
+	"transport/mesosv1/mesosv1test": {own: slices.Concat(upToHost, []string{"transport/inproc", "transport/mesosv1", "offer/offertest", "internal/pace"}), extern: testModules, why: "a harness's cluster behind the HTTP API, for tests of frameworks in any language"},
 }
 
 // testModules are what tests and the …test packages may use on top.

@@ -2,6 +2,7 @@
 // language access to a master. An ExecutorAPI gives executors access to an agent, and an AgentAPI serves the files of tasks. For clients
 // in Go, use Client for schedulers and operators, and RunExecutor for executors. The folder example has a framework of two short programs.
 //
+// To run a whole master or agent, use package daemon. This package is for programs that put their own together.
 // A Server is between a master's host and its transport. For the master, a subscription over HTTP is a link like any other:
 //
 //	var node atomic.Pointer[host.MasterNode]

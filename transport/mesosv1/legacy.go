@@ -127,7 +127,7 @@ func (s *Server) legacyWrite(w http.ResponseWriter, l *legacyRequest, read func(
 	case errors.Is(l.err, quota.ErrOvercommit):
 		answerError(w, refuse(http.StatusConflict, "%v", l.err))
 	case l.err != nil:
-		s.answerOperatorError(w, l.http, "", l.err)
+		s.answerOperatorError(w, l.http, "", s.unconfirmed(call, l.err))
 	default:
 		w.WriteHeader(success(call))
 	}

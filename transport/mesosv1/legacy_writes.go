@@ -2,9 +2,11 @@ package mesosv1
 
 import (
 	"bytes"
+	"cmp"
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -27,6 +29,7 @@ func postQuota(l *legacyRequest) (msg.OperatorCall, error) {
 	var guarantee resource.Resources
 	var force bool
 	err := wire.Decode(l.body, func(o *wire.Object) {
+		o.Only("role", "guarantee", "force")
 		wire.Text(o, "role", &c.Role, wire.Must)
 		o.Get("guarantee", wire.Must)
 		wire.Resources(o, "guarantee", &guarantee)
@@ -52,7 +55,7 @@ func deleteQuota(l *legacyRequest) (msg.OperatorCall, error) {
 func postSchedule(l *legacyRequest) (msg.OperatorCall, error) {
 	var c msg.UpdateMaintenance
 	err := wire.Decode(l.body, func(o *wire.Object) { wire.Windows(o, &c.Windows) })
-	return c, err
+	return c, cmp.Or(wire.CheckSpelling(wire.JSON, "Schedule", l.body, true), err)
 }
 
 func postMachinesDown(l *legacyRequest) (msg.OperatorCall, error) {
@@ -70,8 +73,9 @@ func (l *legacyRequest) machines() (v []msg.MachineID, err error) {
 	if !bytes.HasPrefix(bytes.TrimSpace(l.body), []byte("[")) {
 		return nil, refuse(http.StatusBadRequest, `A list of machines is expected, such as [{"hostname":"h1"}]`)
 	}
-	err = wire.Decode(slices.Concat([]byte(`{"machines":`), l.body, []byte("}")), func(o *wire.Object) { wire.List(o, "machines", &v, wire.MachineID) })
-	return v, err
+	call := slices.Concat([]byte(`{"machines":`), l.body, []byte("}"))
+	err = wire.Decode(call, func(o *wire.Object) { wire.List(o, "machines", &v, wire.MachineID) })
+	return v, cmp.Or(wire.CheckSpelling(wire.JSON, "master.Call.Machines", call, true), err)
 }
 
 func postTeardown(l *legacyRequest) (msg.OperatorCall, error) {
@@ -119,5 +123,12 @@ func (l *legacyRequest) agentChange(name string, op func(r, source resource.Reso
 	if text := form.Get("source"); text != "" && err == nil {
 		source, err = resource.DecodeJSON([]byte(text))
 	}
-	return msg.ChangeAgent{Agent: offer.AgentID(form.Get("slaveId")), Op: op(r, source)}, err
+	if err == nil {
+		err = wire.CheckSpelling(wire.JSON, "master.Call.Volumes", []byte(`{"volumes":`+form.Get(name)+"}"), false)
+	}
+	wait, wrong := strconv.ParseBool(cmp.Or(form.Get("wait"), "false"))
+	if wrong != nil {
+		return nil, refuse(http.StatusBadRequest, "The form's field wait must be true or false")
+	}
+	return msg.ChangeAgent{Agent: offer.AgentID(form.Get("slaveId")), Op: op(r, source), Wait: wait}, err
 }

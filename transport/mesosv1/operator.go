@@ -2,6 +2,7 @@ package mesosv1
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 
 	"github.com/proffer-go/proffer/offer"
@@ -35,7 +36,7 @@ func (s *Server) operator(w http.ResponseWriter, r *http.Request) {
 	}
 	result, err := s.o.Ask(r.Context(), Principal(r.Context()), c.Call)
 	if err != nil {
-		s.answerOperatorError(w, r, c.Kind, err)
+		s.answerOperatorError(w, r, c.Kind, s.unconfirmed(c.Call, err))
 		return
 	}
 	if c.Answer == nil {
@@ -46,9 +47,10 @@ func (s *Server) operator(w http.ResponseWriter, r *http.Request) {
 	answerWith(w, r, how.Content, answer, err)
 }
 
-// success returns the HTTP status for a successful call. For operations on an agent it is 202, because the agent carries them out later.
+// success returns the HTTP status for a successful call. For operations on an agent it is 202, because the agent carries them out
+// later, unless the caller has waited for that.
 func success(call msg.OperatorCall) int {
-	if _, ok := call.(msg.ChangeAgent); ok {
+	if c, ok := call.(msg.ChangeAgent); ok && !c.Wait {
 		return http.StatusAccepted
 	}
 	return http.StatusOK
@@ -79,9 +81,18 @@ func answerWith(w http.ResponseWriter, r *http.Request, content string, document
 	writeDocument(w, r, content, document)
 }
 
+// unconfirmed returns the error of a call. If a master loses its lead while a change waits for an agent, the change may have taken
+// effect. A redirect would make the client repeat it.
+func (s *Server) unconfirmed(call msg.OperatorCall, err error) error {
+	if c, ok := call.(msg.ChangeAgent); ok && c.Wait && !s.isLeading() {
+		return fmt.Errorf("%w: the master lost its lead meanwhile; read the agent's resources at the new one: %w", master.ErrUnconfirmed, err)
+	}
+	return err
+}
+
 // answerOperatorError answers a call of type kind that the master refused.
 func (s *Server) answerOperatorError(w http.ResponseWriter, r *http.Request, kind string, err error) {
-	if r.Context().Err() != nil || !s.leads(w, r) {
+	if r.Context().Err() != nil || !errors.Is(err, master.ErrUnconfirmed) && !s.leads(w, r) {
 		return // the client has gone, or was redirected to another master
 	}
 	answerError(w, refuse(operatorStatus(kind, err), "%v", err))
@@ -92,6 +103,8 @@ func operatorStatus(kind string, err error) int {
 	switch {
 	case errors.Is(err, master.ErrUnauthorized):
 		return http.StatusForbidden
+	case errors.Is(err, master.ErrUnconfirmed):
+		return http.StatusBadGateway
 	case errors.Is(err, master.ErrNoAgent) && kind == "MARK_AGENT_GONE":
 		return http.StatusNotFound
 	case errors.Is(err, offer.ErrNotUnused), errors.Is(err, resource.ErrNotContained), errors.Is(err, master.ErrBusy) && kind == "DRAIN_AGENT":

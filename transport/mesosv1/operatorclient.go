@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/http"
 	"time"
 
 	"github.com/proffer-go/proffer/offer/master"
@@ -28,9 +29,11 @@ func (c *Client) Ask(ctx context.Context, call msg.OperatorCall) (master.Result,
 	if err != nil {
 		return nil, err
 	}
-	defer answer.Close()
-	text, err := io.ReadAll(io.LimitReader(answer, maxAnswer+1))
-	switch {
+	defer answer.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer+1))
+	switch change, _ := call.(msg.ChangeAgent); {
+	case change.Wait && answer.StatusCode == http.StatusAccepted:
+		return nil, fmt.Errorf("%w: the master has accepted it, but is too old to wait for the agent; upgrade it", master.ErrUnconfirmed)
 	case err != nil:
 		return nil, fmt.Errorf("mesosv1: the answer to %s: %w", q.Kind, err)
 	case len(text) > maxAnswer:
@@ -41,17 +44,14 @@ func (c *Client) Ask(ctx context.Context, call msg.OperatorCall) (master.Result,
 	return q.DecodeAnswer(c.content(), text)
 }
 
-// ask sends a call and returns the body of its answer.
-func (c *Client) ask(ctx context.Context, q wire.OperatorCall) (io.ReadCloser, error) {
+// ask sends a call and returns its answer.
+func (c *Client) ask(ctx context.Context, q wire.OperatorCall) (*http.Response, error) {
 	body, err := q.Encode(c.content())
 	if err != nil {
 		return nil, err
 	}
 	answer, _, err := c.post(ctx, c.URL, operatorPath, "", body)
-	if err != nil {
-		return nil, err
-	}
-	return answer.Body, nil
+	return answer, err
 }
 
 // Follow subscribes to the master's events. It calls first with the current state, and next for each change: master.TaskAdded, TaskUpdated,
@@ -64,9 +64,9 @@ func (c *Client) Follow(ctx context.Context, first func(master.StateResult) erro
 	if err != nil {
 		return err
 	}
-	defer answer.Close()
+	defer answer.Body.Close()
 	heartbeat := time.Duration(0)
-	for records := bufio.NewReader(answer); ; {
+	for records := bufio.NewReader(answer.Body); ; {
 		var alarm *time.Timer
 		if heartbeat > 0 {
 			alarm = time.AfterFunc(max(msg.Times(heartbeat, silence), time.Second), func() { cancel(ErrSilent) })

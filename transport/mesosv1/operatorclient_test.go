@@ -51,6 +51,7 @@ func rareResults() map[msg.OperatorCall]master.Result {
 				InverseOffers: []msg.InverseOffer{{ID: "i", Framework: "g", Agent: "a", Window: window}}}}},
 		msg.GetTasks{}: master.TasksResult{Unreachable: []master.TaskReport{{ID: "t", Framework: "f", Agent: "a", State: msg.TaskUnreachable, Resources: disk.Allocate("web"),
 			Details: &master.TaskDetails{User: "u", Unlimited: []string{"mem"}, Kill: msg.KillPolicy{Grace: 1}, HealthCheck: &msg.HealthCheckInfo{CheckInfo: msg.CheckInfo{TCP: &msg.TCPCheck{Port: 80}}}}}}},
+		msg.GetWaiting{}: master.WaitingResult{Frameworks: []master.WaitingRow{{Framework: "f", Role: "web", Unit: disk.Quantities(), Count: 2, Reason: "why", Never: true}}},
 		msg.GetWeights{}: master.WeightsResult{Weights: []role.Weight{{Role: "web", Weight: 2.5}}},
 		msg.GetQuota{}:   master.QuotaResult{Configs: []quota.Config{{Role: "web", Guarantees: resource.MustParse("cpus:1").Quantities()}}},
 	}
@@ -63,7 +64,7 @@ func TestOperatorClientReads(t *testing.T) {
 	var says master.Result
 	echo := newCluster(t, "cpus:1", mesosv1.Options{Ask: func(context.Context, string, msg.OperatorCall) (master.Result, error) { return says, nil }})
 	calls := []msg.OperatorCall{msg.GetHealth{}, msg.GetFlags{}, msg.GetVersion{}, msg.GetMetrics{}, msg.GetMaster{}, msg.GetState{}, msg.GetAgents{}, msg.GetFrameworks{},
-		msg.GetExecutors{}, msg.GetTasks{}, msg.GetOperations{}, msg.GetRoles{}, msg.GetWeights{}, msg.GetQuota{}, msg.GetMaintenanceStatus{}, msg.GetMaintenanceSchedule{}}
+		msg.GetExecutors{}, msg.GetTasks{}, msg.GetOperations{}, msg.GetRoles{}, msg.GetWeights{}, msg.GetQuota{}, msg.GetMaintenanceStatus{}, msg.GetMaintenanceSchedule{}, msg.GetWaiting{}}
 	for _, protobuf := range []bool{false, true} {
 		from, again := &mesosv1.Client{URL: c.URL, Protobuf: protobuf}, &mesosv1.Client{URL: echo.URL, Protobuf: protobuf}
 		for _, call := range calls {
@@ -125,6 +126,7 @@ func TestOperatorClientWrites(t *testing.T) {
 			msg.MarkAgentGone{Agent: "a"},
 			msg.ChangeAgent{Agent: "a", Op: reservation.Reserve{Resources: disk, Source: resource.MustParse("disk:5")}},
 			msg.ChangeAgent{Agent: "a", Op: reservation.Unreserve{Resources: disk}},
+			msg.ChangeAgent{Agent: "a", Op: reservation.Unreserve{Resources: disk}, Wait: true},
 			msg.ChangeAgent{Agent: "a", Op: reservation.Create{Volumes: disk}},
 			msg.ChangeAgent{Agent: "a", Op: reservation.Destroy{Volumes: disk}},
 			msg.ChangeAgent{Agent: "a", Op: reservation.Resize{Volume: entry, Grow: disk}},

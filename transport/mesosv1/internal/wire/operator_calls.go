@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -11,6 +13,7 @@ import (
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/reservation"
+	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
 )
@@ -53,7 +56,15 @@ func changesAgent[O reservation.Op](f func(*Object, *O)) operatorKind {
 		f(o, &op)
 		c.Op = op
 	})
+	fields := k.call
 	k.of = reflect.TypeFor[O]()
+	k.call = func(o *Object, field string, call msg.OperatorCall) msg.OperatorCall {
+		c := fields(o, field, call).(msg.ChangeAgent)
+		if o.reading || c.Wait {
+			Flag(o, "wait", &c.Wait)
+		}
+		return c
+	}
 	return k
 }
 
@@ -72,6 +83,7 @@ var operatorCalls = map[string]operatorKind{
 	"GET_OPERATIONS":           reads(msg.GetOperations{}, func(o *Object, r *master.OperationsResult) { List(o, "operations", &r.Operations, operationRow) }),
 	"GET_ROLES":                reads(msg.GetRoles{}, func(o *Object, r *master.RolesResult) { List(o, "roles", &r.Roles, roleRow) }),
 	"GET_WEIGHTS":              reads(msg.GetWeights{}, func(o *Object, r *master.WeightsResult) { List(o, "weight_infos", &r.Weights, weight) }),
+	"GET_WAITING":              getWaiting(),
 	"GET_QUOTA":                reads(msg.GetQuota{}, quotaResult),
 	"GET_MAINTENANCE_STATUS":   reads(msg.GetMaintenanceStatus{}, maintenanceResult),
 	"GET_MAINTENANCE_SCHEDULE": reads(msg.GetMaintenanceSchedule{}, func(o *Object, r *master.MaintenanceScheduleResult) { schedule(o, &r.Windows) }),
@@ -100,11 +112,15 @@ var operatorCalls = map[string]operatorKind{
 // unservedCalls are calls of Mesos that Proffer does not have.
 var unservedCalls = []string{"UNKNOWN", "GET_LOGGING_LEVEL", "SET_LOGGING_LEVEL", "LIST_FILES", "READ_FILE", "SET_QUOTA", "REMOVE_QUOTA"}
 
+// exactCalls are the calls in which an absent field removes something: quota, a schedule, or the time that tasks have to end.
+var exactCalls = []string{"UPDATE_QUOTA", "UPDATE_MAINTENANCE_SCHEDULE", "START_MAINTENANCE", "STOP_MAINTENANCE", "DRAIN_AGENT"}
+
 // OperatorCall is an operator's request.
 type OperatorCall struct {
 	operatorKind
-	Kind string
-	Call msg.OperatorCall // nil: one of unservedCalls
+	Kind     string
+	Call     msg.OperatorCall // nil: one of unservedCalls
+	Extended bool             // the answer is to have the fields that only Proffer knows
 }
 
 // CallOf returns the request for a call. If the API has no such call, the error wraps ErrMalformed.
@@ -113,12 +129,12 @@ func CallOf(call msg.OperatorCall) (OperatorCall, error) {
 	if c, ok := call.(msg.ChangeAgent); ok {
 		of = reflect.TypeOf(c.Op)
 		if r, ok := c.Op.(reservation.Resize); ok && r.Grow.IsEmpty() {
-			return OperatorCall{operatorCalls["SHRINK_VOLUME"], "SHRINK_VOLUME", call}, nil
+			return OperatorCall{operatorCalls["SHRINK_VOLUME"], "SHRINK_VOLUME", call, false}, nil
 		}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(operatorCalls)) { // GROW_VOLUME comes before SHRINK_VOLUME
 		if k := operatorCalls[kind]; k.of != nil && k.of == of {
-			return OperatorCall{k, kind, call}, nil
+			return OperatorCall{k, kind, call, k.Answer != nil}, nil
 		}
 	}
 	return OperatorCall{}, fmt.Errorf("%w: the API has no call for %T", ErrMalformed, call)
@@ -132,10 +148,16 @@ func DecodeOperatorCall(content string, b []byte) (c OperatorCall, err error) {
 		known := false
 		if c.operatorKind, known = operatorCalls[c.Kind]; known {
 			c.Call = c.operatorKind.call(o, strings.ToLower(c.Kind), nil)
+			Flag(o, "extended", &c.Extended)
 		} else if !slices.Contains(unservedCalls, c.Kind) {
 			o.fail("the type %.40q is not one of %s", c.Kind, strings.Join(slices.Sorted(maps.Keys(operatorCalls)), ", "))
 		}
 	})
+	if c.Answer == nil && c.of != nil && !errors.Is(err, errGraceForm) { // a wrong name is the likely cause of any other error, too
+		if wrong := CheckSpelling(content, "master.Call", b, slices.Contains(exactCalls, c.Kind)); wrong != nil {
+			return c, wrong
+		}
+	}
 	return c, err
 }
 
@@ -144,11 +166,15 @@ func (c *OperatorCall) Encode(content string) ([]byte, error) {
 	return EncodeAs("master.Call", nil, Form{Content: content}, func(o *Object) {
 		Text(o, "type", &c.Kind, Must)
 		c.operatorKind.call(o, strings.ToLower(c.Kind), c.Call)
+		if c.Extended {
+			Flag(o, "extended", &c.Extended)
+		}
 	})
 }
 
 // EncodeAnswer writes the answer to c.
 func (c *OperatorCall) EncodeAnswer(how Form, r master.Result) ([]byte, error) {
+	how.Extended = c.Extended
 	return EncodeAs("master.Response", nil, how, func(o *Object) {
 		Text(o, "type", &c.Kind, Must)
 		c.Answer(o, strings.ToLower(c.Kind), r)
@@ -167,6 +193,23 @@ func getMetrics() operatorKind {
 	k.call = func(o *Object, field string, _ msg.OperatorCall) msg.OperatorCall {
 		Message(o, field, Must, func(o *Object) { span(o, "timeout", new(time.Duration)) })
 		return msg.GetMetrics{}
+	}
+	return k
+}
+
+// getWaiting is the kind of GET_WAITING, which only Proffer has.
+func getWaiting() operatorKind {
+	k := reads(msg.GetWaiting{}, func(o *Object, r *master.WaitingResult) { List(o, "frameworks", &r.Frameworks, waitingRow) })
+	k.call = func(o *Object, field string, call msg.OperatorCall) msg.OperatorCall {
+		c, _ := call.(msg.GetWaiting)
+		Message(o, field, May, func(o *Object) {
+			ID(o, "framework_id", &c.Framework, May)
+			unit := *cmp.Or(c.Unit, &resource.Quantities{})
+			if amountsByName(o, "unit", !unit.IsEmpty(), &unit); !unit.IsEmpty() {
+				c.Unit = &unit
+			}
+		})
+		return c
 	}
 	return k
 }
@@ -203,6 +246,8 @@ func MachineID(o *Object, m *msg.MachineID) {
 	Text(o, "ip", &m.IP, May)
 }
 
+var errGraceForm = errors.New(`write this duration like {"seconds": 60}`)
+
 func drainAgent(o *Object, c *msg.DrainAgent) {
 	ID(o, "agent_id", &c.Agent, Must)
 	if o.reading || c.MaxGrace > 0 {
@@ -212,7 +257,7 @@ func drainAgent(o *Object, c *msg.DrainAgent) {
 			Number(o, "nanos", &nanos, May)
 			for _, m := range o.members { // if a wrong name were ignored, all tasks would be killed at once
 				if name := string(m.name); name != "seconds" && name != "nanos" {
-					o.fail(`unknown field %.40q; write this duration like {"seconds": 60}`, name)
+					o.fail("unknown field %.40q; %w", name, errGraceForm)
 				}
 			}
 			if seconds < 0 || nanos < 0 || nanos >= 1e9 {
@@ -225,4 +270,4 @@ func drainAgent(o *Object, c *msg.DrainAgent) {
 }
 
 // SubscribeCall subscribes an operator to the master's events.
-var SubscribeCall = OperatorCall{operatorCalls["SUBSCRIBE"], "SUBSCRIBE", msg.SubscribeEvents{}}
+var SubscribeCall = OperatorCall{operatorCalls["SUBSCRIBE"], "SUBSCRIBE", msg.SubscribeEvents{}, false}

@@ -31,7 +31,7 @@ func roundTrip(t *testing.T, api, name string, of reflect.Type, fields func(*Obj
 		}
 		for _, content := range []string{JSON, Protobuf} {
 			write := func(x any) []byte {
-				b, err := EncodeAs(api, nil, Form{Content: content, MultiRole: true, Operator: true, Master: &Address{}}, func(o *Object) { fields(o, x) })
+				b, err := EncodeAs(api, nil, Form{Content: content, MultiRole: true, Operator: true, Extended: true, Master: &Address{}}, func(o *Object) { fields(o, x) })
 				require.NoError(t, err)
 				return b
 			}

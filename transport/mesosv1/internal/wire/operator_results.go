@@ -35,6 +35,14 @@ func stateResult(o *Object, r *master.StateResult) {
 func agentsResult(o *Object, r *master.AgentsResult) {
 	List(o, "agents", &r.Agents, agentRow)
 	List(o, "recovered_agents", &r.Recovered, func(o *Object, a *master.RecoveredRow) { AgentInfo(o, &a.Info) })
+	if o.extended() {
+		List(o, "unreachable_agents", &r.Unreachable, func(o *Object, a *master.UnreachableRow) {
+			ID(o, "id", &a.ID, Must)
+			TimeInfo(o, "since", &a.Since, May)
+			Flag(o, "deactivated", &a.Deactivated)
+			Pointer(o, "drain_info", &a.Drain, DrainInfo)
+		})
+	}
 }
 
 func frameworksResult(o *Object, r *master.FrameworksResult) {
@@ -100,6 +108,24 @@ func roleRow(o *Object, r *offer.RoleReport) {
 	Double(o, "weight", &r.Weight)
 	ids(o, "frameworks", &r.Frameworks)
 	Quantities(o, "resources", &r.Allocated)
+	if o.extended() {
+		amountsByName(o, "guarantees", !r.Guarantee.IsEmpty(), &r.Guarantee)
+		amountsByName(o, "limits", r.Limit.Len() > 0, &r.Limit)
+		amountsByName(o, "reserved", !r.Reserved.IsEmpty(), &r.Reserved)
+		amountsByName(o, "offered", !r.Offered.IsEmpty(), &r.Offered)
+		if !o.reading || o.Get("share", May) != nil {
+			Double(o, "share", &r.Share)
+		}
+	}
+}
+
+func waitingRow(o *Object, w *master.WaitingRow) {
+	ID(o, "framework_id", &w.Framework, Must)
+	Text(o, "role", &w.Role, May)
+	amountsByName(o, "unit", !w.Unit.IsEmpty(), &w.Unit)
+	Number(o, "count", &w.Count, May)
+	Text(o, "reason", &w.Reason, Must)
+	Flag(o, "never", &w.Never)
 }
 
 // TimeInfo is a time; 0 means unknown.

@@ -13,6 +13,9 @@ import (
 
 // The functions of this file list the fields of agents, frameworks, executors and tasks as operators see them.
 
+// extended reports whether the fields that only Proffer has are read or written. Strict clients of Mesos would refuse them.
+func (o *Object) extended() bool { return o.reading || o.Form.Extended }
+
 func agentRow(o *Object, a *master.AgentRow) {
 	Message(o, "agent_info", Must, func(o *Object) { AgentInfo(o, &a.Info) })
 	active, version, pid := IsActive(a.AgentReport), MesosVersion, AgentPID(a.Info)
@@ -29,6 +32,9 @@ func agentRow(o *Object, a *master.AgentRow) {
 	Flag(o, "deactivated", &a.Deactivated)
 	Pointer(o, "drain_info", &a.Drain, DrainInfo)
 	TimeInfo(o, "estimated_drain_start_time", &a.DrainSince, May)
+	if o.extended() {
+		Flag(o, "tls", &a.Info.TLS)
+	}
 	if o.reading {
 		a.Connected = active
 		_, hostPort, _ := strings.Cut(pid, "@")
@@ -163,6 +169,12 @@ func TaskRow(o *Object, t *master.TaskReport) {
 		for r := range t.Resources.All() {
 			t.Role = r.AllocationRole
 		}
+	}
+	if o.extended() {
+		Text(o, "role", &t.Role, May)
+		Text(o, "runs_as", &t.User, May)
+		Text(o, "command_line", &t.Command, May)
+		TimeInfo(o, "launched_time", &t.Launched, May)
 	}
 }
 

@@ -87,7 +87,7 @@ func guard() {
 // begin starts the command. finish waits for the rest of its output.
 func (g *guardian) begin(c Command) (finish func(), err error) {
 	to := []*os.File{os.Stdout, os.Stderr}
-	var outputs []*output
+	var outputs []*outputCopy
 	if c.MaxOutput > 0 {
 		for i, name := range []string{"stdout", "stderr"} {
 			o, in, err := limitOutput(to[i], name, c.User, c.MaxOutput)

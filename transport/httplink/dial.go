@@ -2,6 +2,8 @@ package httplink
 
 import (
 	"context"
+	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -11,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/transport"
 )
 
 // maxRefusal is the maximum number of bytes that are reported of a peer's error text.
@@ -31,9 +34,12 @@ func (t *Transport) connect(ctx context.Context, from, to msg.Node) (io.ReadWrit
 	defer cancel()
 	r, err := t.request(ctx, from, to)
 	if err != nil {
-		return nil, err
+		return nil, permanentError{err}
 	}
 	answer, err := t.dialer.RoundTrip(r)
+	if untrusted(err) {
+		return nil, permanentError{err}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +53,21 @@ func (t *Transport) connect(ctx context.Context, from, to msg.Node) (io.ReadWrit
 		return nil, fmt.Errorf("%w: it chose version %d of the link protocol, which was not offered", ErrRefused, version)
 	}
 	why, _ := io.ReadAll(io.LimitReader(answer.Body, maxRefusal)) // after an error, report the part that was read
+	switch answer.StatusCode {
+	case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusUpgradeRequired:
+		return nil, permanentError{refusal(answer, why)}
+	}
 	return nil, refusal(answer, why)
+}
+
+// permanentError adds transport.ErrPermanent to an error, and keeps its text.
+type permanentError struct{ error }
+
+func (e permanentError) Unwrap() []error { return []error{e.error, transport.ErrPermanent} }
+
+// untrusted reports whether the peer's certificate is not trusted. One that has expired does not count: it may be renewed.
+func untrusted(err error) bool {
+	return errors.As(err, new(x509.UnknownAuthorityError)) || errors.As(err, new(x509.HostnameError))
 }
 
 // refusal returns the error for an unexpected HTTP response.

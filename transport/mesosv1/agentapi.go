@@ -38,6 +38,8 @@ func (a AgentAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusOK)
 	case at == "/api/v1", at == "/api/v1/operator": // pymesos uses the second path
 		a.serve(w, r)
+	case at == outputPath:
+		a.serveOutput(w, r)
 	case at == "/metrics/snapshot" && a.Do != nil:
 		a.serveMetrics(w, r)
 	default:

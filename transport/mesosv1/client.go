@@ -66,6 +66,7 @@ type Stream struct {
 	client *Client
 	master string // URL of the leader
 	id     string // Mesos-Stream-Id
+	hints  bool   // the master accepts hints
 	body   io.ReadCloser
 	read   *bufio.Reader
 	cancel context.CancelCauseFunc
@@ -103,8 +104,8 @@ func (c *Client) open(ctx context.Context, masters string, sub msg.Subscribe) (*
 		cancel(nil)
 		return nil, err
 	}
-	return &Stream{client: c, master: master, id: answer.Header.Get("Mesos-Stream-Id"), body: answer.Body,
-		read: bufio.NewReader(answer.Body), cancel: cancel, ctx: ctx}, nil
+	return &Stream{client: c, master: master, id: answer.Header.Get("Mesos-Stream-Id"), hints: answer.Header.Get(hintsHeader) != "",
+		body: answer.Body, read: bufio.NewReader(answer.Body), cancel: cancel, ctx: ctx}, nil
 }
 
 // silence is the number of missing heartbeats after which the client ends the subscription.
@@ -160,8 +161,11 @@ func (s *Stream) next() (msg.Message, error) {
 }
 
 // Call sends a scheduler's call, such as msg.Accept, msg.Acknowledge or msg.Kill. If it returns nil, the master has accepted the call, but
-// may not have carried it out yet.
+// may not have carried it out yet. A msg.SetHint is dropped if the master does not know hints, as Mesos does not.
 func (s *Stream) Call(ctx context.Context, call msg.Message) error {
+	if _, hint := call.(msg.SetHint); hint && !s.hints {
+		return nil
+	}
 	if update, ok := call.(msg.UpdateFramework); ok {
 		update.Framework.Capabilities.MultiRole = true
 		call = update

@@ -70,11 +70,8 @@ type schedulerLink struct {
 }
 
 func (l *schedulerLink) call(ctx context.Context, call msg.Message) (nextEvent, error) {
-	switch call := call.(type) {
-	case msg.SetHint:
-		return nil, nil
-	case msg.Subscribe:
-		return l.subscribe(ctx, call)
+	if subscribe, ok := call.(msg.Subscribe); ok {
+		return l.subscribe(ctx, subscribe)
 	}
 	select {
 	case <-l.subscribed:

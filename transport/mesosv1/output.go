@@ -1,0 +1,97 @@
+package mesosv1
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+
+	"github.com/proffer-go/proffer/internal/output"
+)
+
+// GET /files/output?path=…&offset=… reads a task's stdout or stderr as one stream, over all rotations. The body has the bytes, and these
+// headers have the other fields of an output.Part. 409 means that the file must be read with READ_FILE.
+const (
+	outputPath    = "/files/output"
+	offsetHeader  = "Proffer-Offset" // in every answer, so that a client can tell a missing file from an older agent
+	sizeHeader    = "Proffer-Size"
+	droppedHeader = "Proffer-Dropped"
+)
+
+func (a AgentAPI) serveOutput(w http.ResponseWriter, r *http.Request) {
+	name := r.URL.Query().Get("path")
+	offset, err := strconv.ParseInt(r.URL.Query().Get("offset"), 10, 64)
+	if err != nil || offset < 0 {
+		http.Error(w, "The parameter offset must be a number of bytes, 0 or more", http.StatusBadRequest)
+		return
+	}
+	var part output.Part
+	if err = a.mayRead(r.Context(), frameworkOf(name)); err == nil {
+		part, err = a.Files.readOutput(name, offset)
+	}
+	w.Header().Set(offsetHeader, strconv.FormatInt(part.Offset, 10))
+	switch {
+	case errors.Is(err, output.ErrNoRecord):
+		http.Error(w, "This file has no record of its parts: read it with READ_FILE", http.StatusConflict)
+	case errors.Is(err, output.ErrRotating):
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+	case err != nil:
+		http.Error(w, err.Error(), agentStatus(err))
+	default:
+		w.Header().Set(sizeHeader, strconv.FormatInt(part.Size, 10))
+		w.Header().Set(droppedHeader, strconv.FormatInt(part.Dropped, 10))
+		w.Header().Set("Content-Type", "application/octet-stream")
+		w.Header().Set("X-Content-Type-Options", "nosniff")
+		w.Header().Set("Content-Length", strconv.Itoa(len(part.Data)))
+		_, _ = w.Write(part.Data) // an error: the client has left
+	}
+}
+
+func (s Sandboxes) readOutput(name string, offset int64) (output.Part, error) {
+	root, rest, err := s.open(name)
+	if err != nil {
+		return output.Part{}, err
+	}
+	defer root.Close()
+	part, err := output.Read(func(name string) (*os.File, int64, error) { return openRegular(root, name) }, rest, offset, MaxRead)
+	if err != nil && !errors.Is(err, output.ErrNoRecord) && !errors.Is(err, output.ErrRotating) {
+		err = fileError(name, err)
+	}
+	return part, err
+}
+
+// readOutput returns output.ErrNoRecord if the agent cannot serve the file as a stream.
+func (c *AgentClient) readOutput(ctx context.Context, name string, offset int64) (p output.Part, err error) {
+	query := url.Values{"path": {name}, "offset": {strconv.FormatInt(offset, 10)}}
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(c.URL, "/")+outputPath+"?"+query.Encode(), nil)
+	if err != nil {
+		return p, err
+	}
+	a, err := c.do(r)
+	if err != nil {
+		return p, err
+	}
+	defer a.Body.Close()
+	if a.StatusCode != http.StatusOK {
+		switch refused := statusError(a); {
+		case refused.Code == http.StatusConflict, refused.Code == http.StatusNotFound && a.Header.Get(offsetHeader) == "":
+			return p, output.ErrNoRecord
+		case refused.Code == http.StatusNotFound:
+			return p, fmt.Errorf("%w: %q", ErrNoFile, name)
+		default:
+			return p, fmt.Errorf("the agent answers %w", refused)
+		}
+	}
+	for header, v := range map[string]*int64{offsetHeader: &p.Offset, sizeHeader: &p.Size, droppedHeader: &p.Dropped} {
+		if *v, err = strconv.ParseInt(a.Header.Get(header), 10, 64); err != nil {
+			return p, fmt.Errorf("%w: the agent's answer has no number in %s", ErrMalformed, header)
+		}
+	}
+	p.Data, err = io.ReadAll(io.LimitReader(a.Body, MaxRead))
+	return p, err
+}

@@ -84,7 +84,7 @@ func (s *story) StatusUpdate(d framework.Driver, u msg.TaskStatus) {
 	}
 }
 
-// But for hints, a scheduler notices no difference between a master of the same program and one that it reaches over HTTP.
+// A scheduler notices no difference between a master of the same program and one that it reaches over HTTP.
 func TestDriversAreAlikeOverHTTP(t *testing.T) {
 	var told [][]string
 	for _, way := range []string{"one program", "JSON", "protobuf"} {

@@ -30,8 +30,8 @@ const (
 	credentialsForm    = `want {"credentials":[{"principal":"NAME","secret":"SECRET"}]}`
 )
 
-// ReadCredentials reads a file in one of Mesos's two formats: JSON, or text with a principal and its secret on each line. The error wraps
-// ErrCredentials.
+// ReadCredentials reads a file in one of Mesos's formats: JSON with a list or with one credential, or text with a principal and its secret
+// on each line. Lines that begin with #, // or ; are comments. The error wraps ErrCredentials.
 func ReadCredentials(file string) ([]Credential, error) {
 	f, err := os.Open(file)
 	switch {
@@ -61,11 +61,12 @@ func ParseCredentials(data []byte) ([]Credential, error) {
 	if err != nil {
 		return nil, errors.New("it is not text in UTF-8; save it as UTF-8") // err may quote a part of a secret
 	}
+	data = withoutComments(data)
 	var list []Credential
 	if text := bytes.TrimSpace(data); len(text) > 0 && (text[0] == '{' || text[0] == '[') {
 		list, err = credentialsFromJSON(text)
 	} else {
-		list, err = credentialsFromLines(string(text))
+		list, err = credentialsFromLines(string(data))
 	}
 	if err != nil {
 		return nil, err
@@ -86,16 +87,31 @@ func ParseCredentials(data []byte) ([]Credential, error) {
 	return list, nil
 }
 
+// withoutComments returns a text whose lines end with \n, and in which spaces replace comment lines.
+func withoutComments(data []byte) (text []byte) {
+	for line := range strings.Lines(strings.NewReplacer("\r\n", " \n", "\r", "\n").Replace(string(data))) {
+		start := strings.TrimSpace(line)
+		if strings.HasPrefix(start, "#") || strings.HasPrefix(start, "//") || strings.HasPrefix(start, ";") {
+			line = strings.Repeat(" ", len(line)-1) + "\n"
+		}
+		text = append(text, line...)
+	}
+	return text
+}
+
 // credentialsFromJSON reads the JSON format. It hides the errors of encoding/json, because they may quote a part of a secret.
 func credentialsFromJSON(data []byte) ([]Credential, error) {
 	var file struct {
 		Credentials []Credential `json:"credentials"`
+		Credential
 	}
 	err := json.Unmarshal(data, &file)
 	var syntax *json.SyntaxError
 	switch {
 	case errors.As(err, &syntax):
 		return nil, fmt.Errorf("the JSON is invalid at byte %d; %s", syntax.Offset, credentialsForm)
+	case err == nil && file.Credentials == nil && file.Principal != "":
+		return []Credential{file.Credential}, nil
 	case err != nil || file.Credentials == nil:
 		return nil, fmt.Errorf("the JSON does not have the structure of a credentials file; %s", credentialsForm)
 	}
@@ -107,9 +123,11 @@ func credentialsFromLines(text string) (list []Credential, err error) {
 	for line := range strings.Lines(text) {
 		n++
 		words := strings.Fields(line)
-		switch len(words) {
-		case 0:
-		case 2:
+		switch {
+		case len(words) == 0:
+		case len(words) >= 2 && words[1] == "#":
+			return nil, fmt.Errorf("line %d has a comment in the place of the secret; add the secret, or begin the line with #", n)
+		case len(words) == 2 || len(words) > 2 && words[2] == "#":
 			list = append(list, Credential{words[0], words[1]})
 		default:
 			return nil, fmt.Errorf("line %d: want a principal, a space and its secret, or a JSON file: %s", n, credentialsForm)

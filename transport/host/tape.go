@@ -139,10 +139,10 @@ func (t *tape) close() {
 
 // TapesIn returns a function for Recording that makes one file for each node, in the directory dir. It makes dir if necessary. The
 // file has the escaped name of the node and ends in .tape; the next run of a node with the same name gets .2.tape, and so on.
-// Existing files are never overwritten.
+// Existing files are never overwritten. Tapes have the secrets of tasks, so only their owner can read them.
 func TapesIn(dir string) func(h *replay.Header) (io.WriteCloser, error) {
 	return func(h *replay.Header) (io.WriteCloser, error) {
-		if err := os.MkdirAll(dir, 0o755); err != nil {
+		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return nil, err
 		}
 		name := filepath.Join(dir, url.PathEscape(string(h.Node)))
@@ -151,7 +151,7 @@ func TapesIn(dir string) func(h *replay.Header) (io.WriteCloser, error) {
 			if run > 1 {
 				path = fmt.Sprintf("%s.%d.tape", name, run)
 			}
-			f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+			f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 			if !os.IsExist(err) {
 				return f, err
 			}

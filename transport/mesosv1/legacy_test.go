@@ -281,7 +281,7 @@ func TestPrometheus(t *testing.T) {
 		return master.MetricsResult{Metrics: []master.Metric{{Name: "master/elected"}}}, nil
 	}}))
 	defer standby.Close()
-	require.Equal(t, "proffer_master_elected 0\n", prometheusText(t, standby.URL))
+	require.Equal(t, "# HELP proffer_master_elected 1 if this master leads, else 0.\n# TYPE proffer_master_elected gauge\nproffer_master_elected 0\n", prometheusText(t, standby.URL))
 }
 
 func prometheusText(t *testing.T, url string) string {

@@ -4,15 +4,16 @@
 // All names begin with proffer_. Labels are role, framework (its id), name (the framework's), resource and gate. Resources are in whole
 // units, such as cpus, but mem and disk are in bytes, and the names of their metrics end in _bytes. A role's metrics include the roles
 // below it.
-//
-// Programs that want # TYPE lines call metrics.ExposeMetadata(true) of github.com/VictoriaMetrics/metrics.
 package prometheus
 
 import (
+	"bytes"
+	"fmt"
 	"io"
+	"maps"
+	"slices"
+	"strconv"
 	"strings"
-
-	"github.com/VictoriaMetrics/metrics"
 
 	"github.com/proffer-go/proffer/resource"
 )
@@ -20,25 +21,46 @@ import (
 // ContentType is the HTTP content type of this package's output.
 const ContentType = "text/plain; version=0.0.4; charset=utf-8"
 
-// figures collects metrics, which are written in the order of their names.
-type figures struct{ set *metrics.Set }
+// figures collects metrics by name, without the prefix.
+type figures map[string]*family
 
+// family has all series of one name.
+type family struct {
+	kind   string
+	values map[string]float64 // by series
+}
+
+// write writes metrics in the order of their names.
 func write(w io.Writer, collect func(figures)) {
-	f := figures{metrics.NewSet()}
+	f := figures{}
 	collect(f)
-	f.set.WritePrometheus(w)
+	var b bytes.Buffer
+	for _, name := range slices.Sorted(maps.Keys(f)) {
+		fmt.Fprintf(&b, "# HELP proffer_%s %s\n# TYPE proffer_%s %s\n", name, helpOf(name), name, f[name].kind)
+		for _, s := range slices.Sorted(maps.Keys(f[name].values)) {
+			fmt.Fprintln(&b, s, strconv.FormatFloat(f[name].values[s], 'f', -1, 64))
+		}
+	}
+	_, _ = w.Write(b.Bytes()) // an error: the reader has left
+}
+
+func (f figures) set(kind, name string, value float64, labels []label) {
+	if f[name] == nil {
+		f[name] = &family{kind, map[string]float64{}}
+	}
+	f[name].values[series(name, labels)] = value
 }
 
 // label is a label with its value; one without a value is left out.
 type label struct{ name, value string }
 
 func (f figures) gauge(name string, value float64, labels ...label) {
-	f.set.GetOrCreateGauge(series(name, labels), nil).Set(value)
+	f.set("gauge", name, value, labels)
 }
 
 // counter adds a metric that never decreases.
 func (f figures) counter(name string, value float64, labels ...label) {
-	f.set.GetOrCreateFloatCounter(series(name+"_total", labels)).Set(value)
+	f.set("counter", name+"_total", value, labels)
 }
 
 // amount adds a metric for the amount of a resource.

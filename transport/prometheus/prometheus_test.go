@@ -22,12 +22,23 @@ import (
 // a line of the format: a name, labels and a number.
 var line = regexp.MustCompile(`^proffer_[a-z0-9_]+(\{[a-z]+="(\\["\\n]|[^"\\])*"(,[a-z]+="(\\["\\n]|[^"\\])*")*\})? [-+.0-9e]+$`)
 
-// lines checks the form of what was written: each series once, and all series of a name together.
+// lines checks the form of what was written: each series once, and all series of a name together after its help and its type.
 func lines(t *testing.T, text string) []string {
 	t.Helper()
 	list := strings.Split(strings.TrimSpace(text), "\n")
 	seen, last := map[string]bool{}, ""
-	for _, l := range list {
+	described := ""
+	for i, l := range list {
+		if strings.HasPrefix(l, "# HELP ") {
+			described = strings.Fields(l)[2]
+			require.Regexp(t, `^# HELP \w+ [A-Z0-9].+\.$`, l)
+			require.Equal(t, "# TYPE "+described+map[bool]string{true: " counter", false: " gauge"}[strings.HasSuffix(described, "_total")], list[i+1])
+			require.NotRegexp(t, `_(count|sum|bucket)$`, described, "these endings are for histograms")
+		}
+		if l[0] == '#' {
+			continue
+		}
+		require.Regexp(t, "^"+described+"[{ ]", l)
 		require.Regexp(t, line, l)
 		series, _, _ := strings.Cut(l, "} ")
 		require.False(t, seen[series], "twice: %s", series)

@@ -73,14 +73,16 @@ func (s *speller) jsonField(f protoreflect.FieldDescriptor, value []byte) {
 
 // unknown judges a name that t lacks.
 func (s *speller) unknown(t protoreflect.MessageDescriptor, name string, present map[string]bool) {
-	var all []string
+	var all, meant []string
 	for i := range t.Fields().Len() {
 		right := string(t.Fields().Get(i).Name())
 		if all = append(all, right); !present[right] && alike(name, right) {
-			s.fail("unknown field %.40q; write %q", name, right)
+			meant = append(meant, right)
 		}
 	}
-	if s.exact {
+	if len(meant) > 0 {
+		s.fail("unknown field %.40q; write %s", name, strings.Join(meant, " or "))
+	} else if s.exact {
 		s.fail("unknown field %.40q; the fields are: %s", name, strings.Join(all, ", "))
 	}
 }

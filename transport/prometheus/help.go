@@ -1,0 +1,54 @@
+package prometheus
+
+import "strings"
+
+// helps describes the metrics by the beginnings of their names. The first match counts. * stands for the rest of the name, in words.
+var helps = [][2]string{
+	{"master_elected", "1 if this master leads, else 0."},
+	{"master_uptime", "Time since this master started."},
+	{"master_agents_", "Agents that are *."},
+	{"master_agent_unreachable_", "Removals of silent agents that were *."},
+	{"master_agent_", "Number of * of agents."},
+	{"master_recovery_agent_removals", "Agents that did not return after a failover."},
+	{"master_frameworks_", "Frameworks that are *."},
+	{"master_machines_", "Machines of the maintenance schedule that are *."},
+	{"master_tasks_", "Tasks in the state *. A terminal state counts all tasks since this master started."},
+	{"master_messages_", "Messages received of the type *."},
+	{"master_dropped_messages", "Messages that the master refused."},
+	{"master_valid_", "Accepted *."},
+	{"master_invalid_", "Refused *."},
+	{"master_event_queue_", "Number of * that wait for the master."},
+	{"master_capacity", "Resources of all agents."},
+	{"master_used", "Resources that tasks and executors use."},
+	{"master_revocable_capacity", "Revocable resources of all agents."},
+	{"master_revocable_used", "Revocable resources that tasks and executors use."},
+	{"master_operations_pending", "Changes of resources that agents have not answered."},
+	{"master_", "Number of *."},
+	{"registrar_queued_operations", "Changes that wait for the registry."},
+	{"registrar_state_store_ms_count", "Commits to the registry."},
+	{"registrar_state_store_ms_", "Milliseconds for a commit to the registry: * of the last thousand."},
+	{"registrar_state_store_ms", "Milliseconds for the last commit to the registry."},
+	{"role_weight", "Weight of the role."},
+	{"role_dominant_share", "Largest fraction of any resource that the role has."},
+	{"role_guarantee", "Resources that the role is guaranteed."},
+	{"role_limit", "Most resources that the role may use."},
+	{"role_", "Resources that are * for the role."},
+	{"framework_connected", "1 if the framework's scheduler is connected, else 0."},
+	{"framework_offers", "Offers that the framework has not answered."},
+	{"framework_", "Resources that are * for the framework."},
+	{"allocator_unmet_guarantees", "Roles that have less than their guarantee."},
+	{"allocator_hold_", "The wait for agents after a failover: *."},
+	{"allocator_framework_", "The allocator's * of a framework in a role."},
+	{"allocator_role_", "The allocator's * of a role."},
+	{"allocator_", "The allocator's *."},
+}
+
+func helpOf(name string) string {
+	for _, h := range helps {
+		if rest, ok := strings.CutPrefix(name, h[0]); ok {
+			rest = strings.TrimSuffix(strings.TrimSuffix(rest, "_total"), "_bytes")
+			return strings.Replace(h[1], "*", strings.ReplaceAll(rest, "_", " "), 1)
+		}
+	}
+	return "The metric " + name + "."
+}

@@ -67,9 +67,12 @@ func (s *Store) watch(ctx context.Context, heard func(leader *mvccpb.KeyValue, k
 	}
 }
 
-// follow reports the changes of a key since a revision, until the connection to etcd is lost. It returns false if heard does.
+// follow reports the changes of a key since a revision, for a part of a lease. It returns false if heard does.
+//
+// A watch can die without a word: etcd 3.4 does so if the client connects again with a token that has expired. Only other requests
+// renew the token. So no watch is trusted for long, and the caller reads the key again.
 func (s *Store) follow(ctx context.Context, key string, from int64, heard func(*mvccpb.KeyValue, bool) bool) bool {
-	watching, stop := context.WithCancel(clientv3.WithRequireLeader(ctx))
+	watching, stop := context.WithTimeout(clientv3.WithRequireLeader(ctx), s.lease/renewals)
 	defer stop()
 	for changes := range s.client.Watch(watching, key, clientv3.WithRev(from)) {
 		for _, e := range changes.Events {

@@ -32,6 +32,8 @@
 // A leader that cannot renew its lease stops leading 1 s before the lease expires. So a pause of 7 s or more may end its lead. A shorter
 // lease makes failover faster, but it also expires after shorter pauses of machines, networks and disks.
 //
+// A standby sends few requests, so call Health regularly to learn whether it could take over.
+//
 // etcd keeps all former values until it compacts its history. Start it with --auto-compaction-retention=1h, or its disk quota runs
 // out.
 package etcdstore

@@ -1,16 +1,23 @@
 // Package batch runs the jobs of package queue on a master. Its Scheduler starts jobs on the offers that it gets, and
-// declines the rest. When a task ends, its resources are free for other jobs. Lost jobs wait again, before all others.
+// declines the rest. The master divides its resources among the roles of the framework. Within a role the queue decides.
 //
-// The master divides its resources among the roles of the framework. Within a role the queue decides. All members of a
-// job start at once, on offers that arrived together.
+// Every job ends exactly once. A job that is lost with an agent or a master waits again, before all others of its
+// priority. All members of a job start at once: the scheduler collects offers for them, and gives the offers back from
+// time to time, so that two frameworks do not block each other.
+//
+// # Restarts
+//
+// The scheduler stores nothing. Store the framework's id and the jobs that have not ended. After a restart, subscribe
+// with that id and submit these jobs again within two minutes. The scheduler adopts their tasks, and kills all others.
+// It cannot see tasks on agents that are unreachable then, or members that ended before the restart. Such jobs run again.
 package batch
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"maps"
+	"math"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -18,7 +25,6 @@ import (
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue"
-	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
 
@@ -29,302 +35,185 @@ var ErrConfig = errors.New("batch: invalid configuration")
 type Config struct {
 	// Now returns the current time, because callbacks of a scheduler have no time. Required.
 	Now func() offer.Time
-	// Ended is called for every job that has ended, with the decisive status: the first one that was not TASK_FINISHED,
-	// or else TASK_FINISHED. It runs within a callback of the driver, and may submit jobs.
+	// Ended is called once for every job that has ended, with the decisive status: the first one that was not
+	// TASK_FINISHED, or else TASK_FINISHED. It runs like a callback of the driver, and may submit and cancel jobs.
 	Ended func(id queue.JobID, last msg.TaskStatus)
 	// Queue has the settings for the queue of each role. Its weights and quota are ignored, because the master has its
 	// own.
 	Queue queue.Config
+	// AtMostOnce forbids a second run of a job. If the fate of a job is unknown, it ends with the status that says so,
+	// such as TASK_LOST. Only a launch that certainly did not start anything is repeated.
+	AtMostOnce bool
+	// AwaitUnreachable is how long a task on an unreachable agent may take to come back. Then its job counts as lost.
+	AwaitUnreachable time.Duration
+	// Launch, if set, is called before each member is launched on an offer. It may change the task, except for its id,
+	// agent, resources and executor. Members share the values behind pointers and slices: replace them, and do not edit
+	// them. Launch must not call the Scheduler.
+	Launch func(id queue.JobID, task *msg.TaskInfo, on msg.Offer)
 }
 
 // Scheduler is a framework.Scheduler that runs jobs. Any goroutine may call Submit, Cancel and Explain.
 type Scheduler struct {
 	framework.NopScheduler
-	cfg Config
+	cfg               Config
+	maxJobs, maxRoles int
 
-	mu     sync.Mutex
-	driver framework.Driver
-	lines  map[role.Name]*line
-	jobs   map[queue.JobID]*job
-	tasks  map[msg.TaskID]*job // tasks that may still run
+	mu        sync.Mutex
+	driver    framework.Driver
+	host      framework.HostDriver // nil: the driver has no timers, so work that is due waits for the next callback
+	id        offer.FrameworkID
+	connected bool
+	now       offer.Time // of the current call
+	wakeAt    offer.Time // of the earliest timer; never: there is none
+
+	lines     []*line // sorted by role
+	jobs      map[queue.JobID]*job
+	submitted uint64
+	members   map[msg.TaskID]*member // tasks that may still run, and that their jobs wait for
+	offers    map[msg.OfferID]*agent // open offers
+	ended     []ending               // Config.Ended is still to be called for them
+	ids       taskIDs
+	delayed   delayed
+	sweep     sweep
+	found     found
 }
 
-// line is the queue of one role. It knows the agents that run its jobs, and the agents in the latest offers.
-type line struct {
-	*queue.Queue
-	held  map[offer.AgentID]resource.Resources // resources that jobs hold
-	shown []offer.AgentID                      // agents in the latest offers
+// ending has the arguments of Config.Ended.
+type ending struct {
+	id   queue.JobID
+	last msg.TaskStatus
 }
 
-// job is a job that has not ended.
-type job struct {
-	queue.Job
-	task  msg.TaskInfo // of each member
-	tries int          // number of starts
-	on    []offer.AgentID
-	alive map[msg.TaskID]offer.AgentID
-	last  *msg.TaskStatus // the decisive status; nil: no member has failed so far
-	again bool            // the job waits again after all members have ended
-}
+// never is later than all times.
+const never = offer.Time(math.MaxInt64)
 
 var _ framework.Scheduler = (*Scheduler)(nil)
 
 // New returns a scheduler without jobs. Run it like any other scheduler, for example with host.RunScheduler. Its
-// framework must have the roles of the jobs.
+// framework must have the roles of the jobs. The scheduler adds the capability GPUResources when a job needs gpus.
 func New(cfg Config) (*Scheduler, error) {
-	if cfg.Now == nil {
+	switch {
+	case cfg.Now == nil:
 		return nil, fmt.Errorf("%w: Now is missing: set it, for example to the time of a clock", ErrConfig)
+	case cfg.AwaitUnreachable < 0:
+		return nil, fmt.Errorf("%w: AwaitUnreachable is %v, but must not be negative", ErrConfig, cfg.AwaitUnreachable)
 	}
 	cfg.Queue.Weights, cfg.Queue.Quota = nil, nil
 	if _, err := queue.New(cfg.Queue); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
-	return &Scheduler{cfg: cfg, lines: map[role.Name]*line{}, jobs: map[queue.JobID]*job{}, tasks: map[msg.TaskID]*job{}}, nil
+	s := &Scheduler{
+		maxJobs: cmp.Or(cfg.Queue.MaxJobs, 10_000_000), maxRoles: cmp.Or(cfg.Queue.MaxRoles, 10_000), wakeAt: never,
+		jobs: map[queue.JobID]*job{}, members: map[msg.TaskID]*member{}, offers: map[msg.OfferID]*agent{},
+		ids:     taskIDs{starts: map[string]int{}},
+		delayed: delayed{members: map[msg.TaskID]*member{}, next: never},
+		sweep:   sweep{next: never},
+		found:   found{jobs: map[string]*foundJob{}, waiting: map[string]*job{}, next: never},
+	}
+	cfg.Queue.MaxJobs = math.MaxInt32 // a queue also has placeholders, so Submit checks the limit
+	s.cfg = cfg
+	return s, nil
 }
 
 // Submit adds a job that waits for offers. Each member runs task. Set its Command or Executor; Submit sets its id,
-// agent and resources.
+// agent and resources. The executor's resources count in addition to j.Needs.
+//
+// Two more kinds of needs work here. An amount of a resource that agents have as ranges or as a set, means any members:
+// resource.Parse("ports:2", resource.ForeignNames()) gives two ports. A persistent volume means the role's volume with that
+// id, whatever its size. The task finds it at the path of its Disk.Volume, or else under its id.
 func (s *Scheduler) Submit(j queue.Job, task msg.TaskInfo) error {
-	s.mu.Lock()
+	s.lock()
 	defer s.mu.Unlock()
-	if s.jobs[j.ID] != nil {
-		return fmt.Errorf("submit job %q: %w", j.ID, queue.ErrJobExists)
+	if err := s.submit(j, task); err != nil {
+		return fmt.Errorf("submit job %q: %w", j.ID, err)
 	}
-	l := s.lines[j.Role]
-	if l == nil {
-		q, err := queue.New(s.cfg.Queue)
-		if err != nil {
-			return err
-		}
-		l = &line{Queue: q, held: map[offer.AgentID]resource.Resources{}}
+	s.soon()
+	return nil
+}
+
+func (s *Scheduler) submit(spec queue.Job, task msg.TaskInfo) error {
+	at, exists := s.lineAt(spec.Role)
+	switch {
+	case s.jobs[spec.ID] != nil:
+		return queue.ErrJobExists
+	case len(s.jobs) >= s.maxJobs:
+		return fmt.Errorf("there are %d jobs, and Queue.MaxJobs allows no more: %w", len(s.jobs), queue.ErrTooMany)
+	case !exists && len(s.lines) >= s.maxRoles:
+		return fmt.Errorf("%d roles have jobs, and Queue.MaxRoles allows no more: %w", len(s.lines), queue.ErrTooMany)
 	}
-	if err := l.Submit(s.cfg.Now(), j); err != nil {
+	j, err := newJob(spec, task)
+	if err != nil {
 		return err
 	}
-	s.lines[j.Role] = l
-	s.jobs[j.ID] = &job{Job: j, task: task, alive: map[msg.TaskID]offer.AgentID{}}
-	return s.want(j.Role)
-}
-
-// want asks for offers, and clears earlier refusals.
-func (s *Scheduler) want(r role.Name) error {
-	if s.driver == nil {
-		return nil // the first offers come without a request
+	if exists {
+		j.line = s.lines[at]
+	} else if j.line, err = newLine(spec.Role, s.cfg.Queue); err != nil {
+		return err
 	}
-	return s.driver.Revive(r)
+	if err := j.line.queue.Submit(s.now, j.Job); err != nil {
+		return cmp.Or(errors.Unwrap(err), err) // without the queue's own "submit job"
+	}
+	if !exists {
+		s.lines = slices.Insert(s.lines, at, j.line)
+	}
+	s.submitted++
+	j.number, s.jobs[j.ID] = s.submitted, j
+	j.line.add(s.now, j)
+	s.expect(j)
+	return nil
 }
 
-// Cancel removes a waiting job, or kills a running one. Ended is called after a running job has ended.
+// Cancel removes a waiting job, or kills a running one. Ended is called after a running job has ended. A cancelled job
+// never starts again. Without a connection to a master, the kill is sent later.
 func (s *Scheduler) Cancel(id queue.JobID) error {
-	s.mu.Lock()
+	s.lock()
 	defer s.mu.Unlock()
 	j := s.jobs[id]
-	switch {
-	case j == nil:
+	if j == nil {
 		return fmt.Errorf("cancel job %q: %w", id, queue.ErrUnknownJob)
-	case len(j.alive) > 0:
-		j.again = false
-		return s.kill(j)
 	}
-	delete(s.jobs, id)
-	return s.lines[j.Role].Cancel(s.cfg.Now(), id)
+	if j.run == nil {
+		s.disown(j)
+		delete(s.jobs, id)
+		j.line.withdraw(s.now, j)
+	} else {
+		j.cancelled = true
+		s.kill(j.run)
+	}
+	s.soon()
+	return nil
 }
 
 // Explain says in one sentence why a job does not start, judged by the latest offers, or where it runs.
 func (s *Scheduler) Explain(id queue.JobID) string {
-	s.mu.Lock()
+	s.lock()
 	defer s.mu.Unlock()
 	j := s.jobs[id]
-	if j == nil {
+	switch {
+	case j == nil:
 		return "is not known: it was never submitted, or it has ended"
+	case j.run != nil:
+		return j.line.queue.Explain(id)
+	case !s.connected:
+		return "waits: the scheduler is not connected to a master"
+	case !s.hasRole(j.Role):
+		return fmt.Sprintf("waits: the framework does not have role %s; add it to FrameworkInfo.Roles", j.Role)
+	case s.found.searching:
+		return "waits: the scheduler has restarted, and looks for its running tasks"
+	case len(j.line.agents) == 0 && s.host == nil && j.size.Get("gpus") > 0:
+		return "waits for an offer; only a framework with the capability GPUResources gets gpus"
+	case len(j.line.agents) == 0:
+		return fmt.Sprintf("waits: the master has not offered role %s room for %s", j.Role, j.Needs)
 	}
-	why := s.lines[j.Role].Explain(id)
-	if needs, ok := strings.CutPrefix(why, "can never start: "); ok { // later offers may be larger
-		return "waits for larger offers: " + needs
-	}
-	return why
+	return j.line.explain(s.now, id)
 }
 
-// Registered stores the driver.
-func (s *Scheduler) Registered(d framework.Driver, _ offer.FrameworkID, _ msg.MasterInfo) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.driver = d
+// lineAt returns the index that the line of a role has, or would have.
+func (s *Scheduler) lineAt(r role.Name) (at int, exists bool) {
+	return slices.BinarySearchFunc(s.lines, r, func(l *line, r role.Name) int { return cmp.Compare(l.role, r) })
 }
 
-// Reregistered asks for the state of all tasks, because updates may have been lost with a master.
-func (s *Scheduler) Reregistered(d framework.Driver, _ msg.MasterInfo) {
-	_ = d.Reconcile()
-}
-
-// ResourceOffers starts jobs on offers that arrived together, and declines the rest.
-func (s *Scheduler) ResourceOffers(d framework.Driver, offers []msg.Offer) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.driver = d
-	byRole := map[role.Name][]msg.Offer{}
-	for _, o := range offers {
-		byRole[o.Role] = append(byRole[o.Role], o)
-	}
-	for _, r := range slices.Sorted(maps.Keys(byRole)) {
-		s.use(r, byRole[r])
-	}
-}
-
-// use starts jobs of one role on its offers.
-func (s *Scheduler) use(r role.Name, offers []msg.Offer) {
-	now, l := s.cfg.Now(), s.lines[r]
-	launches, waiting := map[offer.AgentID][]msg.TaskInfo{}, 0
-	if l != nil {
-		l.show(now, offers)
-		var out queue.Batch
-		l.Poll(now, &out)
-		for _, start := range out.Start {
-			s.start(l, s.jobs[start.Job], start.On, launches)
-		}
-		waiting, _ = l.Counts()
-	}
-	byAgent := map[offer.AgentID][]msg.Offer{}
-	for _, o := range offers {
-		byAgent[o.Agent] = append(byAgent[o.Agent], o)
-	}
-	for _, g := range slices.Sorted(maps.Keys(byAgent)) {
-		_ = framework.Answer(s.driver, framework.Reply{Tasks: launches[g], RefuseFor: untilNextRound(now)}, byAgent[g]...)
-	}
-	if waiting == 0 {
-		_ = s.driver.Suppress(r)
-	}
-}
-
-// round is the interval at which all agents are offered together while jobs wait.
-const round = 5 * time.Second
-
-// untilNextRound returns the time until all refusals end together. A job with many members needs the offers of many
-// agents at once.
-func untilNextRound(now offer.Time) time.Duration { return round - time.Duration(now)%round }
-
-// show updates the queue's agents: the resources that its jobs hold, and the offers.
-func (l *line) show(now offer.Time, offers []msg.Offer) {
-	has := map[offer.AgentID]resource.Resources{}
-	for _, g := range l.shown {
-		has[g] = l.held[g]
-	}
-	specs := map[offer.AgentID]offer.AgentSpec{}
-	l.shown = l.shown[:0]
-	for _, o := range offers {
-		if _, twice := specs[o.Agent]; !twice {
-			has[o.Agent] = l.held[o.Agent]
-			l.shown = append(l.shown, o.Agent)
-		}
-		has[o.Agent] = has[o.Agent].Add(o.Resources.Unallocate())
-		specs[o.Agent] = offer.AgentSpec{ID: o.Agent, Hostname: o.Hostname, Region: o.Domain.Region, Zone: o.Domain.Zone, Attributes: o.Attributes}
-	}
-	for _, g := range slices.Sorted(maps.Keys(has)) {
-		if has[g].IsEmpty() {
-			_ = l.RemoveAgent(now, g)
-			continue
-		}
-		if err := l.UpdateAgent(now, g, has[g]); errors.Is(err, offer.ErrUnknownAgent) {
-			spec := specs[g]
-			spec.Total = has[g]
-			_ = l.AddAgent(now, spec)
-		}
-	}
-}
-
-// start adds the tasks of j to launches.
-func (s *Scheduler) start(l *line, j *job, on []offer.AgentID, launches map[offer.AgentID][]msg.TaskInfo) {
-	j.tries++
-	j.on, j.last, j.again = on, nil, false
-	for i, g := range on {
-		t := j.task
-		t.ID, t.Agent, t.Resources = j.taskID(i), g, j.Needs
-		if t.Name == "" {
-			t.Name = string(j.ID)
-		}
-		j.alive[t.ID], s.tasks[t.ID] = g, j
-		launches[g] = append(launches[g], t)
-		l.held[g] = l.held[g].Add(j.Needs)
-	}
-}
-
-// taskID returns the id of member i. Each start of a job has new ids, because a master refuses an id that was used
-// before.
-func (j *job) taskID(i int) msg.TaskID {
-	id := string(j.ID)
-	if j.Count > 1 {
-		id += fmt.Sprintf(".%d", i)
-	}
-	if j.tries > 1 {
-		id += fmt.Sprintf(".try-%d", j.tries)
-	}
-	return msg.TaskID(id)
-}
-
-// StatusUpdate handles the end of a member. If a member fails, the others are killed. If it was lost, the job waits
-// again.
-func (s *Scheduler) StatusUpdate(d framework.Driver, t msg.TaskStatus) {
-	ended, last := s.update(d, t)
-	if ended != "" && s.cfg.Ended != nil {
-		s.cfg.Ended(ended, last)
-	}
-}
-
-func (s *Scheduler) update(d framework.Driver, t msg.TaskStatus) (ended queue.JobID, last msg.TaskStatus) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	j := s.tasks[t.Task]
-	if j == nil {
-		if !t.State.Terminal() && t.State != msg.TaskUnreachable { // its job has given it up, but the task still runs
-			_ = d.Kill(t.Task, t.Agent, msg.KillPolicy{})
-		}
-		return "", last
-	}
-	if !t.State.Terminal() && t.State != msg.TaskUnreachable {
-		return "", last
-	}
-	delete(s.tasks, t.Task)
-	delete(j.alive, t.Task)
-	if t.State != msg.TaskFinished && j.last == nil {
-		j.last, j.again = &t, lost(t.State)
-		_ = s.kill(j)
-	}
-	if len(j.alive) > 0 {
-		return "", last
-	}
-	l := s.lines[j.Role]
-	for _, g := range j.on {
-		if l.held[g] = l.held[g].SubSaturating(j.Needs); l.held[g].IsEmpty() {
-			delete(l.held, g)
-		}
-	}
-	if j.again {
-		_ = l.Requeue(s.cfg.Now(), j.ID)
-		_ = s.want(j.Role)
-		return "", last
-	}
-	_ = l.Finish(s.cfg.Now(), j.ID)
-	delete(s.jobs, j.ID)
-	if j.last != nil {
-		t = *j.last
-	}
-	return j.ID, t
-}
-
-// lost reports whether this state means that the task was lost, and did not fail by itself.
-func lost(s msg.TaskState) bool {
-	switch s {
-	case msg.TaskLost, msg.TaskDropped, msg.TaskUnreachable, msg.TaskGone, msg.TaskGoneByOperator, msg.TaskUnknown:
-		return true
-	}
-	return false
-}
-
-// kill kills all live members.
-func (s *Scheduler) kill(j *job) error {
-	var err error
-	for _, id := range slices.Sorted(maps.Keys(j.alive)) {
-		err = errors.Join(err, s.driver.Kill(id, j.alive[id], msg.KillPolicy{}))
-	}
-	return err
+// hasRole reports whether the framework has a role, as far as the scheduler can know.
+func (s *Scheduler) hasRole(r role.Name) bool {
+	return s.host == nil || slices.Contains(s.host.Framework().Roles, r)
 }

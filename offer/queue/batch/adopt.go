@@ -1,0 +1,179 @@
+package batch
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+// found has the tasks of earlier schedulers, until their jobs adopt them.
+type found struct {
+	adopting  bool                 // there may have been an earlier scheduler
+	searching bool                 // the first sweep is not over: no job may start, because it may run already
+	jobs      map[string]*foundJob // by base
+	waiting   map[string]*job      // by base: the jobs that have not started yet
+	next      offer.Time           // no entry of jobs expires earlier
+}
+
+// foundJob has the latest statuses of the tasks with one base.
+type foundJob struct {
+	tasks   map[msg.TaskID]msg.TaskStatus
+	expires offer.Time
+}
+
+// submitWait is how long a task of an earlier scheduler waits for its job to be submitted again.
+const submitWait = 2 * time.Minute
+
+// strange handles the status of a task that no job waits for.
+func (s *Scheduler) strange(t msg.TaskStatus) {
+	base, _ := splitTaskID(t.Task)
+	j, f := s.found.waiting[base], s.found.jobs[base]
+	if !s.found.adopting || t.Agent == "" || j == nil && s.ids.mayHaveUsed(base) {
+		s.killStray(t)
+		return
+	}
+	// A task that was lost or killed says nothing about its job: a later start may have replaced it.
+	if !mayRun(t) && !s.cfg.AtMostOnce && (lost(t) || t.State == msg.TaskKilled) {
+		if f != nil {
+			delete(f.tasks, t.Task)
+		}
+		return
+	}
+	if f == nil {
+		f = &foundJob{tasks: map[msg.TaskID]msg.TaskStatus{}, expires: s.now.Add(submitWait)}
+		s.found.jobs[base], s.found.next = f, min(s.found.next, f.expires)
+	}
+	if old, has := f.tasks[t.Task]; !has || !hasResult(old) || old.Reason == msg.ReasonReconciliation {
+		f.tasks[t.Task] = t
+	}
+	if j != nil && (len(f.tasks) >= j.Count || !s.found.searching) {
+		s.adopt(j)
+	}
+}
+
+// killStray kills a task that runs although no job wants it.
+func (s *Scheduler) killStray(t msg.TaskStatus) {
+	if mayRun(t) && t.State != msg.TaskKilling {
+		_ = s.driver.Kill(t.Task, t.Agent, msg.KillPolicy{})
+	}
+}
+
+// expect lets a new job adopt tasks, now or when they are found.
+func (s *Scheduler) expect(j *job) {
+	if s.found.waiting != nil && s.ids.starts[j.base] == 0 {
+		s.found.waiting[j.base] = j
+		s.adopt(j)
+	}
+}
+
+// disown kills the found tasks of a cancelled job, also those that are found later.
+func (s *Scheduler) disown(j *job) {
+	if s.found.waiting[j.base] == j {
+		s.ids.count(j.base)
+		delete(s.found.waiting, j.base)
+		s.dropFound(j.base)
+	}
+}
+
+func (s *Scheduler) dropFound(base string) {
+	if f := s.found.jobs[base]; f != nil {
+		delete(s.found.jobs, base)
+		for _, id := range slices.Sorted(maps.Keys(f.tasks)) {
+			s.killStray(f.tasks[id])
+		}
+	}
+}
+
+// adopt lets a waiting job take over the start with the most found members. During the search it takes only a complete one.
+func (s *Scheduler) adopt(j *job) {
+	f := s.found.jobs[j.base]
+	if f == nil {
+		return
+	}
+	stamp, tasks := f.bestStart(j)
+	if len(tasks) == 0 || len(tasks) < j.Count && s.found.searching {
+		return
+	}
+	on := make([]*agent, j.Count)
+	for i := range on {
+		on[i] = j.line.agent(cmp.Or(f.tasks[taskID(j.base, i, j.Count, stamp)].Agent, tasks[0].Agent))
+	}
+	s.ids.count(j.base)
+	r := s.begin(j, on, stamp)
+	r.adopted = true
+	j.line.restore(s.now, j)
+	var missing []*member
+	for _, m := range r.members {
+		if _, has := f.tasks[m.id]; !has {
+			missing = append(missing, m)
+		}
+		delete(f.tasks, m.id)
+	}
+	s.dropFound(j.base)
+	for _, t := range tasks {
+		s.update(t)
+	}
+	for _, m := range missing {
+		s.endMember(m, msg.TaskStatus{Task: m.id, State: msg.TaskUnknown, Reason: msg.ReasonReconciliation, Time: s.now,
+			Message: "the restarted scheduler did not find it"})
+	}
+}
+
+// bestStart returns the stamp with the most members of j, and their statuses.
+func (f *foundJob) bestStart(j *job) (best string, tasks []msg.TaskStatus) {
+	stamps := map[string]bool{}
+	for id := range f.tasks {
+		_, stamp := splitTaskID(id)
+		stamps[stamp] = true
+	}
+	for _, stamp := range slices.Sorted(maps.Keys(stamps)) {
+		var list []msg.TaskStatus
+		for i := range j.Count {
+			if t, has := f.tasks[taskID(j.base, i, j.Count, stamp)]; has {
+				list = append(list, t)
+			}
+		}
+		if len(list) >= len(tasks) {
+			best, tasks = stamp, list
+		}
+	}
+	return best, tasks
+}
+
+// endSearch lets jobs start, now that the master has reported all tasks.
+func (s *Scheduler) endSearch() {
+	if !s.found.searching {
+		return
+	}
+	s.found.searching = false
+	for _, base := range slices.Sorted(maps.Keys(s.found.jobs)) {
+		if j := s.found.waiting[base]; j != nil {
+			s.adopt(j)
+		}
+	}
+}
+
+// expireFound kills the tasks that no job has adopted in time.
+func (s *Scheduler) expireFound() {
+	if s.now < s.found.next {
+		return
+	}
+	s.found.next = never
+	for _, base := range slices.Sorted(maps.Keys(s.found.jobs)) {
+		f := s.found.jobs[base]
+		if s.found.searching && s.found.waiting[base] != nil { // its other members may still be found
+			f.expires = s.now.Add(submitWait)
+		}
+		if f.expires <= s.now {
+			s.ids.count(base)
+			delete(s.found.waiting, base)
+			s.dropFound(base)
+		} else {
+			s.found.next = min(s.found.next, f.expires)
+		}
+	}
+}

@@ -1,0 +1,227 @@
+package batch
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/resource"
+)
+
+// agent is what a line knows of an agent.
+//
+// A framework sees only the free part of an agent. But the queue must know the whole, to keep room for a large job. So it
+// gets the most that the role has lately had there, and a placeholder job occupies the part that is not offered now.
+type agent struct {
+	line *line
+	spec offer.AgentSpec // without Total
+
+	offers    []msg.Offer
+	free      resource.Resources                    // the part of offers that launches does not use
+	launches  []msg.TaskInfo                        // to be sent with the answer
+	running   map[msg.ExecutorID]bool               // executors of the framework
+	executors map[msg.ExecutorID]resource.Resources // the resources that they were started with
+
+	jobs   map[*job]bool
+	booked resource.Quantities // by jobs, in the queue
+	used   resource.Quantities // by members that have not ended
+	credit resource.Quantities // counts as offered for one question to the queue
+
+	declined resource.Quantities // the unused part of the latest offers
+	answered offer.Time
+
+	size    resource.Quantities // the most that was used and offered lately
+	reached offer.Time          // when all of size was last seen
+	most    resource.Quantities // the most that was ever used and offered
+
+	changed     bool                // it is in line.changed
+	added       bool                // the queue has it
+	described   bool                // with this spec
+	total       resource.Quantities // in the queue
+	placeholder resource.Quantities // in the queue
+}
+
+const (
+	sizeLifetime  = 5 * time.Minute // then others count as using the rest of an agent for ever
+	agentLifetime = time.Hour       // of the record of an agent without offers and jobs
+)
+
+func (l *line) agent(id offer.AgentID) *agent {
+	g := l.agents[id]
+	if g == nil {
+		g = &agent{line: l, spec: offer.AgentSpec{ID: id}, jobs: map[*job]bool{},
+			running: map[msg.ExecutorID]bool{}, executors: map[msg.ExecutorID]resource.Resources{}}
+		l.agents[id] = g
+	}
+	return g
+}
+
+// change notes that the queue's record of g is outdated.
+func (g *agent) change() {
+	if !g.changed {
+		g.changed, g.line.changed = true, append(g.line.changed, g)
+	}
+}
+
+func (l *line) addOffer(now offer.Time, o msg.Offer) *agent {
+	g := l.agent(o.Agent)
+	if was := g.spec; was.Hostname != o.Hostname || was.Region != o.Domain.Region || was.Zone != o.Domain.Zone ||
+		was.Window != o.Window || !was.Attributes.Equal(o.Attributes) {
+		g.described = false
+		g.spec = offer.AgentSpec{ID: o.Agent, Hostname: o.Hostname, Region: o.Domain.Region, Zone: o.Domain.Zone,
+			Attributes: o.Attributes, Window: o.Window}
+	}
+	g.offers, l.offered[o.Agent] = append(g.offers, o), g
+	g.free = g.free.Add(o.Resources.Unallocate())
+	g.declined = resource.Quantities{}
+	clear(g.running)
+	for _, id := range o.Executors {
+		g.running[id] = true
+	}
+	if len(g.jobs) == 0 { // otherwise an executor may have started after the offer was made
+		maps.DeleteFunc(g.executors, func(id msg.ExecutorID, _ resource.Resources) bool { return !g.running[id] })
+	}
+	seen := g.used.Add(g.offered())
+	if seen.Contains(g.size) {
+		g.reached = now
+	}
+	g.size, g.most = larger(g.size, seen), larger(g.most, seen)
+	g.change()
+	l.fresh = true
+	return g
+}
+
+// offered returns the amounts of g.free that matter to jobs.
+func (g *agent) offered() resource.Quantities {
+	return amountsOf(g.free).Filter(func(name string, _ resource.Scalar) bool { return g.line.names[name] })
+}
+
+// dropOffer forgets an offer that was answered or is no longer valid.
+func (s *Scheduler) dropOffer(id msg.OfferID) {
+	g := s.offers[id]
+	if g == nil {
+		return
+	}
+	delete(s.offers, id)
+	g.offers = slices.DeleteFunc(g.offers, func(o msg.Offer) bool { return o.ID == id })
+	g.free = resource.Resources{}
+	for _, o := range g.offers {
+		g.free = g.free.Add(o.Resources.Unallocate())
+	}
+	if len(g.offers) == 0 {
+		delete(g.line.offered, g.spec.ID)
+	}
+	g.change()
+}
+
+// book records a member of j.
+func (g *agent) book(j *job) {
+	g.jobs[j], g.booked, g.used = true, g.booked.Add(j.size), g.used.Add(j.size)
+	g.most = larger(g.most, g.used)
+	g.change()
+}
+
+// release undoes book, after the member has ended.
+func (g *agent) release(j *job) {
+	delete(g.jobs, j)
+	g.booked = g.booked.Sub(j.size)
+	g.change()
+}
+
+// lose notes that no job can expect room on g.
+func (g *agent) lose() {
+	g.size, g.most, g.declined = resource.Quantities{}, resource.Quantities{}, resource.Quantities{}
+	g.change()
+}
+
+func (g *agent) sortedJobs() []*job {
+	return slices.SortedFunc(maps.Keys(g.jobs), func(a, b *job) int { return cmp.Compare(a.number, b.number) })
+}
+
+// age forgets the parts of agents that were not offered for a long time.
+func (l *line) age(now offer.Time) {
+	if now < l.ageAt {
+		return
+	}
+	l.ageAt = now.Add(time.Minute)
+	for _, id := range slices.Sorted(maps.Keys(l.agents)) {
+		switch g := l.agents[id]; {
+		case now.Sub(g.reached) < sizeLifetime:
+		case len(g.jobs)+len(g.offers) > 0:
+			g.size, g.reached = g.used.Add(g.offered()), now
+			g.change()
+		case now.Sub(g.reached) >= agentLifetime:
+			g.lose()
+		case !g.size.IsEmpty():
+			g.size = resource.Quantities{}
+			g.change()
+		}
+	}
+}
+
+// sync updates the queue's agents. The queue refuses an agent only if it exceeds a limit. Then no job starts there.
+func (l *line) sync(now offer.Time) {
+	for _, g := range l.changed {
+		g.changed = false
+		g.sync(now)
+	}
+	l.changed = l.changed[:0]
+}
+
+func (g *agent) sync(now offer.Time) {
+	q, id := g.line.queue, g.spec.ID
+	ours := g.booked.Add(g.offered()).Add(g.credit)
+	total := larger(g.size, ours)
+	rest := total.Sub(ours)
+	gone := total.IsEmpty() && len(g.offers) == 0
+	if !g.placeholder.IsEmpty() && (!rest.Equal(g.placeholder) || !g.described) {
+		_ = q.Cancel(now, placeholderID(id))
+		g.placeholder = resource.Quantities{}
+	}
+	switch {
+	case gone:
+		_ = q.RemoveAgent(now, id)
+		g.added = false
+		if g.most.IsEmpty() {
+			delete(g.line.agents, id)
+		}
+	case !g.added || !g.described:
+		g.add(now, total)
+	case !total.Equal(g.total):
+		r, _ := scalars(total)
+		_ = q.UpdateAgent(now, id, r)
+	}
+	g.total = total
+	if !rest.Equal(g.placeholder) {
+		// The estimate says that the next offer may come at any time. So no job that fills a gap takes kept room.
+		needs, _ := scalars(rest)
+		_ = q.Restore(now, now, queue.Job{ID: placeholderID(id), Role: g.line.role, Needs: needs, Takes: time.Millisecond}, id)
+		g.placeholder = rest
+	}
+}
+
+// add adds g to the queue. The queue cannot change attributes, so an old record of g is replaced, with its jobs.
+func (g *agent) add(now offer.Time, total resource.Quantities) {
+	q := g.line.queue
+	var jobs []*job
+	if g.added {
+		jobs = g.sortedJobs()
+		for _, j := range jobs {
+			_ = q.Cancel(now, j.ID)
+		}
+		_ = q.RemoveAgent(now, g.spec.ID)
+	}
+	spec := g.spec
+	spec.Total, _ = scalars(total)
+	g.added, g.described = q.AddAgent(now, spec) == nil, true
+	for _, j := range jobs {
+		_ = q.Restore(now, j.run.since, j.Job, j.run.on()...)
+	}
+}
+
+// placeholderID returns the id of an agent's placeholder. Explain may show it.
+func placeholderID(id offer.AgentID) queue.JobID { return queue.JobID("(others on " + id + ")") }

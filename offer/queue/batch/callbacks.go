@@ -1,0 +1,200 @@
+package batch
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+// Each callback records what has happened. Then step decides. Errors of the driver are ignored everywhere: the arguments
+// are valid, so an error means that the driver has ended.
+
+// Registered stores the driver. After a restart it looks for the tasks of earlier schedulers.
+func (s *Scheduler) Registered(d framework.Driver, id offer.FrameworkID, _ msg.MasterInfo) {
+	s.handle(func() {
+		first := s.driver == nil
+		s.driver, s.id, s.wakeAt = d, id, never
+		s.host, _ = d.(framework.HostDriver)
+		restarted := s.host != nil && s.host.Framework().ID != ""
+		if first {
+			s.ids.unknownPast = restarted
+			s.found.searching = restarted || s.host == nil
+			s.found.adopting = s.found.searching
+		}
+		s.connect(!first || s.found.searching)
+	})
+}
+
+// Reregistered asks for the state of all tasks, because launches, kills and updates may have been lost.
+func (s *Scheduler) Reregistered(framework.Driver, msg.MasterInfo) {
+	s.handle(func() { s.connect(true) })
+}
+
+func (s *Scheduler) connect(sweep bool) {
+	s.disconnect()
+	s.connected = true
+	if !s.found.adopting {
+		s.found.waiting = nil
+	}
+	if sweep {
+		s.beginSweep()
+	}
+}
+
+// Disconnected forgets all offers, because they are no longer valid.
+func (s *Scheduler) Disconnected(framework.Driver) { s.handle(s.disconnect) }
+
+// Error notes that the master has ended the subscription.
+func (s *Scheduler) Error(framework.Driver, error) { s.handle(s.disconnect) }
+
+func (s *Scheduler) disconnect() {
+	s.connected = false
+	for _, id := range slices.Sorted(maps.Keys(s.offers)) {
+		s.dropOffer(id)
+	}
+	for _, l := range s.lines {
+		l.asked.forget()
+		l.collecting.until = 0
+	}
+}
+
+// ResourceOffers starts jobs on the offers. It declines the rest, unless it collects them for a job with several members.
+func (s *Scheduler) ResourceOffers(d framework.Driver, offers []msg.Offer) {
+	s.handle(func() {
+		if s.driver == nil { // the program has a Registered of its own
+			s.driver, s.connected = d, true
+			s.host, _ = d.(framework.HostDriver)
+		}
+		s.connected = true
+		var unwanted []msg.Offer
+		for _, o := range offers {
+			if at, exists := s.lineAt(o.Role); exists {
+				s.offers[o.ID] = s.lines[at].addOffer(s.now, o)
+			} else {
+				unwanted = append(unwanted, o)
+			}
+		}
+		s.declineUnwanted(unwanted)
+	})
+}
+
+// OfferRescinded forgets an offer.
+func (s *Scheduler) OfferRescinded(_ framework.Driver, id msg.OfferID) {
+	s.handle(func() { s.dropOffer(id) })
+}
+
+// StatusUpdate handles the end of a member. If a member fails, the others are killed. If it was lost, the job waits
+// again.
+func (s *Scheduler) StatusUpdate(_ framework.Driver, t msg.TaskStatus) {
+	s.handle(func() { s.update(t) })
+}
+
+// AgentLost forgets an agent, and asks for the state of its tasks.
+func (s *Scheduler) AgentLost(_ framework.Driver, id offer.AgentID) {
+	s.handle(func() {
+		for _, l := range s.lines {
+			g := l.agents[id]
+			if g == nil {
+				continue
+			}
+			for len(g.offers) > 0 {
+				s.dropOffer(g.offers[0].ID)
+			}
+			s.askAbout(g)
+			g.lose()
+		}
+	})
+}
+
+// ExecutorLost notes that the next task of this executor must start it again.
+func (s *Scheduler) ExecutorLost(_ framework.Driver, e msg.ExecutorRef, _ int) {
+	s.handle(func() {
+		for _, l := range s.lines {
+			if g := l.agents[e.Agent]; g != nil {
+				delete(g.running, e.Executor)
+			}
+		}
+	})
+}
+
+func (s *Scheduler) lock() {
+	s.mu.Lock()
+	s.now = max(s.now, s.cfg.Now())
+}
+
+// handle runs record, and then everything that is due. Config.Ended runs before step, because it may submit jobs.
+func (s *Scheduler) handle(record func()) {
+	ended := s.locked(func() {
+		record()
+		s.expire()
+	})
+	for {
+		for _, e := range ended {
+			s.cfg.Ended(e.id, e.last)
+		}
+		if ended = s.locked(s.step); len(ended) == 0 {
+			return
+		}
+	}
+}
+
+// locked runs f under the lock, and returns the jobs that have ended.
+func (s *Scheduler) locked(f func()) (ended []ending) {
+	s.lock()
+	defer s.mu.Unlock()
+	f()
+	ended, s.ended = s.ended, nil
+	return ended
+}
+
+// expire ends the waits for tasks whose time is over.
+func (s *Scheduler) expire() {
+	if s.connected {
+		s.expireDelayed()
+		s.expireFound()
+		s.repeatSweep()
+	}
+}
+
+// step starts jobs, answers offers, tells the master what is needed, and sets the timer.
+func (s *Scheduler) step() {
+	if !s.connected {
+		return
+	}
+	next := min(s.delayed.next, s.found.next, s.sweep.next)
+	for _, l := range s.lines {
+		l.next = never
+		s.useOffers(l)
+		s.ask(l)
+		next = min(next, l.next)
+	}
+	s.lines = slices.DeleteFunc(s.lines, func(l *line) bool { return l.jobs == 0 })
+	s.wake(next)
+}
+
+// soon runs step after a call of the program. With a timer, many calls share one step.
+func (s *Scheduler) soon() {
+	if s.host != nil {
+		s.wake(s.now)
+	} else {
+		s.step()
+	}
+}
+
+// wake makes sure that step runs at this time or earlier.
+func (s *Scheduler) wake(at offer.Time) {
+	if s.host == nil || at >= s.wakeAt {
+		return
+	}
+	s.wakeAt = at
+	s.host.After(at.Sub(s.now), func() {
+		s.handle(func() {
+			if s.wakeAt == at {
+				s.wakeAt, s.now = never, max(s.now, at) // Config.Now may be coarser than the timer
+			}
+		})
+	})
+}

@@ -1,0 +1,101 @@
+package batch
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+)
+
+// collecting is the state of a line that keeps offers open for a gang, a job with several members.
+//
+// Two frameworks that collect may each get a part of what both need. So a line collects for a limited time, then gives
+// everything back and wants no offers for a while. The times are random, so that one framework is left collecting alone.
+// Every second attempt is twice as long as the last such one, so that the gang outlasts the tasks of others at last.
+type collecting struct {
+	gang    *shape     // nil: no gang could start
+	attempt int        // failed ones since a gang last started
+	began   offer.Time // of the latest attempt
+	until   offer.Time // its end; 0: it is over
+	quiet   offer.Time // the line wants no offers before this time
+	rested  offer.Time // the next attempt does not begin before this time
+}
+
+const (
+	shortAttempt = 4 * time.Second
+	doublings    = 8               // the longest attempt takes up to 17 minutes
+	leastQuiet   = 2 * time.Second // two runs of an allocator with Mesos's rules
+	mostQuiet    = 20 * time.Second
+)
+
+// collect begins and ends attempts. It returns a test for the agents whose offers stay open.
+func (s *Scheduler) collect(l *line) (wanted func(*agent) bool) {
+	c := &l.collecting
+	if l.fresh || c.gang != nil && c.gang.jobs == 0 {
+		c.gang = l.possibleGang()
+	}
+	switch {
+	case c.gang == nil || s.host == nil || s.found.searching:
+		c.until = 0
+	case c.until != 0 && l.due(s.now, c.until):
+		c.until, c.quiet = 0, s.now.Add(leastQuiet)
+		if l.launched < c.began { // no other job of the line suffers
+			c.quiet = s.now.Add(s.random(l, leastQuiet, min(leastQuiet*time.Duration(c.attempt+2), mostQuiet)))
+		}
+		c.rested = c.quiet
+		if took := s.now.Sub(c.began); took > time.Minute { // the gang may never get its room, so others get a part of the time
+			c.rested = s.now.Add(took / 2)
+		}
+		c.attempt++
+		l.due(s.now, c.rested)
+	case c.until == 0 && l.due(s.now, c.rested):
+		longest := shortAttempt
+		if c.attempt%2 == 0 {
+			longest <<= min(c.attempt/2, doublings)
+		}
+		c.began, c.until = s.now, s.now.Add(s.random(l, longest/2, longest))
+		l.due(s.now, c.until)
+		l.asked.reviveWithin(0)
+	}
+	return func(g *agent) bool { return c.until != 0 && c.gang.room(g) > 0 }
+}
+
+// random returns a duration from least to most. It depends on the framework, the role and the time.
+func (s *Scheduler) random(l *line, least, most time.Duration) time.Duration {
+	sum := sha256.Sum256(fmt.Append(nil, s.id, l.role, s.now))
+	return least + (most-least)/255*time.Duration(sum[0])
+}
+
+// possibleGang returns the first gang that could start if other frameworks left. Until then, offers would be kept in vain.
+func (l *line) possibleGang() *shape {
+	if len(l.gangs) == 0 {
+		return nil
+	}
+	for _, sh := range slices.SortedFunc(maps.Values(l.gangs), inOrder) {
+		room := 0
+		for _, g := range l.agents {
+			if room += sh.room(g); room >= sh.first.Count {
+				return sh
+			}
+		}
+	}
+	return nil
+}
+
+// room returns how many members fit on g beside the line's own jobs.
+func (sh *shape) room(g *agent) int {
+	j := sh.first
+	room, unit := g.most.Sub(g.booked), j.size
+	if e := j.task.Executor; e != nil { // the members on one agent share it
+		once := amountsOf(e.Resources)
+		room, unit = room.Sub(once), unit.Sub(once)
+	}
+	n := min(unitsIn(room, unit), j.Count)
+	if n > 0 && sh.match != nil && !sh.match.Allows(g.spec) {
+		return 0
+	}
+	return n
+}

@@ -1,0 +1,280 @@
+package batch
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/resource"
+)
+
+// job is a job that has not ended.
+type job struct {
+	queue.Job                     // as the queue sees it: Needs has the amounts of size
+	needs     resource.Resources  // of a member's task, as submitted
+	size      resource.Quantities // of a member, with its executor
+	task      msg.TaskInfo        // of each member
+	base      string              // of its task ids
+	shape     string              // equal for jobs that fit into the same offers
+	number    uint64              // its place in the order of submission
+	line      *line
+	run       *run // nil: the job waits
+	cancelled bool
+	relaunch  int // starts that were repeated because an executor had just ended
+}
+
+// run is one start of a job.
+type run struct {
+	job     *job
+	since   offer.Time
+	members []*member
+	alive   int             // members that have not ended
+	last    *msg.TaskStatus // the decisive status; nil: all ended members have finished
+	again   bool            // the job waits again after all members have ended
+	killed  bool            // the scheduler wants all members to end
+	adopted bool            // an earlier scheduler started it
+}
+
+// member is one task of a run.
+type member struct {
+	id      msg.TaskID
+	run     *run
+	agent   *agent
+	ended   bool
+	heard   bool           // there was a status
+	unsure  bool           // the master was asked for its state, and has not answered
+	joins   bool           // it was launched on an executor that was expected to run
+	pending msg.TaskStatus // counts at the time due, unless a better status comes; see delayed
+	due     offer.Time
+}
+
+func newJob(spec queue.Job, task msg.TaskInfo) (*job, error) {
+	size, err := needsOf(spec.Needs)
+	if err != nil {
+		return nil, err
+	}
+	if size.IsEmpty() {
+		return nil, fmt.Errorf("it needs nothing; set Job.Needs: %w", queue.ErrJob)
+	}
+	if task.Executor != nil {
+		size = size.Add(amountsOf(task.Executor.Resources))
+	}
+	j := &job{Job: spec, needs: spec.Needs, size: size, task: task, base: baseOf(spec.ID)}
+	if j.Count == 0 {
+		j.Count = 1
+	}
+	if j.Needs, err = scalars(size); err != nil {
+		return nil, fmt.Errorf("%w: %w", queue.ErrJob, err)
+	}
+	j.Constraints = slices.Clone(j.Constraints)
+	for i := range j.Constraints {
+		j.Constraints[i].Attributes = slices.Clone(j.Constraints[i].Attributes)
+	}
+	j.shape = fmt.Sprint(size, j.Count, j.Constraints)
+	return j, nil
+}
+
+// on returns the agent of each member.
+func (r *run) on() []offer.AgentID {
+	ids := make([]offer.AgentID, len(r.members))
+	for i, m := range r.members {
+		ids[i] = m.agent.spec.ID
+	}
+	return ids
+}
+
+// begin records that the queue has started j on these agents.
+func (s *Scheduler) begin(j *job, on []*agent, stamp string) *run {
+	r := &run{job: j, since: s.now, alive: len(on)}
+	for i, g := range on {
+		m := &member{id: taskID(j.base, i, j.Count, stamp), run: r, agent: g}
+		r.members, s.members[m.id] = append(r.members, m), m
+		g.book(j)
+	}
+	j.run = r
+	delete(s.found.waiting, j.base)
+	j.line.leave(s.now, j)
+	return r
+}
+
+// updateWait is how long the scheduler waits for an agent's own update, after the master has reported the end of a task.
+// Only the agent's update says how the task ended, such as its exit status.
+const updateWait = 30 * time.Second
+
+// update handles a status.
+func (s *Scheduler) update(t msg.TaskStatus) {
+	m := s.members[t.Task]
+	if m == nil {
+		if !s.sweepAnswered(t.Task) {
+			s.strange(t)
+		}
+		return
+	}
+	reconciled := t.Reason == msg.ReasonReconciliation
+	m.unsure = false
+	switch {
+	case s.delayed.has(m) && hasResult(m.pending) && !hasResult(t):
+		// The task has ended, whatever happens to its agent now.
+	case mayRun(t):
+		m.heard = true
+		delete(s.delayed.members, m.id)
+		if m.run.killed && (reconciled || t.Reason == msg.ReasonAgentReregistered) {
+			_ = s.driver.Kill(m.id, m.agent.spec.ID, msg.KillPolicy{})
+		}
+	case hasResult(t) && reconciled && s.host != nil:
+		s.delay(m, t, updateWait)
+	case unreachable(t) && s.cfg.AwaitUnreachable > 0 && !m.run.killed:
+		s.delay(m, t, s.cfg.AwaitUnreachable)
+	default:
+		s.endMember(m, t)
+	}
+}
+
+// mayRun reports whether a task has neither ended nor been lost.
+func mayRun(t msg.TaskStatus) bool {
+	return !t.State.Terminal() && t.State != msg.TaskUnreachable && t.State != msg.TaskUnknown
+}
+
+// hasResult reports whether the task is known to have ended on its agent.
+func hasResult(t msg.TaskStatus) bool {
+	return t.State == msg.TaskFinished || t.State == msg.TaskFailed || t.State == msg.TaskKilled
+}
+
+func unreachable(t msg.TaskStatus) bool {
+	return t.State == msg.TaskUnreachable || t.State == msg.TaskLost && t.UnreachableTime != 0
+}
+
+// lost reports whether a task ended because of a fault outside of it.
+func lost(t msg.TaskStatus) bool {
+	switch t.Reason {
+	case msg.ReasonAgentDraining, msg.ReasonAgentRestarted, msg.ReasonAgentRemoved, msg.ReasonAgentRemovedByOperator,
+		msg.ReasonExecutorReregistrationTimeout:
+		return true
+	}
+	return !hasResult(t) && t.State != msg.TaskError
+}
+
+// neverStarted reports whether t proves that the task did not start.
+func neverStarted(t msg.TaskStatus) bool {
+	switch t.Reason {
+	case msg.ReasonInvalidOffers, msg.ReasonMasterDisconnected, msg.ReasonResourcesUnknown:
+		return t.State == msg.TaskDropped || t.State == msg.TaskLost
+	}
+	return t.Reason == msg.ReasonAgentDraining && t.State == msg.TaskDropped
+}
+
+// maxRelaunches limits job.relaunch, because the task may have been refused for another reason.
+const maxRelaunches = 3
+
+// runsAgain decides whether a job waits again, after the first of its members has ended without finishing.
+func (s *Scheduler) runsAgain(m *member, t msg.TaskStatus) bool {
+	r, j := m.run, m.run.job
+	switch {
+	case s.cfg.AtMostOnce && j.Count > 1: // another member may have started
+		return false
+	case t.State == msg.TaskError && m.joins && j.relaunch < maxRelaunches:
+		j.relaunch++
+		return true
+	case s.cfg.AtMostOnce:
+		return !m.heard && neverStarted(t)
+	case r.adopted && t.State == msg.TaskKilled && s.now.Sub(r.since) < time.Minute:
+		return true // the earlier scheduler had given up this run
+	}
+	return lost(t)
+}
+
+// endMember records the last status of a member.
+func (s *Scheduler) endMember(m *member, t msg.TaskStatus) {
+	r := m.run
+	m.ended = true
+	r.alive--
+	delete(s.members, m.id)
+	delete(s.delayed.members, m.id)
+	m.agent.used = m.agent.used.Sub(r.job.size)
+	if unreachable(t) {
+		_ = s.driver.Kill(m.id, m.agent.spec.ID, msg.KillPolicy{}) // the master passes it on if the agent returns
+	}
+	failed := t.State != msg.TaskFinished && r.last == nil
+	if failed {
+		r.last, r.again = &t, s.runsAgain(m, t)
+	}
+	switch {
+	case r.alive == 0:
+		s.endRun(r, t)
+	case failed && !r.killed:
+		s.kill(r)
+	}
+}
+
+// endRun ends a job or lets it wait again. t is the status of the member that ended last.
+func (s *Scheduler) endRun(r *run, t msg.TaskStatus) {
+	j := r.job
+	j.run = nil
+	for _, m := range r.members {
+		m.agent.release(j)
+	}
+	if r.again && !j.cancelled {
+		j.line.requeue(s.now, j)
+		return
+	}
+	j.line.finish(s.now, j)
+	delete(s.jobs, j.ID)
+	if r.last != nil {
+		t = *r.last
+	}
+	if s.cfg.Ended != nil {
+		s.ended = append(s.ended, ending{j.ID, t})
+	}
+}
+
+// kill kills all live members. It does not wait for unreachable ones.
+func (s *Scheduler) kill(r *run) {
+	r.killed = true
+	for _, m := range r.members {
+		switch {
+		case m.ended:
+		case !s.delayed.has(m):
+			_ = s.driver.Kill(m.id, m.agent.spec.ID, msg.KillPolicy{})
+		case unreachable(m.pending):
+			s.endMember(m, m.pending)
+		}
+	}
+}
+
+// delayed has the members with a pending status.
+type delayed struct {
+	members map[msg.TaskID]*member
+	next    offer.Time // no status is due earlier
+}
+
+func (d *delayed) has(m *member) bool { return d.members[m.id] == m }
+
+// delay lets a status count after some time. A repeated status does not extend the time.
+func (s *Scheduler) delay(m *member, t msg.TaskStatus, wait time.Duration) {
+	if s.delayed.has(m) && hasResult(m.pending) == hasResult(t) {
+		return
+	}
+	m.pending, m.due = t, s.now.Add(wait)
+	s.delayed.members[m.id], s.delayed.next = m, min(s.delayed.next, m.due)
+}
+
+func (s *Scheduler) expireDelayed() {
+	d := &s.delayed
+	if s.now < d.next {
+		return
+	}
+	d.next = never
+	for _, id := range slices.Sorted(maps.Keys(d.members)) {
+		switch m := d.members[id]; {
+		case m == nil: // it has ended with another member
+		case m.due <= s.now:
+			s.endMember(m, m.pending)
+		default:
+			d.next = min(d.next, m.due)
+		}
+	}
+}

@@ -1,0 +1,205 @@
+package batch
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+// line has the queue of one role. It exists while the role has jobs.
+type line struct {
+	role  role.Name
+	queue *queue.Queue
+	out   queue.Batch
+	jobs  int             // waiting or running
+	names map[string]bool // of the resources that the queue is told about
+	fresh bool            // jobs or offers have changed since the last Poll
+	next  offer.Time      // when step has something to do
+
+	agents  map[offer.AgentID]*agent
+	offered map[offer.AgentID]*agent // those with open offers
+	changed []*agent                 // those whose record in the queue is outdated
+	ageAt   offer.Time
+
+	// The waiting jobs:
+	members   int
+	gpus      int               // jobs that need gpus
+	shapes    map[string]*shape // by job.shape
+	gangs     map[string]*shape // those with several members
+	executors map[msg.ExecutorID]*executorUse
+	shared    map[msg.ExecutorID]*executorUse // those with several members
+
+	launched   offer.Time // a job last started then
+	asked      asked
+	collecting collecting
+}
+
+// shape stands for waiting jobs that fit into the same offers.
+type shape struct {
+	first *job // the first one; it may have started since
+	jobs  int
+	match *offer.Match // of a gang with constraints
+}
+
+// executorUse describes the waiting members of an executor that needs resources.
+type executorUse struct {
+	size, task resource.Quantities // of the executor, and of the latest member's task
+	members    int
+}
+
+func newLine(r role.Name, cfg queue.Config) (*line, error) {
+	q, err := queue.New(cfg)
+	l := &line{
+		role: r, queue: q, names: map[string]bool{"cpus": true, "mem": true, "gpus": true},
+		agents: map[offer.AgentID]*agent{}, offered: map[offer.AgentID]*agent{},
+		shapes: map[string]*shape{}, gangs: map[string]*shape{},
+		executors: map[msg.ExecutorID]*executorUse{}, shared: map[msg.ExecutorID]*executorUse{},
+	}
+	l.asked.forget()
+	return l, err
+}
+
+// due reports whether a time has come. If not, step runs again then.
+func (l *line) due(now, at offer.Time) bool {
+	if at > now {
+		l.next = min(l.next, at)
+	}
+	return at <= now
+}
+
+// add records a job that was submitted to the queue.
+func (l *line) add(now offer.Time, j *job) {
+	l.jobs++
+	for name := range j.size.All() {
+		if !l.names[name] {
+			l.names[name] = true
+			for _, g := range l.sortedOffered() {
+				g.change()
+			}
+		}
+	}
+	l.enter(now, j)
+}
+
+// withdraw removes a waiting job.
+func (l *line) withdraw(now offer.Time, j *job) {
+	_ = l.queue.Cancel(now, j.ID)
+	l.jobs--
+	l.leave(now, j)
+	l.fresh = true
+}
+
+// restore tells the queue that a waiting job already runs.
+func (l *line) restore(now offer.Time, j *job) {
+	_ = l.queue.Cancel(now, j.ID)
+	for _, m := range j.run.members {
+		if g := m.agent; !g.added {
+			g.add(now, g.booked)
+		}
+	}
+	_ = l.queue.Restore(now, now, j.Job, j.run.on()...)
+}
+
+// requeue lets a running job wait again.
+func (l *line) requeue(now offer.Time, j *job) {
+	_ = l.queue.Requeue(now, j.ID)
+	l.enter(now, j)
+}
+
+// finish removes a running job.
+func (l *line) finish(now offer.Time, j *job) {
+	_ = l.queue.Finish(now, j.ID)
+	l.jobs--
+	l.fresh, l.asked.progress = true, now
+}
+
+// enter records that j waits.
+func (l *line) enter(now offer.Time, j *job) {
+	if l.members == 0 {
+		l.asked.since = now
+	}
+	sh := l.shapes[j.shape]
+	if sh == nil {
+		sh = &shape{first: j}
+		l.shapes[j.shape], l.asked.progress = sh, now
+		l.asked.reviveWithin(reviveForNew)
+		if j.Count > 1 {
+			l.gangs[j.shape] = sh
+			if match, err := offer.NewMatch(j.Constraints); err == nil && len(j.Constraints) > 0 {
+				sh.match = &match
+			}
+		}
+	}
+	sh.jobs++
+	l.fresh = true
+	l.count(j, 1)
+}
+
+// leave records that j no longer waits.
+func (l *line) leave(now offer.Time, j *job) {
+	sh := l.shapes[j.shape]
+	if sh.jobs--; sh.jobs == 0 {
+		delete(l.shapes, j.shape)
+		delete(l.gangs, j.shape)
+		l.asked.reviveWithin(reviveForOthers)
+	}
+	if j.Count > 1 {
+		l.collecting = collecting{}
+	}
+	l.asked.progress = now
+	l.count(j, -1)
+}
+
+// count adds n times j to the sums of the waiting jobs.
+func (l *line) count(j *job, n int) {
+	l.members += n * j.Count
+	if j.size.Get("gpus") > 0 {
+		l.gpus += n
+	}
+	e := j.task.Executor
+	if e == nil || e.Resources.IsEmpty() {
+		return
+	}
+	use := l.executors[e.ID]
+	if use == nil {
+		use = &executorUse{size: amountsOf(e.Resources)}
+		l.executors[e.ID] = use
+	}
+	if n > 0 {
+		use.task = j.size.Sub(use.size)
+	}
+	delete(l.shared, e.ID)
+	if use.members += n * j.Count; use.members > 1 {
+		l.shared[e.ID] = use
+	} else if use.members == 0 {
+		delete(l.executors, e.ID)
+	}
+}
+
+// declinedLifetime is how long declined resources count as free in explanations. A master offers them again sooner.
+const declinedLifetime = 2 * time.Minute
+
+// explain says why a job waits. The queue is asked as if the latest offers were still open.
+func (l *line) explain(now offer.Time, id queue.JobID) string {
+	var credited []*agent
+	for _, name := range slices.Sorted(maps.Keys(l.agents)) {
+		if g := l.agents[name]; !g.declined.IsEmpty() && now.Sub(g.answered) < declinedLifetime {
+			credited, g.credit = append(credited, g), g.declined
+			g.change()
+		}
+	}
+	defer endCredit(credited)
+	l.sync(now)
+	why := l.queue.Explain(id)
+	if needs, ok := strings.CutPrefix(why, "can never start: "); ok { // later offers may be larger
+		return "waits for larger offers: " + needs
+	}
+	return why
+}

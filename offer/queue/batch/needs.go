@@ -1,0 +1,140 @@
+package batch
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/resource"
+)
+
+// The queue only knows amounts. So ports count by their number, each volume has a name of its own, and reservations do
+// not matter. pick turns amounts into resources of an offer again.
+
+// volumeName returns the queue's name for a volume.
+func volumeName(id string) string { return fmt.Sprintf("volume %q", id) }
+
+// sharedUses is how many members may get a shared volume with one offer.
+const sharedUses = 1000
+
+// isPlain reports whether any task may use e for a need of its name.
+func isPlain(e resource.Resource) bool { return e.Disk == nil && !e.Revocable }
+
+// amountsOf returns r as the queue sees it.
+func amountsOf(r resource.Resources) resource.Quantities {
+	sum := r.Filter(isPlain).Quantities()
+	for e := range r.Items() {
+		if !e.IsPersistentVolume() {
+			continue
+		}
+		uses := resource.Whole(1)
+		if e.IsShared() {
+			uses *= sharedUses
+		}
+		sum = sum.Add(resource.SumQuantities(resource.Quantity{Name: volumeName(e.VolumeID()), Amount: uses}))
+	}
+	return sum
+}
+
+// needsOf returns the amounts that a member needs.
+func needsOf(needs resource.Resources) (resource.Quantities, error) {
+	for e := range needs.All() {
+		if !e.IsPersistentVolume() && (e.Kind != resource.KindScalar || e.IsReserved() || !isPlain(e)) {
+			return resource.Quantities{}, fmt.Errorf("it needs %s; use plain amounts such as cpus:1;ports:2, or volumes: %w", e, queue.ErrJob)
+		}
+	}
+	if needs.Quantity("gpus")%resource.Whole(1) != 0 {
+		return resource.Quantities{}, errGPUShare
+	}
+	if needs.Quantity("ports")%resource.Whole(1) != 0 {
+		return resource.Quantities{}, fmt.Errorf("it needs %v ports; use a whole number: %w", needs.Quantity("ports"), queue.ErrJob)
+	}
+	sum := needs.Filter(isPlain).Quantities()
+	for e := range needs.PersistentVolumes().Items() {
+		sum = sum.Add(resource.SumQuantities(resource.Quantity{Name: volumeName(e.VolumeID()), Amount: resource.Whole(1)}))
+	}
+	return sum, nil
+}
+
+var errGPUShare = fmt.Errorf("a master cannot share a gpu; ask for whole gpus in Needs: %w", queue.ErrJob)
+
+// scalars returns amounts as resources.
+func scalars(q resource.Quantities) (resource.Resources, error) {
+	list := make([]resource.Resource, 0, q.Len())
+	for name, amount := range q.All() {
+		list = append(list, resource.Resource{Name: name, Kind: resource.KindScalar, Scalar: min(amount, resource.MaxScalar)})
+	}
+	return resource.Build([]resource.Option{resource.ForeignNames(), resource.Stored()}, list...)
+}
+
+// larger returns the larger amount of each name.
+func larger(a, b resource.Quantities) resource.Quantities { return a.Add(b.Sub(a)) }
+
+func times(q resource.Quantities, n int) resource.Quantities {
+	list := make([]resource.Quantity, 0, q.Len())
+	for name, amount := range q.All() {
+		list = append(list, resource.Quantity{Name: name, Amount: amount * resource.Scalar(n)})
+	}
+	return resource.SumQuantities(list...)
+}
+
+// unitsIn returns how often unit fits into room.
+func unitsIn(room, unit resource.Quantities) int {
+	n := resource.Scalar(math.MaxInt32)
+	for name, amount := range unit.All() {
+		n = min(n, room.Get(name)/amount)
+	}
+	return int(n)
+}
+
+// pick returns the part of offered that covers needs, and the rest. It takes reserved resources first, because other
+// roles cannot use them.
+func pick(offered, needs resource.Resources) (got, rest resource.Resources, ok bool) {
+	for need := range needs.Items() {
+		var part resource.Resources
+		if need.IsPersistentVolume() {
+			part, ok = pickVolume(offered, need.Resource())
+		} else {
+			part, ok = pickAmount(offered, need.Name(), need.Quantity())
+		}
+		if !ok {
+			return got, offered, false
+		}
+		got, offered = got.Add(part), offered.SubSaturating(part.NonShared())
+	}
+	return got, offered, true
+}
+
+func pickAmount(offered resource.Resources, name string, need resource.Scalar) (got resource.Resources, ok bool) {
+	for _, reserved := range []bool{true, false} {
+		for e := range offered.Items() {
+			if need <= 0 || e.Name() != name || e.IsReserved() != reserved || !isPlain(e.Resource()) {
+				continue
+			}
+			var part resource.Resources
+			if e.Kind() == resource.KindScalar {
+				part = e.Resources().ShrinkTo(resource.SumQuantities(resource.Quantity{Name: name, Amount: need}), nil)
+			} else {
+				part = e.First(uint64((need + 999) / 1000))
+			}
+			got, need = got.Add(part), need-part.Quantity(name)
+		}
+	}
+	return got, need <= 0
+}
+
+func pickVolume(offered resource.Resources, need resource.Resource) (resource.Resources, bool) {
+	id := need.Disk.Persistence.ID
+	for e := range offered.Items() {
+		if e.VolumeID() != id {
+			continue
+		}
+		v := e.Resource().Clone()
+		if v.Disk.Volume = need.Disk.Volume; v.Disk.Volume == nil {
+			v.Disk.Volume = &resource.Volume{ContainerPath: id, Mode: resource.ReadWrite}
+		}
+		got, err := resource.New(v)
+		return got, err == nil
+	}
+	return resource.Resources{}, false
+}

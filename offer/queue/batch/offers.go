@@ -1,0 +1,177 @@
+package batch
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+// useOffers starts the jobs of a line, and answers its offers.
+func (s *Scheduler) useOffers(l *line) {
+	l.age(s.now)
+	if l.fresh && l.members > 0 && len(l.offered) > 0 && !s.found.searching {
+		s.poll(l)
+		s.shareExecutors(l)
+	}
+	wanted := s.collect(l)
+	l.fresh = false
+	var declined []msg.Offer
+	for _, g := range l.sortedOffered() {
+		offers := slices.Clone(g.offers)
+		switch {
+		case len(g.launches) > 0:
+			_ = framework.Answer(s.driver, framework.Reply{Tasks: g.launches}, offers...)
+			l.asked.refused = l.asked.refused || !g.free.IsEmpty()
+			g.launches = nil
+		case wanted(g):
+			continue
+		default:
+			declined = append(declined, offers...)
+		}
+		g.declined, g.answered = g.offered(), s.now
+		for _, o := range offers {
+			s.dropOffer(o.ID)
+		}
+	}
+	if len(declined) > 0 {
+		_ = framework.Answer(s.driver, framework.Reply{}, declined...)
+		l.asked.refused = true
+	}
+}
+
+func (l *line) sortedOffered() []*agent {
+	if len(l.offered) == 0 {
+		return nil
+	}
+	return slices.SortedFunc(maps.Values(l.offered), func(a, b *agent) int { return cmp.Compare(a.spec.ID, b.spec.ID) })
+}
+
+// declineUnwanted declines offers for roles without jobs, and asks for no more.
+func (s *Scheduler) declineUnwanted(offers []msg.Offer) {
+	if len(offers) == 0 {
+		return
+	}
+	roles := make([]role.Name, len(offers))
+	for i, o := range offers {
+		roles[i] = o.Role
+	}
+	slices.Sort(roles)
+	_ = s.driver.Suppress(slices.Compact(roles)...)
+	_ = framework.Answer(s.driver, framework.Reply{}, offers...)
+}
+
+// poll asks the queue which jobs start, and prepares their launches.
+func (s *Scheduler) poll(l *line) {
+	l.sync(s.now)
+	l.queue.Poll(s.now, &l.out)
+	var failed []queue.JobID
+	for _, start := range l.out.Start {
+		if !s.launch(s.jobs[start.Job], start) {
+			failed = append(failed, start.Job)
+		}
+	}
+	for _, id := range slices.Backward(failed) {
+		_ = l.queue.Requeue(s.now, id)
+	}
+}
+
+// shareExecutors starts the jobs that fit only because their executor is paid for once on an agent. The queue counts the
+// executor for each member. So for one more Poll, each agent gets a credit of what such members could save.
+func (s *Scheduler) shareExecutors(l *line) {
+	if len(l.executors) == 0 {
+		return
+	}
+	var credited []*agent
+	for _, g := range l.sortedOffered() {
+		free := g.offered()
+		for id := range g.running {
+			if use := l.executors[id]; use != nil {
+				g.credit = larger(g.credit, times(use.size, min(use.members, unitsIn(free, use.task))))
+			}
+		}
+		for id, use := range l.shared {
+			if !g.running[id] && free.Contains(use.size) {
+				g.credit = larger(g.credit, times(use.size, max(min(use.members, unitsIn(free.Sub(use.size), use.task))-1, 0)))
+			}
+		}
+		if !g.credit.IsEmpty() {
+			credited = append(credited, g)
+			g.change()
+		}
+	}
+	if len(credited) > 0 {
+		s.poll(l)
+	}
+	endCredit(credited)
+}
+
+func endCredit(credited []*agent) {
+	for _, g := range credited {
+		g.credit = resource.Quantities{}
+		g.change()
+	}
+}
+
+// launch prepares the tasks of a job. It changes nothing and returns false if the offers do not have their resources.
+func (s *Scheduler) launch(j *job, start queue.Start) bool {
+	on, tasks := make([]*agent, len(start.On)), make([]msg.TaskInfo, len(start.On))
+	free, executors := map[*agent]resource.Resources{}, map[*agent]*msg.ExecutorInfo{}
+	for i, id := range start.On {
+		g, t, ok := j.line.agents[id], j.task, true
+		rest, again := free[g]
+		if !again {
+			rest = g.free
+			if t.Executor != nil {
+				executors[g], rest, ok = g.pickExecutor(*t.Executor)
+			}
+		}
+		if ok {
+			t.Resources, free[g], ok = pick(rest, j.needs)
+		}
+		if !ok {
+			return false
+		}
+		t.Agent, t.Executor, t.Name = id, executors[g], cmp.Or(t.Name, string(j.ID))
+		on[i], tasks[i] = g, t
+	}
+	j.line.launched = s.now
+	r := s.begin(j, on, s.ids.stamp(j.base, on[0].offers[0].ID))
+	for i, m := range r.members {
+		g, t := m.agent, tasks[i]
+		t.ID, g.free = m.id, free[g]
+		if e := t.Executor; e != nil {
+			m.joins = g.running[e.ID] && !e.Resources.IsEmpty()
+			g.running[e.ID], g.executors[e.ID] = true, e.Resources
+		}
+		if s.cfg.Launch != nil {
+			own := t
+			s.cfg.Launch(j.ID, &own, g.offers[0])
+			own.ID, own.Agent, own.Resources, own.Executor = t.ID, t.Agent, t.Resources, t.Executor
+			t = own
+		}
+		g.launches = append(g.launches, t)
+	}
+	return true
+}
+
+// pickExecutor returns e with resources of g, and the free resources that are left then. All tasks of an executor must
+// describe it with the same resources.
+func (g *agent) pickExecutor(e msg.ExecutorInfo) (_ *msg.ExecutorInfo, rest resource.Resources, ok bool) {
+	if r, known := g.executors[e.ID]; known && (g.running[e.ID] || g.free.Contains(r)) && amountsOf(r).Equal(amountsOf(e.Resources)) {
+		e.Resources = r
+	}
+	switch {
+	case g.running[e.ID]:
+		return &e, g.free, true
+	case g.free.Contains(e.Resources):
+		return &e, g.free.SubSaturating(e.Resources), true
+	}
+	e.Resources, rest, ok = pick(g.free, e.Resources)
+	return &e, rest, ok
+}

@@ -1,0 +1,332 @@
+package batch_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/offertest"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/offer/queue/batch"
+	"github.com/proffer-go/proffer/reservation"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+const one, two = "cpus:1;mem:128", "cpus:2;mem:256"
+
+// site is a cluster whose tasks run for the time in their data, or until the test ends them.
+type site struct {
+	*offertest.Cluster
+	t      *testing.T
+	starts map[string][]time.Duration // by job
+}
+
+func newSite(t *testing.T, opts ...offertest.Option) *site {
+	c := &site{t: t, starts: map[string][]time.Duration{}}
+	c.Cluster = offertest.New(t, append(opts, offertest.WithEvents(20), offertest.WithTasks(func(k *offertest.Task) {
+		c.starts[k.Info.Name] = append(c.starts[k.Info.Name], c.Elapsed())
+		k.Running()
+		if runs, _ := time.ParseDuration(string(k.Info.Data)); runs > 0 {
+			k.After(runs, k.Finish)
+		}
+	}))...)
+	return c
+}
+
+func bothRules(t *testing.T, f func(*testing.T, *site), opts ...offertest.Option) {
+	for name, rules := range map[string]offer.Rules{"mesos": offer.StrictDRF(), "v1": offer.DefaultRules(offer.V1)} {
+		t.Run(name, func(t *testing.T) { f(t, newSite(t, append(opts, offertest.WithRules(rules))...)) })
+	}
+}
+
+// team is a scheduler whose role has the name of its framework.
+type team struct {
+	*batch.Scheduler
+	c     *site
+	name  string
+	ended map[queue.JobID]msg.TaskStatus
+}
+
+func (c *site) team(name string, cfg batch.Config, info msg.FrameworkInfo) *team {
+	b := &team{c: c, name: name, ended: map[queue.JobID]msg.TaskStatus{}}
+	cfg.Now, cfg.Ended = c.Now, func(id queue.JobID, last msg.TaskStatus) { b.ended[id] = last }
+	var err error
+	b.Scheduler, err = batch.New(cfg)
+	require.NoError(c.t, err)
+	info.Name, info.Roles, info.FailoverTimeout = name, []role.Name{role.Name(name)}, time.Hour
+	c.Scheduler(info, b)
+	return b
+}
+
+func (c *site) plainTeam(name string) *team { return c.team(name, batch.Config{}, msg.FrameworkInfo{}) }
+
+func (b *team) submit(j queue.Job, needs string, runs time.Duration) {
+	b.c.t.Helper()
+	j.Role, j.Needs = role.Name(b.name), resource.MustParse(needs)
+	require.NoError(b.c.t, b.Submit(j, msg.TaskInfo{Data: []byte(runs.String()), Command: &msg.CommandInfo{Value: "work"}}))
+}
+
+// stream submits n jobs of one cpu that end at different times.
+func (b *team) stream(n int, runs time.Duration) {
+	for i := range n {
+		b.submit(queue.Job{ID: queue.JobID(fmt.Sprint(b.name, i))}, one, runs+time.Duration(i%7)*runs/5)
+	}
+}
+
+// running returns the names of the jobs whose tasks really run.
+func (c *site) running() (names []string) {
+	for _, k := range c.Tasks() {
+		names = append(names, k.Info.Name)
+	}
+	return names
+}
+
+func TestFreeRoomIsUsedAtOnce(t *testing.T) {
+	c := newSite(t, offertest.WithAgents(2, two), offertest.WithRules(offer.DefaultRules(offer.V1)))
+	b := c.plainTeam("b")
+	for i := range 40 {
+		b.submit(queue.Job{ID: queue.JobID(fmt.Sprint(i))}, fmt.Sprint("cpus:1;mem:", 64+i/20*i), time.Second)
+	}
+	c.Advance(10*time.Second + 300*time.Millisecond)
+	require.Len(t, b.ended, 40, "4 at a time")
+}
+
+func TestGangsOfSeveralFrameworksAllRun(t *testing.T) {
+	for _, teams := range []int{2, 4} {
+		bothRules(t, func(t *testing.T, c *site) {
+			for i := range teams {
+				b := c.plainTeam(fmt.Sprint("t", i))
+				for k := range 2 {
+					b.submit(queue.Job{ID: queue.JobID(fmt.Sprint(b.name, k)), Count: 4 + k}, one, 10*time.Second)
+				}
+			}
+			c.Advance(10 * time.Minute)
+			require.Len(t, c.starts, 2*teams)
+			for job, starts := range c.starts {
+				require.Equal(t, starts[0], starts[len(starts)-1], "the members of %s start together", job)
+			}
+		}, offertest.WithAgents(5, one))
+	}
+}
+
+func TestSmallJobsDoNotPassForEver(t *testing.T) {
+	for name, large := range map[string]struct {
+		needs string
+		count int
+		other bool
+	}{"gang": {one, 6, false}, "large job": {two, 1, false}} {
+		t.Run(name, func(t *testing.T) {
+			bothRules(t, func(t *testing.T, c *site) {
+				b := c.plainTeam("b")
+				b.stream(6, 20*time.Second)
+				c.Advance(3 * time.Second)
+				owner := b
+				if large.other {
+					owner = c.plainTeam("other")
+				}
+				owner.submit(queue.Job{ID: "large", Count: large.count}, large.needs, time.Second)
+				for i := range 300 {
+					b.submit(queue.Job{ID: queue.JobID(fmt.Sprint(i))}, one, time.Duration(20+i%13)*time.Second)
+				}
+				for len(c.starts["large"]) == 0 {
+					require.Less(t, len(c.starts), 100, owner.Explain("large"))
+					require.Less(t, c.Elapsed(), time.Hour)
+					c.Advance(10 * time.Second)
+				}
+			}, offertest.WithAgents(3, two))
+		})
+	}
+}
+
+func TestImpossibleJobsHoldUpNobody(t *testing.T) {
+	bothRules(t, func(t *testing.T, c *site) {
+		a, b := c.plainTeam("a"), c.plainTeam("b")
+		a.submit(queue.Job{ID: "wide", Count: 100, Priority: 9}, one, 0)
+		a.submit(queue.Job{ID: "tall", Priority: 9}, "cpus:64", 0)
+		c.Advance(5 * time.Minute)
+		a.submit(queue.Job{ID: "own"}, one, 0)
+		b.submit(queue.Job{ID: "other"}, one, 0)
+		c.Advance(2 * time.Second)
+		require.ElementsMatch(t, []string{"own", "other"}, c.running())
+		require.Contains(t, a.Explain("tall"), "waits for larger offers")
+	}, offertest.WithAgents(2, two))
+}
+
+func TestGPUs(t *testing.T) {
+	bothRules(t, func(t *testing.T, c *site) {
+		b := c.plainTeam("b")
+		b.submit(queue.Job{ID: "train"}, one+";gpus:1", 0)
+		c.Advance(2 * time.Second)
+		require.Equal(t, []string{"train"}, c.running())
+		require.ErrorIs(t, b.Submit(queue.Job{ID: "half", Role: "b", Needs: resource.MustParse("gpus:0.5", resource.ForeignNames())}, msg.TaskInfo{}), queue.ErrJob)
+	}, offertest.WithAgents(1, two+";gpus:1"))
+}
+
+func TestPortsVolumesAndReservations(t *testing.T) {
+	bothRules(t, func(t *testing.T, c *site) {
+		volume := resource.Resource{Name: "disk", Scalar: resource.Whole(10), Disk: &resource.Disk{Persistence: &resource.Persistence{ID: "data"},
+			Volume: &resource.Volume{ContainerPath: "here", Mode: resource.ReadWrite}}, Reservations: resource.MustParse("disk(b):1").Item(0).Reservations()}
+		volumes, err := resource.New(volume)
+		require.NoError(t, err)
+		require.NoError(t, c.Operate(msg.ChangeAgent{Agent: c.Snapshot().Agents[1].ID, Op: reservation.Create{Volumes: volumes}}))
+		var launched []resource.Resources
+		b := c.team("b", batch.Config{Launch: func(_ queue.JobID, k *msg.TaskInfo, _ msg.Offer) { launched = append(launched, k.Resources) }}, msg.FrameworkInfo{})
+		for _, id := range []queue.JobID{"producer", "consumer"} {
+			require.NoError(t, b.Submit(queue.Job{ID: id, Role: "b", Needs: resource.MustParse(one+";ports:2", resource.ForeignNames()).Add(volumes)},
+				msg.TaskInfo{Command: &msg.CommandInfo{Value: "work"}}))
+		}
+		c.Advance(2 * time.Second)
+		require.Equal(t, []string{"producer"}, c.running(), "one task at a time has the volume")
+		c.Finish("producer")
+		c.Advance(2 * time.Second)
+		require.Equal(t, msg.Node("agent-2"), c.Task("consumer").Agent)
+		for _, r := range launched {
+			require.True(t, r.Contains(resource.MustParse("cpus(b):1;ports:[80-81]").Add(volumes)), r)
+		}
+	}, offertest.WithAgents(2, "cpus:2;cpus(b):1;mem:1024;disk(b):100;ports:[80-89]"))
+}
+
+func TestSharedExecutorCountsOnce(t *testing.T) {
+	for _, count := range []int{1, 4} {
+		bothRules(t, func(t *testing.T, c *site) {
+			b := c.plainTeam("b")
+			e := &msg.ExecutorInfo{ID: "e", Command: &msg.CommandInfo{Value: "run"}, Resources: resource.MustParse("cpus:0.5;mem:32")}
+			for i := range 8 / count {
+				require.NoError(t, b.Submit(queue.Job{ID: queue.JobID(fmt.Sprint(i)), Role: "b", Count: count, Needs: resource.MustParse(one)}, msg.TaskInfo{Executor: e}))
+			}
+			c.Advance(2 * time.Second)
+			require.Len(t, c.Tasks(), 4)
+			for _, k := range c.Tasks()[:count] {
+				k.Finish()
+			}
+			c.Advance(2 * time.Second)
+			require.Len(t, c.Tasks(), 4)
+			require.Len(t, b.ended, 1)
+		}, offertest.WithAgents(1, "cpus(b):4.5;mem:1024"))
+	}
+}
+
+func TestEveryJobIDWorks(t *testing.T) {
+	ids := []queue.JobID{"v", "v.0", "v.1", "v%2E1", "v.try-2", "v.0.try-2", "a/b", "a\\b", "a\nb", ".", "..", "\xff", "\xfe", "%marker-1",
+		queue.JobID(strings.Repeat("é", 300)), queue.JobID(strings.Repeat("é", 301))}
+	c := newSite(t, offertest.WithAgents(1, "cpus:100;mem:100000"))
+	b := c.plainTeam("b")
+	for round := range 2 {
+		for _, id := range ids {
+			j := queue.Job{ID: id, Role: "b", Needs: resource.MustParse(one)}
+			if id == "v" {
+				j.Count = 2
+			}
+			require.NoError(t, b.Submit(j, msg.TaskInfo{Name: "x", Command: &msg.CommandInfo{Value: "work"}}))
+		}
+		c.Advance(2 * time.Second)
+		require.Len(t, c.Tasks(), len(ids)+1)
+		if round == 0 {
+			info := msg.FrameworkInfo{ID: c.Tasks()[0].Framework}
+			c.KillScheduler("b")
+			b = c.team("b", batch.Config{}, info)
+		}
+	}
+	require.Len(t, c.starts["x"], len(ids)+1, "all were adopted")
+	for _, k := range c.Tasks() {
+		k.Finish()
+	}
+	c.Advance(time.Second)
+	require.Len(t, b.ended, len(ids))
+}
+
+func TestRestart(t *testing.T) {
+	for _, failover := range []bool{false, true} {
+		for _, late := range []time.Duration{0, time.Minute} {
+			bothRules(t, func(t *testing.T, c *site) {
+				submit := func(b *team) {
+					b.submit(queue.Job{ID: "single"}, one, 0)
+					b.submit(queue.Job{ID: "gang", Count: 3}, one, 0)
+					b.submit(queue.Job{ID: "short"}, one, 10*time.Second)
+				}
+				b := c.plainTeam("b")
+				submit(b)
+				b.submit(queue.Job{ID: "forgotten"}, one, 0)
+				c.Advance(5 * time.Second)
+				info := msg.FrameworkInfo{ID: c.Task("single").Framework}
+				c.KillScheduler("b")
+				c.Advance(10 * time.Second)
+				if failover {
+					c.KillLeader()
+					c.StartMaster()
+				}
+				b = c.team("b", batch.Config{}, info)
+				c.Advance(late)
+				submit(b)
+				b.submit(queue.Job{ID: "new"}, one, 0)
+				c.Advance(6 * time.Minute)
+				require.ElementsMatch(t, []string{"single", "gang", "gang", "gang", "new"}, c.running())
+				require.Len(t, c.starts["single"], 1)
+				require.Len(t, c.starts["gang"], 3)
+				require.Len(t, c.starts["short"], 1)
+				require.Equal(t, msg.TaskFinished, b.ended["short"].State)
+				require.NoError(t, b.Cancel("gang"))
+				c.Advance(time.Second)
+				require.Equal(t, msg.TaskKilled, b.ended["gang"].State)
+			}, offertest.WithAgents(4, two))
+		}
+	}
+}
+
+func TestUnreachableAgent(t *testing.T) {
+	for name, want := range map[string]struct {
+		cfg    batch.Config
+		starts int
+		state  msg.TaskState
+	}{
+		"runs again":   {batch.Config{}, 2, msg.TaskFinished},
+		"at most once": {batch.Config{AtMostOnce: true}, 1, msg.TaskUnreachable},
+		"awaited":      {batch.Config{AwaitUnreachable: time.Hour}, 1, msg.TaskFinished},
+		"not so long":  {batch.Config{AwaitUnreachable: time.Minute}, 2, msg.TaskFinished},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newSite(t, offertest.WithAgents(2, one))
+			b := c.team("b", want.cfg, msg.FrameworkInfo{Checkpoint: true, Capabilities: msg.Capabilities{PartitionAware: true}})
+			b.submit(queue.Job{ID: "x"}, one, 20*time.Minute)
+			c.Advance(time.Second)
+			heal := c.Partition(c.Task("x").Agent, "master")
+			c.Advance(12 * time.Minute)
+			heal()
+			c.Advance(3 * time.Minute)
+			require.LessOrEqual(t, len(c.Tasks()), 1)
+			c.Advance(20 * time.Minute)
+			require.Len(t, c.starts["x"], want.starts)
+			require.Equal(t, want.state, b.ended["x"].State)
+		})
+	}
+}
+
+// BenchmarkJobs runs jobs on 8 slots. The time includes the master and the agents.
+func BenchmarkJobs(b *testing.B) {
+	for _, jobs := range []int{200, 10_000} {
+		b.Run(fmt.Sprint(jobs), func(b *testing.B) {
+			for b.Loop() {
+				runJobs(b, jobs)
+			}
+			b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N*jobs), "µs/job")
+		})
+	}
+}
+
+func runJobs(b *testing.B, jobs int) {
+	c := offertest.New(b, offertest.WithAgents(2, "cpus:4;mem:1024"), offertest.WithRules(offer.DefaultRules(offer.V1)), offertest.WithTasks(offertest.RunFor(time.Millisecond)))
+	ended := 0
+	s, _ := batch.New(batch.Config{Now: c.Now, Ended: func(queue.JobID, msg.TaskStatus) { ended++ }})
+	for i := range jobs {
+		_ = s.Submit(queue.Job{ID: queue.JobID(fmt.Sprint(i)), Role: "b", Needs: resource.MustParse(one)}, msg.TaskInfo{Command: &msg.CommandInfo{Value: "true"}})
+	}
+	c.Scheduler(msg.FrameworkInfo{Name: "b", Roles: []role.Name{"b"}}, s)
+	c.Advance(time.Duration(jobs) * 10 * time.Millisecond)
+	require.Equal(b, jobs, ended)
+}

@@ -44,10 +44,10 @@ func TestHealthSaysWhyAMasterCouldNotLead(t *testing.T) {
 	require.ErrorContains(t, s.Health(t.Context()), "was not removed")
 }
 
-// deaf is an etcd whose watches report nothing, as those of version 3.4 with an expired token.
-type deaf struct{ clientv3.Watcher }
+// silentWatches is an etcd whose watches report nothing, as those of version 3.4 with an expired token.
+type silentWatches struct{ clientv3.Watcher }
 
-func (deaf) Watch(ctx context.Context, _ string, _ ...clientv3.OpOption) clientv3.WatchChan {
+func (silentWatches) Watch(ctx context.Context, _ string, _ ...clientv3.OpOption) clientv3.WatchChan {
 	changes := make(chan clientv3.WatchResponse)
 	context.AfterFunc(ctx, func() { close(changes) })
 	return changes
@@ -55,7 +55,7 @@ func (deaf) Watch(ctx context.Context, _ string, _ ...clientv3.OpOption) clientv
 
 func TestAChangeOfTheLeaderIsNoticedWithoutAWatch(t *testing.T) {
 	c, keys := client(t), prefix()
-	c.Watcher = deaf{c.Watcher}
+	c.Watcher = silentWatches{c.Watcher}
 	_, err := c.Put(t.Context(), keys+"/leader", "first")
 	require.NoError(t, err)
 	s := etcdstore.New(c, keys, etcdstore.WithLease(time.Second))

@@ -1,10 +1,16 @@
 package inproc
 
-import "time"
+import (
+	"slices"
+	"strings"
+	"time"
+)
 
 const (
 	// lease is how long a paused master stays a candidate or the leader, as with etcd by default.
 	lease = 10 * time.Second
+	// silence is how long a peer keeps its link with a paused node, as in package httplink.
+	silence = 30 * time.Second
 	// drowsy is how long a master that wakes needs to learn that its lease has ended. Until then it acts as before.
 	drowsy = time.Second
 )
@@ -23,6 +29,10 @@ func (p *Player) pause(l *lasting) bool {
 		}
 		e.since = c.now
 		c.roster.unset(e)
+		c.dropSilentLinks(e)
+		if c.election != nil {
+			c.election.Blind(name) // when it wakes, it hears only of the latest leader
+		}
 		if c.election != nil && c.masters[name] != nil {
 			c.After(lease, func() {
 				if !e.gone && e.pauses > 0 && c.now.Sub(e.since) >= lease && e.expired == nil {
@@ -34,6 +44,23 @@ func (p *Player) pause(l *lasting) bool {
 	return len(l.paused) > 0
 }
 
+// dropSilentLinks breaks the links of a paused node whenever its peers have waited long enough. Links between an agent and its
+// executors have no such timeout.
+func (c *Cluster) dropSilentLinks(e *entry) {
+	since := e.since
+	c.After(silence, func() {
+		if e.gone || e.pauses == 0 || e.since != since {
+			return
+		}
+		for _, peer := range c.Nodes() {
+			if peer != e.name && !strings.Contains(string(peer+e.name), "/") {
+				c.net.Break(peer, e.name)
+			}
+		}
+		c.dropSilentLinks(e)
+	})
+}
+
 // resume lets the processes of a Pause continue, unless another pause holds them.
 func (p *Player) resume(l *lasting) {
 	for _, e := range l.paused {
@@ -41,6 +68,10 @@ func (p *Player) resume(l *lasting) {
 			continue
 		}
 		p.c.roster.wake(e.name)
+		blind := slices.ContainsFunc(p.lasting, func(l *lasting) bool { return l.Kind == Blind && l.A == e.name })
+		if p.c.election != nil && !blind {
+			p.c.election.See(e.name)
+		}
 		if e.expired != nil {
 			p.c.After(drowsy, e.expired)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -64,7 +65,7 @@ func TestDemoOfOneSeedPrintsTheSameBytes(t *testing.T) {
 
 // The demo ends well whatever the seed.
 func TestDemoOfManySeeds(t *testing.T) {
-	for seed := range 50 {
+	for seed := range long.Or(t, 50, 4) {
 		status, out, errs := runDemo(t, "--no-detect", "--seed", strconv.Itoa(seed))
 		require.Equal(t, cli.ExitOK, status, "proffer demo --no-detect --seed %d\n%s%s", seed, out, errs)
 	}

@@ -74,7 +74,8 @@ func (o *soakOptions) flags(f *cli.Flags) (check, run cli.Action) {
 	f.DurationVar(&o.Config.Duration, "simulated", 20*time.Minute, "virtual time during which each cluster gets work and faults")
 	f.IntVar(&o.Faults, "faults", 0, "number of faults in each run; 0: one every 40 s, negative: no faults")
 	f.IntVar(&o.Work, "work", 0, "number of pieces of work in each run; 0: one every 8 s, negative: no work")
-	kinds := f.String("kinds", "", "kinds of faults to use, separated by commas (default: all)")
+	kinds := f.String("kinds", "", "kinds of faults to use, separated by commas (default: all but pause and reboot)")
+	f.IntVar(&o.Pauses, "pauses", 0, "number of pauses of masters, agents and schedulers in each run, in addition to its faults")
 	f.IntVar(&o.every, "check-every", 1, "number of steps between two checks of the nodes' records")
 	f.BoolVar(&o.trace, "trace", false, "print all events; needs --seeds 1")
 	f.BoolVar(&o.first, "first", false, "stop after the first seed that fails")
@@ -88,6 +89,8 @@ func (o *soakOptions) flags(f *cli.Flags) (check, run cli.Action) {
 			return errors.New("--seeds and --duration must not be negative; --simulated must be positive")
 		case o.jobs < 1 || o.every < 1 || o.Agents < 1 || o.Frameworks < 1 || o.Masters < 1:
 			return errors.New("--jobs, --check-every, --agents, --frameworks and --masters must be at least 1")
+		case o.Pauses < 0:
+			return errors.New("--pauses must not be negative")
 		case o.trace && o.seeds != 1:
 			return errors.New("--trace is for one seed; add --seeds 1")
 		}
@@ -105,10 +108,11 @@ func soakKinds(text string) (kinds []inproc.Kind, err error) {
 	if text == "" {
 		return nil, nil
 	}
+	known := append(inproc.Kinds(), inproc.Pause, inproc.Reboot)
 	for _, word := range strings.Split(text, ",") {
 		k := inproc.Kind(word)
-		if !slices.Contains(inproc.Kinds(), k) {
-			return nil, fmt.Errorf("--kinds: unknown kind %q; use one of %v", word, inproc.Kinds())
+		if !slices.Contains(known, k) {
+			return nil, fmt.Errorf("--kinds: unknown kind %q; use one of %v", word, known)
 		}
 		kinds = append(kinds, k)
 	}
@@ -224,6 +228,7 @@ func (s *soak) repeat() (text string) {
 	add("masters", s.Masters, 3)
 	add("simulated", s.Config.Duration, 20*time.Minute)
 	add("faults", s.Faults, 0)
+	add("pauses", s.Pauses, 0)
 	add("work", s.Work, 0)
 	words := make([]string, len(s.Kinds))
 	for i, k := range s.Kinds {

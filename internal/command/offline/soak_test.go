@@ -107,7 +107,7 @@ func TestSoakRepeat(t *testing.T) {
 	var o soakOptions
 	f := &cli.Flags{FlagSet: flag.NewFlagSet("", flag.ContinueOnError)}
 	check, _ := o.flags(f)
-	require.NoError(t, f.Parse([]string{"--seed", "9", "--agents", "5", "--kinds", "cut,stall", "--jobs", "1", "--faults", "-1"}))
+	require.NoError(t, f.Parse([]string{"--seed", "9", "--agents", "5", "--kinds", "cut,stall", "--jobs", "1", "--faults", "-1", "--pauses", "4"}))
 	require.NoError(t, check(nil))
-	require.Equal(t, " --agents 5 --faults -1 --kinds cut,stall", (&soak{soakOptions: o}).repeat())
+	require.Equal(t, " --agents 5 --faults -1 --pauses 4 --kinds cut,stall", (&soak{soakOptions: o}).repeat())
 }

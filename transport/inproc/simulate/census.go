@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/proffer-go/proffer/offer/replay"
 )
 
 // census counts the elements of all maps, slices and channels that can be reached from some values. It finds them by reflection, so
@@ -23,6 +25,9 @@ type visit struct {
 
 // own is the path of this package.
 var own = reflect.TypeFor[census]().PkgPath()
+
+// recorder is the path of the package that writes tapes. Its memory depends on the types of the messages, not on the run.
+var recorder = reflect.TypeFor[replay.Header]().PkgPath()
 
 // countAll counts everything that can be reached from roots, which are pointers.
 func countAll(roots ...any) census {
@@ -83,7 +88,7 @@ func (c *census) list(v reflect.Value, name string) {
 
 func (c *census) fields(v reflect.Value, name string) {
 	t := v.Type()
-	if t.PkgPath() == own && !c.all {
+	if t.PkgPath() == own && !c.all || t.PkgPath() == recorder {
 		return
 	}
 	if t.Name() == "" {

@@ -6,6 +6,7 @@ import (
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/host"
+	"github.com/proffer-go/proffer/transport/inproc"
 )
 
 // An invariant is a rule that holds at every moment of every run. It is told of changes, and returns an error when the rule is
@@ -18,6 +19,8 @@ type invariant interface {
 	ended(*player, msg.TaskInfo)
 	// died is called when the process of a node has ended.
 	died(msg.Node)
+	// fault is called when a fault begins, and when a lasting one ends.
+	fault(f inproc.Fault, begins bool)
 	// wiped is called when an agent starts on an empty disk.
 	wiped(msg.Node)
 	// asked is called before an operator's call, answered with its answer. Calls are numbered.
@@ -60,6 +63,7 @@ type nothing struct{}
 func (nothing) began(*player, msg.TaskInfo) error           { return nil }
 func (nothing) ended(*player, msg.TaskInfo)                 {}
 func (nothing) died(msg.Node)                               {}
+func (nothing) fault(inproc.Fault, bool)                    {}
 func (nothing) wiped(msg.Node)                              {}
 func (nothing) asked(int, msg.OperatorCall)                 {}
 func (nothing) answered(int, msg.OperatorCall, error) error { return nil }
@@ -71,7 +75,7 @@ func (nothing) over() error                                 { return nil }
 func invariants(w *world) []invariant {
 	return []invariant{
 		&books{w: w, check: func() error { return w.c.CheckStepped() }}, newOnce(w), newSpace(w), newUpdates(w), &durable{w: w}, newLimits(w), &reserved{w: w}, newBounded(w), &agreement{w: w},
-		&hungry{w: w}, newOrders(w), newIdle(w), newFeedback(w), newHoldings(w),
+		&hungry{w: w}, newOrders(w), newIdle(w), newFeedback(w), newHoldings(w), newPauses(w),
 	}
 }
 

@@ -27,8 +27,11 @@ type Config struct {
 	// means none. A fifth of the faults come in bunches: a change of leader, a failing registry, a failing disk and a leaping clock
 	// at the same time.
 	Work, Faults int
-	// Kinds limits the kinds of faults. Empty means all kinds.
+	// Kinds limits the kinds of faults. Empty means inproc.Kinds.
 	Kinds []inproc.Kind
+	// Pauses is the number of pauses of masters, agents and schedulers (inproc.Pause). They are added to the seed's other faults.
+	// The default is none.
+	Pauses int
 }
 
 func (c Config) withDefaults() Config {
@@ -147,7 +150,22 @@ func (d drawer) faults(p *Plan, cfg Config) inproc.Schedule {
 			}
 		}
 	}
+	s = append(s, d.pauses(t, cfg.Pauses)...)
 	slices.SortStableFunc(s, func(a, b inproc.Fault) int { return cmp.Compare(a.At, b.At) })
+	return s
+}
+
+// pauses draws n pauses. During half of the masters' pauses a scheduler does not hear of the next leader, like a client of the HTTP
+// API. So it still listens to the old leader when that wakes.
+func (d drawer) pauses(t inproc.Targets, n int) (s inproc.Schedule) {
+	t.Kinds = []inproc.Kind{inproc.Pause}
+	for _, f := range inproc.RandomSchedule(d.Uint64(), n, t) {
+		if slices.Contains(t.Masters, f.A) && len(t.Schedulers) > 0 && d.IntN(2) == 0 {
+			f.For = 10*time.Second + d.within(20*time.Second) // its lease ends, but not its links
+			s = append(s, inproc.Fault{At: f.At, Kind: inproc.Blind, A: t.Schedulers[d.IntN(len(t.Schedulers))], For: f.For + 2*time.Second})
+		}
+		s = append(s, f)
+	}
 	return s
 }
 

@@ -3,12 +3,16 @@ package simulate_test
 import (
 	"context"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/offer/replay"
+	"github.com/proffer-go/proffer/transport/inproc"
 	"github.com/proffer-go/proffer/transport/inproc/simulate"
 )
 
@@ -29,6 +33,38 @@ func TestSeeds(t *testing.T) {
 		})
 	}
 }
+
+// Pauses cost no task, alone and among other faults. They leave the rest of a seed's plan as it is.
+//
+// docs/failures.md §7
+func TestPauses(t *testing.T) {
+	for seed := range uint64(long.Or(t, 30, 3)) {
+		cfg := simulate.Config{Seed: seed, Duration: 6 * time.Minute, Masters: 1 + int(seed%3), Faults: -int(seed % 2)}
+		without := simulate.NewPlan(cfg)
+		cfg.Pauses = 6
+		p := simulate.NewPlan(cfg)
+		require.Equal(t, without.Work, p.Work)
+		require.Subset(t, p.Faults, without.Faults)
+		r := p.Run(context.Background(), simulate.Options{CheckEvery: 100})
+		require.Nil(t, r.Violation, "seed %d", seed)
+		require.NotZero(t, r.Faults[inproc.Pause])
+	}
+}
+
+// A run can be recorded.
+//
+// docs/design.md §7
+func TestRunIsRecorded(t *testing.T) {
+	tapes := 0
+	r := simulate.NewPlan(simulate.Config{Seed: 1, Duration: time.Minute, Faults: -1}).Run(context.Background(), simulate.Options{CheckEvery: 100,
+		Record: func(*replay.Header) (io.WriteCloser, error) { tapes++; return nowhere{io.Discard}, nil }})
+	require.Nil(t, r.Violation)
+	require.GreaterOrEqual(t, tapes, 9)
+}
+
+type nowhere struct{ io.Writer }
+
+func (nowhere) Close() error { return nil }
 
 // Plans have work of every kind, standbys, frameworks with all reactions, and bunches of faults: a change of leader while disks and
 // registries fail.

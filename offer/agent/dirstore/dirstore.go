@@ -6,6 +6,8 @@
 // the last one, it is cut off on opening. All other damage is agent.ErrStoreCorrupt, which names the file and the byte, and
 // nothing is changed. Then restore a copy of the directory, or call Salvage: it copies the undamaged data to a new directory.
 //
+// Tasks share the disk and may fill it. So the store claims room for its records in advance (filestore.Reserve).
+//
 // A Store is for one caller at a time, but Close may be called at any time.
 package dirstore
 
@@ -13,6 +15,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/registry"
@@ -42,10 +45,15 @@ var _ agent.Store = (*Store)(nil)
 // kind marks the files as checkpoint files.
 var kind = filestore.Kind("checkpoint")
 
+const (
+	reserve    = 1 << 20                // bytes: the records of about a hundred tasks
+	retryAfter = 100 * time.Millisecond // while the disk is full
+)
+
 // Open opens the checkpoint in dir, and makes both if they are not there. The error wraps ErrLocked, agent.ErrStoreCorrupt, or
 // comes from the system.
 func Open(dir string, opts ...Option) (*Store, error) {
-	s := &Store{opts: []filestore.Option{kind}}
+	s := &Store{opts: []filestore.Option{kind, filestore.Reserve(reserve)}}
 	for _, o := range opts {
 		o(s)
 	}
@@ -94,7 +102,8 @@ func (s *Store) Load(ctx context.Context, each func(key string, value []byte) er
 }
 
 // Save appends records to the log and waits for the disk. If ctx ends before that, it returns the context's error; the store
-// then accepts no more records, and the directory must be opened again.
+// then accepts no more records, and the directory must be opened again. If the disk is full and the reserve is used up, Save waits for
+// room until ctx ends.
 func (s *Store) Save(ctx context.Context, records []agent.Record) error {
 	if err := agent.CheckRecords(records); err != nil {
 		return err
@@ -102,6 +111,13 @@ func (s *Store) Save(ctx context.Context, records []agent.Record) error {
 	for len(records) > 0 {
 		n, ops := commit(records)
 		at, err := s.files.Commit(ctx, s.at, ops)
+		if errors.Is(err, filestore.ErrFull) {
+			select {
+			case <-time.After(retryAfter):
+				continue
+			case <-ctx.Done():
+			}
+		}
 		if err != nil {
 			return wrap(err)
 		}

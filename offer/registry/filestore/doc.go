@@ -9,6 +9,8 @@
 //   - lock is locked while the store is open, so that only one process can open it. The system unlocks it when the process ends,
 //     so never remove this file. If an open store finds that a file was removed, it accepts no more commits.
 //
+// Only their owner can read them. Open also closes files of older releases to other users.
+//
 // Checksums cover all data. A crash can leave an incomplete record at the end of the log. Its commit never returned, so
 // the store removes the record when it opens. All other damage gives registry.ErrCorrupt with the file and the byte,
 // and changes nothing. Then restore a backup of the directory, or call Salvage, which copies all undamaged data to a

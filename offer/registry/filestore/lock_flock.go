@@ -11,7 +11,7 @@ import (
 // lockFile locks path until the returned file is closed or the process ends.
 func lockFile(path string) (lock, error) {
 	for {
-		f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
+		f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 		if err != nil {
 			return nil, err
 		}

@@ -16,7 +16,7 @@ type made struct{ *os.File }
 func (m made) Close() error { return errors.Join(m.File.Close(), os.Remove(m.Name())) }
 
 func lockFile(path string) (lock, error) {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
 	}

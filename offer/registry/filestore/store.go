@@ -29,6 +29,7 @@ const (
 	logName      = "log"
 	snapshotName = "snapshot"
 	lockName     = "lock"
+	reserveName  = "reserve"
 	partSuffix   = ".part" // an unfinished file; Open removes it
 )
 
@@ -66,11 +67,13 @@ type Store struct {
 	dir       string
 	kind      string
 	compactAt int64
+	reserve   int64 // see Reserve
 
 	mu       sync.Mutex // locked while the disk is written, also by a commit whose caller did not wait
 	lock     lock
 	log      file
 	logSize  int64
+	claimed  int64 // size up to which the log has room on the disk
 	snapSize int64
 	at       registry.Revision
 	data     map[string][]byte
@@ -97,9 +100,11 @@ func Open(dir string, opts ...Option) (*Store, error) {
 	if s.lock, err = lockFile(s.path(lockName)); err != nil {
 		return nil, explain(s.dir, err)
 	}
+	s.makePrivate()
 	if err := s.recover(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
+	s.claimRoom(0)
 	return s, nil
 }
 
@@ -191,7 +196,7 @@ func (s *Store) recover() error {
 	if missing {
 		return s.newLog()
 	}
-	if err := s.makeDurable(b[:good], last); err != nil {
+	if err := s.makeDurable(b[:good], last, good < len(b)); err != nil {
 		return explain(s.dir, err)
 	}
 	return s.openLog(int64(good))
@@ -201,13 +206,13 @@ func (s *Store) recover() error {
 // wrote this record may have been killed before the sync, or its sync may have failed. Then the system may believe that
 // the data are on the disk although they are not, and another sync alone would do nothing. All earlier records were
 // synced before this one was written.
-func (s *Store) makeDurable(good []byte, last int) error {
+func (s *Store) makeDurable(good []byte, last int, torn bool) error {
 	f, err := os.OpenFile(s.path(logName), os.O_WRONLY, 0)
 	if err != nil {
 		return err
 	}
 	_, err = f.WriteAt(good[last:], int64(last))
-	if err == nil {
+	if err == nil && torn { // Truncate also frees the room that the log has claimed
 		err = f.Truncate(int64(len(good)))
 	}
 	if err == nil {
@@ -274,7 +279,7 @@ func (s *Store) openLog(size int64) error {
 	if _, err := f.Seek(size, io.SeekStart); err != nil {
 		return fmt.Errorf("filestore: %w", errors.Join(err, f.Close()))
 	}
-	s.log, s.logSize = f, size
+	s.log, s.logSize, s.claimed = f, size, 0
 	return nil
 }
 
@@ -297,16 +302,16 @@ func (s *Store) newLog() error {
 // durable.
 func (s *Store) replace(name string, content []byte) error {
 	part := s.path(name + partSuffix)
-	f, err := os.OpenFile(part, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+	f, err := os.OpenFile(part, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
-		return fmt.Errorf("filestore: %w", err)
+		return s.notWritten(err)
 	}
 	_, err = f.Write(content)
 	if err == nil {
 		err = f.Sync()
 	}
 	if err = errors.Join(err, f.Close()); err != nil { // free the space, because the disk may be full
-		return fmt.Errorf("filestore: %w", errors.Join(err, os.Remove(part)))
+		return s.notWritten(errors.Join(err, os.Remove(part)))
 	}
 	if err := os.Rename(part, s.path(name)); err != nil {
 		return fmt.Errorf("filestore: %w", err)
@@ -398,7 +403,13 @@ func (s *Store) commit(at registry.Revision, ops []registry.Op) (registry.Revisi
 		return 0, s.breakDown(err)
 	}
 	record := appendCommit(nil, commit{to: s.at + 1, ops: ops})
+	if err := s.makeRoom(int64(len(record))); err != nil {
+		return 0, s.breakDown(err)
+	}
 	_, err := s.log.Write(record)
+	if s.survives(err) && s.cutLog() == nil {
+		return 0, s.notWritten(err)
+	}
 	if err == nil {
 		err = s.log.Sync()
 	}
@@ -412,7 +423,7 @@ func (s *Store) commit(at registry.Revision, ops []registry.Op) (registry.Revisi
 	s.logSize += int64(len(record))
 	registry.Apply(s.data, ops)
 	if s.logSize > max(s.compactAt, s.snapSize) {
-		if err := s.compact(); err != nil {
+		if err := s.compactIfRoom(); err != nil {
 			_ = s.breakDown(err) // this commit is durable, but the store accepts no more
 		}
 	}

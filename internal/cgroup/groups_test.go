@@ -41,22 +41,39 @@ func read(t *testing.T, dir, file string) string {
 	return string(text)
 }
 
-// The groups of containers are below the highest group that the agent may use: the top one for root, else one that it was given.
-func TestHighestGroupIsUsed(t *testing.T) {
+// The groups of containers are below the agent's own group, even if it may change all others. It is the same after the agent has moved.
+func TestOwnGroupIsUsed(t *testing.T) {
+	for _, member := range []string{"/work.slice/agent.service", "/work.slice/agent.service/agent"} {
+		host, top := newHost(t)
+		require.NoError(t, os.WriteFile(host+"/proc/self/cgroup", []byte("0::"+member+"\n"), 0o644))
+		g, err := Open(host, "a")
+		require.NoError(t, err)
+		own := top + "/work.slice/agent.service"
+		require.Equal(t, own+"/proffer-a/c", g.Dir("c"))
+		for _, dir := range []string{own, own + "/proffer-a"} {
+			require.Equal(t, "+cpu +memory", read(t, dir, "cgroup.subtree_control"))
+		}
+		for _, dir := range []string{top, top + "/work.slice"} {
+			require.NoFileExists(t, dir+"/cgroup.subtree_control")
+			require.NoDirExists(t, dir+"/proffer-a")
+		}
+	}
+}
+
+// An older release made its groups at the top. Their containers keep their limits until they end.
+func TestGroupsOfOlderRelease(t *testing.T) {
 	host, top := newHost(t)
+	require.NoError(t, os.MkdirAll(top+"/proffer-a/old", 0o755))
 	g, err := Open(host, "a")
 	require.NoError(t, err)
-	require.Equal(t, top+"/proffer-a/c", g.Dir("c"))
-	for _, dir := range []string{top, top + "/proffer-a"} {
-		require.Equal(t, "+cpu +memory", read(t, dir, "cgroup.subtree_control"))
-	}
-
-	host, top = newHost(t)
-	isClosed(t, top)
-	isClosed(t, top+"/work.slice")
-	g, err = Open(host, "a")
-	require.NoError(t, err)
-	require.Equal(t, top+"/work.slice/agent.service/proffer-a/c", g.Dir("c"))
+	require.NoError(t, g.Add("new", Limits{}))
+	require.Equal(t, []string{"new", "old"}, g.Containers())
+	require.NoDirExists(t, top+"/proffer-a/new")
+	require.NoError(t, g.Set("old", Limits{Mem: resource.Whole(64)}))
+	require.Equal(t, "67108864", read(t, top+"/proffer-a/old", "memory.max"))
+	require.NoError(t, g.Remove("old"))
+	require.NoError(t, g.Close())
+	require.NoDirExists(t, top+"/proffer-a")
 }
 
 // Who cannot limit containers is told why.
@@ -83,14 +100,18 @@ func TestUnavailable(t *testing.T) {
 
 // An agent that is alone in its group makes room for others' limits; one that is not leaves that group as it is.
 func TestLeave(t *testing.T) {
-	dir := t.TempDir()
+	host, dir := newHost(t)
+	for pid, name := range map[string]string{"1": "bash", "2": "proffer: parent of a task"} {
+		require.NoError(t, os.Mkdir(host+"/proc/"+pid, 0o755))
+		require.NoError(t, os.WriteFile(host+"/proc/"+pid+"/cmdline", []byte(name+"\x00"), 0o644))
+	}
 	self := strconv.Itoa(os.Getpid())
 	require.NoError(t, os.WriteFile(dir+"/cgroup.procs", []byte("1\n"+self+"\n"), 0o644))
-	require.ErrorContains(t, leave(dir), "contains other processes")
+	require.ErrorContains(t, leave(host, dir), "contains other processes")
 	require.NoDirExists(t, dir+"/agent")
 
-	require.NoError(t, os.WriteFile(dir+"/cgroup.procs", []byte(self+"\n"), 0o644))
-	require.NoError(t, leave(dir))
+	require.NoError(t, os.WriteFile(dir+"/cgroup.procs", []byte("2\n"+self+"\n"), 0o644))
+	require.NoError(t, leave(host, dir))
 	require.Equal(t, self, read(t, dir+"/agent", "cgroup.procs"))
 	require.Equal(t, "+cpu +memory", read(t, dir, "cgroup.subtree_control"))
 }
@@ -169,7 +190,7 @@ func TestGroupsStay(t *testing.T) {
 	require.NoError(t, g.Remove("known"))
 	require.NoError(t, g.Remove("known"), "it is gone already")
 	require.NoError(t, g.Close())
-	require.NoDirExists(t, top+"/proffer-a")
+	require.NoDirExists(t, top+"/work.slice/agent.service/proffer-a")
 	require.NoError(t, g.Set("known", Limits{}), "it is not limited")
 	require.Empty(t, g.Containers())
 }

@@ -123,16 +123,22 @@ func (g *guardian) obey(orders *os.File) {
 	}
 }
 
-// end asks the command to end.
+// end asks all processes of the command to end.
 func (g *guardian) end() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.asked = true
+	all := descendants() // before the first signal, so that processes which a handler starts do not get it
 	g.signal(syscall.SIGTERM)
+	for _, p := range all {
+		if p.group != g.pid && !p.nested {
+			_ = syscall.Kill(p.pid, syscall.SIGTERM)
+		}
+	}
 }
 
 // reap waits until all processes of the command have ended. If its first process ended by itself, it kills the others. If the command was
-// asked to end, the processes of its group keep the rest of their grace period.
+// asked to end, they keep the rest of their grace period.
 func (g *guardian) reap() {
 	for over := false; ; {
 		options := 0
@@ -155,7 +161,7 @@ func (g *guardian) reap() {
 		if pid == g.pid {
 			g.ended, g.exit = true, exitOf(ws)
 		}
-		over = g.ended && !(g.asked && g.lingers())
+		over = g.ended && !(g.asked && (len(descendants()) > 0 || g.lingers()))
 		g.mu.Unlock()
 	}
 }
@@ -198,7 +204,12 @@ func (g *guardian) kill() {
 }
 
 // relative is a process that descends from this one.
-type relative struct{ pid, group int }
+type relative struct {
+	pid, group int
+	// nested means that it is the parent of another command, or descends from one. The program that started that command passes SIGTERM on,
+	// with the right grace period. A parent that gets SIGTERM kills at once.
+	nested bool
+}
 
 // exitOf translates an exit status.
 func exitOf(ws syscall.WaitStatus) Exit {

@@ -66,15 +66,22 @@ func descendants() (found []relative) {
 			continue // it has just ended
 		}
 		dead[pid] = state == "Z" || state == "X"
-		children[parent] = append(children[parent], relative{pid, group})
+		children[parent] = append(children[parent], relative{pid: pid, group: group})
 	}
-	for next := []int{os.Getpid()}; len(next) > 0; next = next[1:] {
-		for _, r := range children[next[0]] {
-			next = append(next, r.pid)
+	for next := []relative{{pid: os.Getpid()}}; len(next) > 0; next = next[1:] {
+		for _, r := range children[next[0].pid] {
+			r.nested = next[0].nested || isParent(r.pid)
+			next = append(next, r)
 			if !dead[r.pid] {
 				found = append(found, r)
 			}
 		}
 	}
 	return found
+}
+
+// isParent reports whether a process is the parent of a command.
+func isParent(pid int) bool {
+	args, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
+	return bytes.HasPrefix(args, []byte(parentName+"\x00"))
 }

@@ -117,8 +117,7 @@ func Start(c Command, stdout, stderr *os.File) (*Process, error) {
 	return p, nil
 }
 
-// Signal sends SIGTERM to the command's process group, or with kill SIGKILL to all descendants of the command. It does nothing if the
-// command has ended.
+// Signal sends SIGTERM, or with kill SIGKILL, to all processes of the command. It does nothing if the command has ended.
 func (p *Process) Signal(kill bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -8,9 +8,12 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/proffer-go/proffer/internal/cgroup"
 )
 
 // start starts the command in the working directory.
@@ -28,14 +31,32 @@ func (c *Command) start(stdout, stderr *os.File) (pid int, err error) {
 	if u := c.User; u != nil {
 		attr.Sys.Credential = &syscall.Credential{Uid: u.UID, Gid: u.GID, Groups: u.Groups}
 	}
-	if c.Group != "" {
-		group, err := os.Open(c.Group)
-		if err != nil {
-			return 0, fmt.Errorf("its control group: %w", err)
-		}
-		defer group.Close()
-		join(attr.Sys, group)
+	if c.Group == "" {
+		return c.fork(path, attr)
 	}
+	group, err := os.Open(c.Group)
+	if err != nil {
+		return 0, fmt.Errorf("its control group: %w", err)
+	}
+	defer group.Close()
+	plain := *attr.Sys
+	join(attr.Sys, group)
+	if pid, err = c.fork(path, attr); !slices.ContainsFunc(cannotJoin, func(e error) bool { return errors.Is(err, e) }) {
+		return pid, err
+	}
+	attr.Sys = &plain
+	if e := cgroup.Within(c.Group, func() { pid, err = c.fork(path, attr) }); e != nil {
+		return 0, fmt.Errorf("its control group: %w", e)
+	}
+	return pid, err
+}
+
+// cannotJoin has the errors of a kernel that cannot start a process in another control group: it is older than 5.7, or a container forbids
+// the call.
+var cannotJoin = []error{syscall.ENOSYS, syscall.EINVAL, syscall.E2BIG, syscall.EPERM}
+
+// fork starts the program at path.
+func (c *Command) fork(path string, attr *syscall.ProcAttr) (pid int, err error) {
 	for wait := time.Millisecond; ; wait *= 2 {
 		pid, err = syscall.ForkExec(path, c.Args, attr)
 		if !errors.Is(err, syscall.ETXTBSY) || wait > time.Second { // a process that was just forked may still have the program file open for writing

@@ -25,6 +25,8 @@ type Options struct {
 	// StatedAttributesOnly switches off the detection of attributes. Some of them change, such as the kernel's release
 	// after an update.
 	StatedAttributesOnly bool
+	// VisibleGPUs is the value of CUDA_VISIBLE_DEVICES for this program. If it is not "", at most that many gpus are detected.
+	VisibleGPUs string
 }
 
 // Result has the resources and attributes of an agent on this host.
@@ -205,6 +207,9 @@ func (d *detection) gpus(ctx context.Context) error {
 	})
 	if err != nil {
 		return err
+	}
+	if d.opts.VisibleGPUs != "" {
+		found = min(found, resource.Whole(int64(len(visibleDevices(d.opts.VisibleGPUs)))))
 	}
 	return d.add(scalar("gpus", found))
 }

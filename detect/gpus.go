@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/proffer-go/proffer/resource"
 )
@@ -75,4 +77,39 @@ func checkDevices(devices []uint, stated resource.Scalar, count func() (int, err
 		return fmt.Errorf("%w: device %d is listed, but the host has devices 0 to %d", ErrDevices, last, n-1)
 	}
 	return nil
+}
+
+// maxDevices is more GPUs than a machine has.
+const maxDevices = 4096
+
+// Devices returns the names of n devices, for agent.Config.GPUs. visible is the value of CUDA_VISIBLE_DEVICES for this program. If it is
+// not "", the result has its first n devices, so that several agents can share a machine. Otherwise it has the indices from 0 on.
+func Devices(n int, visible string) ([]string, error) {
+	names := visibleDevices(visible)
+	switch {
+	case n <= 0:
+		return nil, nil
+	case n > maxDevices:
+		return nil, fmt.Errorf("%w: gpus:%d; at most %d are allowed", ErrTooManyGPUs, n, maxDevices)
+	case visible == "":
+		for i := range n {
+			names = append(names, strconv.Itoa(i))
+		}
+	case len(names) < n:
+		return nil, fmt.Errorf("%w: gpus:%d, but CUDA_VISIBLE_DEVICES=%q names %d devices: state fewer gpus, or change the variable", ErrDevices, n, visible, len(names))
+	}
+	return names[:n], nil
+}
+
+// visibleDevices reads CUDA_VISIBLE_DEVICES. As in CUDA, the list ends at an invalid name, such as -1.
+func visibleDevices(text string) (names []string) {
+	for name := range strings.SplitSeq(text, ",") {
+		name = strings.TrimSpace(name)
+		_, err := strconv.ParseUint(name, 10, 32)
+		if err != nil && !strings.HasPrefix(name, "GPU-") && !strings.HasPrefix(name, "MIG-") || slices.Contains(names, name) {
+			break
+		}
+		names = append(names, name)
+	}
+	return names
 }

@@ -86,6 +86,7 @@ func (m *Machine) part(e *executor, t *task) {
 	if e.live[t.info.ID] == t {
 		delete(e.live, t.info.ID)
 		e.usage.remove(&t.info)
+		m.freeGPUs(&t.devices)
 		m.resize(e)
 	}
 }

@@ -27,6 +27,10 @@ type Config struct {
 	// BootID identifies the boot of the machine, "" if unknown. If it differs from the one in the checkpoint, the agent knows that
 	// all its executors have ended.
 	BootID string
+	// GPUs names the devices behind the resource gpus, such as "0" and "1". Each task and each executor gets devices of its own, and
+	// keeps them over a restart. Commands find them in CUDA_VISIBLE_DEVICES; a task without a command has a label of that name. If GPUs
+	// is empty, the agent only counts gpus.
+	GPUs []string `json:",omitempty"`
 	// Timeouts and Bounds: every zero field means its default.
 	Timeouts Timeouts
 	Bounds   Bounds
@@ -140,6 +144,9 @@ func (c Config) check() error {
 		return fmt.Errorf("%w: the timeout for executors to reconnect after a restart is %v; the maximum is %v", ErrConfig, c.Timeouts.ExecutorReregistration, maxReregistration)
 	case c.Info.ID != "":
 		return fmt.Errorf("%w: Info.ID is %q; leave it empty, because the master assigns the id", ErrConfig, c.Info.ID)
+	}
+	if err := c.checkGPUs(); err != nil {
+		return err
 	}
 	if c.Checkpoint {
 		if _, err := written(msg.KeptAgent{Info: c.Info, Node: c.Node, Boot: c.BootID}); err != nil {

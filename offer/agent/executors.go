@@ -55,6 +55,9 @@ type executor struct {
 	restored  bool // was started by a former run of the agent
 	awaited   bool // restored, and may still return
 
+	devices []string // GPUs of the executor itself
+	visible []string // GPUs in its environment: its own, and those of its first tasks
+
 	usage   usage // of the live tasks
 	started bool  // the host reported its start
 	resized bool  // usage has changed since the last report to the host
@@ -107,21 +110,8 @@ func (m *Machine) bookExecutor(f *framework, r role.Name, i msg.ExecutorInfo, co
 func (m *Machine) start(e *executor) {
 	e.asked = true
 	m.keepExecutor(e)
-	s := Start{
-		Container:     e.container,
-		Framework:     e.framework.info,
-		Executor:      e.allowed(),
-		Command:       e.command,
-		Agent:         m.cfg.Node,
-		Directory:     e.directory,
-		AgentID:       m.id,
-		Allowance:     e.allowance(),
-		ShutdownGrace: m.grace(e),
-	}
-	if e.framework.info.Checkpoint {
-		s.RecoveryTimeout = m.cfg.Timeouts.ExecutorRecovery
-	}
-	m.out.Starts = append(m.out.Starts, s)
+	e.visible = e.allGPUs()
+	m.out.Starts = append(m.out.Starts, m.startOf(e))
 	e.resized = false
 	if !e.fetching() {
 		m.expect(e)
@@ -246,6 +236,7 @@ func (m *Machine) terminated(e *executor, status int) {
 	m.closeLink(e.link)
 	e.link = 0
 	f := e.framework
+	m.freeGPUs(&e.devices)
 	delete(m.containers, e.container)
 	delete(f.executors, e.id)
 	exited := e.event(EventExecutorExited, fmt.Sprintf("status %d", status))

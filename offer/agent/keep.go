@@ -125,7 +125,7 @@ func (m *Machine) keepExecutor(e *executor) {
 	}
 	e.recorded = true
 	m.must(executorKey(e.framework.info.ID, e.id), msg.KeptExecutor{
-		Info: e.info, Role: e.role, Container: e.container, Command: e.command, Used: e.ever,
+		Info: e.info, Role: e.role, Container: e.container, Command: e.command, Used: e.ever, Devices: e.devices,
 	})
 }
 
@@ -135,7 +135,7 @@ func (m *Machine) keepTask(t *task) {
 		return
 	}
 	f := t.framework.info.ID
-	k := msg.KeptTask{Framework: f, Role: t.role, Executor: t.executor, Info: t.info}
+	k := msg.KeptTask{Framework: f, Role: t.role, Executor: t.executor, Info: t.info, Devices: t.devices}
 	if t.exec != nil {
 		k.Container = t.exec.container
 	}

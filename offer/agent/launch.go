@@ -208,7 +208,7 @@ func (m *Machine) advance(e *executor) {
 		if e.state == execTerminating {
 			return
 		}
-		if e.setup.ready() {
+		if e.setup.ready() && m.firstHasGPUs(e) {
 			m.start(e)
 		}
 	}
@@ -226,17 +226,21 @@ func (m *Machine) advance(e *executor) {
 	}
 }
 
-// begin starts a launch when the operations before it are finished: it checks that its resources are present, and requests its
-// volumes.
+// begin starts a launch when the operations before it are finished: it checks that its resources are present, takes its GPUs,
+// and requests its volumes.
 func (m *Machine) begin(l *launch) {
 	if l.begun || m.opsDone < l.after {
 		return
 	}
-	l.begun = true
 	if missing, ok := m.missing(l); ok {
+		l.begun = true
 		m.fail(l, msg.TaskDropped, msg.ReasonResourcesUnknown, "this agent does not have "+missing.String())
 		return
 	}
+	if !m.takeGPUs(l) {
+		return
+	}
+	l.begun = true
 	if err := m.linkVolumes(l); err != nil {
 		m.fail(l, msg.TaskFailed, msg.ReasonContainerLaunchFailed, err.Error())
 	}
@@ -294,7 +298,7 @@ func (m *Machine) deliver(e *executor) {
 	out := msg.LaunchOnExecutor{Group: l.group}
 	for _, t := range l.tasks {
 		t.launch = nil
-		out.Tasks = append(out.Tasks, t.info)
+		out.Tasks = append(out.Tasks, m.withGPUs(t))
 		m.event(Event{Kind: EventTaskDelivered, Framework: e.framework.info.ID, Executor: e.id, Task: t.info.ID})
 	}
 	m.send(e.link, out)

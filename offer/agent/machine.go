@@ -52,6 +52,8 @@ type Machine struct {
 	tasks      int // of all frameworks
 	updates    int // unacknowledged updates of all tasks
 	rate       updateRate
+	ends       map[msg.TaskState]int // number of tasks that ended in each state
+	gpus       gpus
 
 	work    map[uint64]*work // volume effects without an answer
 	ops     []*operation     // pending ones, in order of arrival
@@ -99,6 +101,8 @@ func New(cfg Config) (*Machine, error) {
 		containers: map[msg.ContainerID]*executor{},
 		work:       map[uint64]*work{},
 		outcomes:   map[msg.UUID]*outcome{},
+		ends:       map[msg.TaskState]int{},
+		gpus:       gpus{busy: map[string]bool{}},
 	}
 	m.recovering = cfg.Checkpoint
 	m.journal.late = m.timers.timer(func() { m.unanswered() })
@@ -143,6 +147,7 @@ func (m *Machine) Step(now offer.Time, in msg.Input) error {
 		return err
 	}
 	m.timers.fire(m.now)
+	m.passOnGPUs()
 	m.recoverIfBack()
 	m.endIfEmpty()
 	m.seal()

@@ -76,7 +76,7 @@ func (r *Ready) add(s *Ready) {
 type VolumeKind uint8
 
 const (
-	// VolumeCreate makes the directory Path with its parents. An existing directory stays as it is.
+	// VolumeCreate makes the directory Path with its parents. An existing directory keeps its contents.
 	VolumeCreate VolumeKind = iota + 1
 	// VolumeRemove removes Path with its contents; with Mount only the contents. A missing Path is no error.
 	VolumeRemove
@@ -105,6 +105,7 @@ type Volume struct {
 	Path     string
 	Target   string // VolumeLink: the directory that Path links to
 	ReadOnly bool   // VolumeLink: the task needs read access only
+	Shared   bool   `digest:"-"` // VolumeLink: other tasks may use the volume at the same time
 	Mount    bool   // VolumeCreate, VolumeRemove: Path is a mount point, which stays
 }
 

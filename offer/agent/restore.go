@@ -85,6 +85,7 @@ func (m *Machine) rebuild(c checkpoint) {
 			m.unrecord(updateKey(u.Framework, u.Status.Task, u.N))
 		}
 	}
+	m.restoreGPUs()
 	m.restoreOutcomes(c)
 	m.remount()
 	m.settleTasks()
@@ -108,6 +109,7 @@ func (m *Machine) restoreExecutor(f *framework, k msg.KeptExecutor) *executor {
 	e := m.bookExecutor(f, k.Role, k.Info, k.Command, k.Container)
 	e.asked, e.setup.begun = true, true
 	e.ever, e.recorded, e.restored, e.awaited = k.Used, true, true, true
+	e.devices = k.Devices
 	e.resized = true // the former run may have ended before it reported it
 	m.awaited++
 	m.timers.set(e.patience, m.now.Add(m.cfg.Timeouts.ExecutorReregistration))
@@ -140,6 +142,7 @@ func (m *Machine) restoreTask(k msg.KeptTask, updates []msg.KeptUpdate) {
 		m.updates++
 	}
 	if t.exec != nil && !t.state.Terminal() {
+		t.devices = k.Devices
 		m.join(t.exec, t)
 	}
 	if t.exec != nil && s.count > 0 {

@@ -19,6 +19,7 @@ type task struct {
 	launch    *launch         // nil: the task was delivered, or never will be
 	kill      *msg.KillPolicy // the latest kill of a delivered task
 	mounts    []string        // mounts of exec that this task uses
+	devices   []string        // its GPUs, until it ends
 	stream    stream
 	recorded  bool // is in the checkpoint
 	drained   bool // told to end by a drain

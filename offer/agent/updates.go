@@ -40,6 +40,7 @@ func (m *Machine) keep(t *task, st msg.TaskStatus, value []byte) {
 		State: st.State, Reason: st.Reason, Text: st.Message,
 	})
 	if st.State.Terminal() {
+		m.ends[st.State]++
 		m.ended(t)
 	}
 	if len(t.stream.pending) == 1 {

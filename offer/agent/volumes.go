@@ -120,7 +120,7 @@ func (m *Machine) linkVolume(l *launch, r resource.Resource) (string, error) {
 	e.mounts[at] = mt
 	l.links++
 	w := &work{exec: e, mount: mt, waiters: []*launch{l}}
-	w.volume = Volume{Kind: VolumeLink, Path: at, Target: target, ReadOnly: readOnly}
+	w.volume = Volume{Kind: VolumeLink, Path: at, Target: target, ReadOnly: readOnly, Shared: r.Shared}
 	m.ask(w)
 	mt.seq = w.volume.Seq
 	return at, nil

@@ -34,8 +34,9 @@ type (
 		Info      ExecutorInfo // Framework is set
 		Role      role.Name    // role that its resources are allocated to
 		Container ContainerID
-		Command   bool // was made for a single command task
-		Used      bool // has received a task
+		Command   bool     // was made for a single command task
+		Used      bool     // has received a task
+		Devices   []string // the GPUs of the executor itself
 	}
 	// KeptTask is a task. It is kept until its last update is acknowledged. Container is the executor's run, "" for none. The
 	// task's state is in its newest KeptUpdate; without one it is TASK_STAGING.
@@ -45,6 +46,7 @@ type (
 		Executor  ExecutorID
 		Container ContainerID
 		Info      TaskInfo
+		Devices   []string // its GPUs
 	}
 	// KeptUpdate is the N-th status of a task, counted from 1. Acked means acknowledged by the scheduler; then its Data is removed.
 	KeptUpdate struct {

@@ -1,0 +1,178 @@
+package agent
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
+)
+
+// visibleDevices is the variable, or the label, that names the GPUs of a task.
+const visibleDevices = "CUDA_VISIBLE_DEVICES"
+
+// gpus tracks the devices of Config.GPUs. A master may give gpus away while their last task is still ending, for example after a teardown.
+// The next launch then waits for its devices.
+type gpus struct {
+	busy    map[string]bool
+	waiting bool // a launch has found too few free devices
+	freed   bool // devices were freed since then
+}
+
+func (c Config) checkGPUs() error {
+	for i, name := range c.GPUs {
+		if name == "" || strings.ContainsAny(name, ",\x00") || !utf8.ValidString(name) || slices.Contains(c.GPUs[:i], name) {
+			return fmt.Errorf("%w: GPUs has the device %q; name each device once, by its index or UUID", ErrConfig, name)
+		}
+	}
+	if n := countGPUs(c.Info.Resources.NonRevocable()); len(c.GPUs) > 0 && len(c.GPUs) < n {
+		return fmt.Errorf("%w: the agent has gpus:%d, but GPUs names %d devices; name one for each", ErrConfig, n, len(c.GPUs))
+	}
+	return nil
+}
+
+// countGPUs returns the number of devices for r.
+func countGPUs(r resource.Resources) int {
+	one := resource.Whole(1)
+	return int((r.Quantity("gpus") + one - 1) / one)
+}
+
+// takeGPUs gives devices to the executor or the tasks of a launch. If too few are free, it takes none and returns false.
+func (m *Machine) takeGPUs(l *launch) bool {
+	if len(m.cfg.GPUs) == 0 {
+		return true
+	}
+	need := countGPUs(l.resources)
+	for _, t := range l.tasks {
+		need += countGPUs(t.info.Resources)
+	}
+	if need == 0 {
+		return true
+	}
+	free := m.freeFor(l.exec)
+	if len(free) < need {
+		m.gpus.waiting = true
+		return false
+	}
+	if l == l.exec.setup {
+		l.exec.devices = m.take(&free, l.resources) // recorded with its start
+	}
+	for _, t := range l.tasks {
+		if t.devices = m.take(&free, t.info.Resources); len(t.devices) > 0 {
+			m.keepTask(t)
+		}
+	}
+	return true
+}
+
+// freeFor returns the free devices. An executor's environment cannot change, so e gets first those that it sees, and last those that other
+// executors see.
+func (m *Machine) freeFor(e *executor) []string {
+	rank := map[string]int{}
+	for _, other := range m.containers {
+		for _, name := range other.visible {
+			rank[name] = 1
+		}
+	}
+	for _, name := range e.visible {
+		rank[name] = -1
+	}
+	free := slices.DeleteFunc(slices.Clone(m.cfg.GPUs), func(name string) bool { return m.gpus.busy[name] })
+	slices.SortStableFunc(free, func(a, b string) int { return cmp.Compare(rank[a], rank[b]) })
+	return free
+}
+
+// take removes the devices for r from the beginning of free, and marks them as busy.
+func (m *Machine) take(free *[]string, r resource.Resources) (taken []string) {
+	for _, name := range (*free)[:min(countGPUs(r), len(*free))] {
+		taken, m.gpus.busy[name] = append(taken, name), true
+	}
+	*free = (*free)[len(taken):]
+	return taken
+}
+
+func (m *Machine) freeGPUs(devices *[]string) {
+	for _, name := range *devices {
+		delete(m.gpus.busy, name)
+		m.gpus.freed = true
+	}
+	*devices = nil
+}
+
+// passOnGPUs continues the launches that wait for devices.
+func (m *Machine) passOnGPUs() {
+	for m.gpus.waiting && m.gpus.freed && !m.gone {
+		m.gpus.waiting, m.gpus.freed = false, false
+		for _, e := range m.allExecutors() {
+			m.advance(e)
+		}
+	}
+}
+
+// firstHasGPUs reports whether e's first tasks have their devices. e must not start earlier, because they belong in its environment.
+func (m *Machine) firstHasGPUs(e *executor) bool {
+	for len(m.cfg.GPUs) > 0 && len(e.queue) > 0 && e.state != execTerminating {
+		first := e.queue[0]
+		if m.begin(first); !first.over {
+			return first.begun
+		}
+	}
+	return e.state != execTerminating
+}
+
+// allGPUs returns the devices of e and its tasks.
+func (e *executor) allGPUs() []string {
+	all := slices.Clone(e.devices)
+	for _, t := range e.live {
+		all = append(all, t.devices...)
+	}
+	slices.Sort(all)
+	return all
+}
+
+// restoreGPUs marks the recorded devices as busy. Tasks that began without a list of devices have none recorded; they get free ones, so that
+// the number of free devices is right.
+func (m *Machine) restoreGPUs() {
+	all := m.allExecutors()
+	for _, e := range all {
+		e.visible = e.allGPUs()
+		for _, name := range e.visible {
+			m.gpus.busy[name] = true
+		}
+	}
+	free := m.freeFor(&executor{})
+	for _, e := range all {
+		if len(e.devices) == 0 {
+			e.devices = m.take(&free, e.info.Resources)
+		}
+		for _, id := range sortedKeys(e.live) {
+			if t := e.live[id]; len(t.devices) == 0 {
+				t.devices = m.take(&free, t.info.Resources)
+			}
+		}
+	}
+}
+
+// withGPUs returns a task as its executor gets it.
+func (m *Machine) withGPUs(t *task) msg.TaskInfo {
+	i := t.info
+	switch {
+	case len(m.cfg.GPUs) == 0:
+	case i.Command != nil:
+		i.Command = seeing(*i.Command, t.devices)
+	default:
+		i.Labels = slices.DeleteFunc(slices.Clone(i.Labels), func(l resource.Label) bool { return l.Key == visibleDevices })
+		i.Labels = append(i.Labels, resource.Label{Key: visibleDevices, Value: new(strings.Join(t.devices, ","))})
+	}
+	return i
+}
+
+// seeing returns a command that sees these devices, whatever its own variables say.
+func seeing(c msg.CommandInfo, devices []string) *msg.CommandInfo {
+	c.Env = slices.DeleteFunc(slices.Clone(c.Env), func(v msg.EnvVar) bool { return v.Name == visibleDevices })
+	c.Env = append(c.Env, msg.EnvVar{Name: visibleDevices, Value: strings.Join(devices, ",")})
+	return &c
+}

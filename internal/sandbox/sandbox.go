@@ -14,6 +14,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/proffer-go/proffer/offer/msg"
 )
 
 // The modes of directories.
@@ -111,9 +113,15 @@ const (
 	UserNote = "user"
 	// OwnerNote has "UID GID" of an executor that is a program and runs as another user. It gets the volumes of later tasks.
 	OwnerNote = "owner"
-	// OutputNote has the Counts of stdout and stderr.
-	OutputNote = "output"
 )
+
+// User returns the user by which access lists judge the sandbox of a command. c may be nil.
+func User(f msg.FrameworkInfo, c *msg.CommandInfo) string {
+	if c != nil && c.User != "" {
+		return c.User
+	}
+	return f.User
+}
 
 // Note returns the file of a note about the sandbox of a run, or about that of a task in it. It returns "" if dir is not in a work
 // directory.

@@ -191,8 +191,13 @@ func (n *AgentNode) work(v agent.Volume) {
 // adopt takes over the executors of a former run.
 func (n *AgentNode) adopt(keep []msg.ContainerID) {
 	waiting := map[msg.ContainerID]*running{}
+	dirs := map[msg.ContainerID]string{}
+	for _, s := range n.machine.Runs() {
+		dirs[s.Container] = s.Directory
+		_ = n.noteUser(s) // an older release wrote no note. After an error, the owner of the files counts
+	}
 	for _, c := range keep {
-		waiting[c] = n.watch(c)
+		waiting[c] = n.watch(c, dirs[c])
 	}
 	var alive []msg.ContainerID
 	if a, ok := n.launcher.(AdoptingLauncher); ok {
@@ -209,9 +214,10 @@ func (n *AgentNode) adopt(keep []msg.ContainerID) {
 	}
 }
 
-// watch returns the receiver for a launcher's report that the container ended.
-func (n *AgentNode) watch(c msg.ContainerID) *running {
+// watch returns the receiver for a launcher's report that the container with this sandbox ended.
+func (n *AgentNode) watch(c msg.ContainerID, dir string) *running {
 	return &running{report: func(e Exit) {
+		n.noteEnd(dir)
 		n.push(item{do: func() { n.exits.exited(e.input(c)) }})
 	}}
 }

@@ -5,75 +5,149 @@ import (
 	"context"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
+	"slices"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/sandbox"
+	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
 const (
 	sandboxAge    = 7 * 24 * time.Hour // the default (docs/design.md §4)
-	firstSweep    = time.Minute        // after the node's start: by then it knows which executors it took over
+	firstSweep    = time.Minute        // after the node's start; also the shortest interval
 	sweepInterval = time.Hour
+	diskInterval  = 5 * time.Second  // between two looks at the free space
+	readingTime   = 30 * time.Second // that clients have for the output of an ended run, even on a full disk
 )
 
-// sandboxes removes the directories of executors' runs that ended long ago. It works for live nodes, on another goroutine. The node
-// knows which runs are alive. For the others, the modification time of the directory says when they ended, because each sweep
-// renews it for live runs. So this works across restarts without any record.
-type sandboxes struct {
-	n    *AgentNode
-	root string // the agent's WorkDir
-	age  time.Duration
+// crowded is a variable for tests.
+var crowded = sandbox.Crowded
+
+// hasSandboxes reports whether the node makes sandboxes in a work directory. Otherwise the caller manages the agent's files.
+func (n *AgentNode) hasSandboxes() bool {
+	_, ours := n.volumes.(Directories)
+	return ours && n.workDir != ""
 }
 
-// sweepSandboxes starts the sweeps, unless the caller manages the agent's files.
-func (n *AgentNode) sweepSandboxes() {
-	age := cmp.Or(n.opts.sandboxAge, sandboxAge)
-	if _, ours := n.volumes.(Directories); ours && n.workDir != "" && age > 0 {
-		n.inBackground((&sandboxes{n, n.workDir, age}).watch)
+// noteUser stores the user by which access lists judge a sandbox, because the sandbox outlives the machine's record of the run.
+func (n *AgentNode) noteUser(s agent.Start) error {
+	if !n.hasSandboxes() {
+		return nil
+	}
+	note := sandbox.Note(filepath.FromSlash(s.Directory), "", sandbox.UserNote)
+	if _, written := sandbox.ReadNote(note); written {
+		return nil
+	}
+	return sandbox.WriteNote(note, sandbox.User(s.Framework, s.Executor.Command))
+}
+
+// noteEnd makes the end of a run the modification time of its sandbox.
+func (n *AgentNode) noteEnd(dir string) {
+	if now := time.Now(); n.hasSandboxes() {
+		_ = os.Chtimes(filepath.FromSlash(dir), now, now) // an error: the time of the last sweep counts
 	}
 }
 
-// watch sweeps regularly until the node has ended. The end of a run is known only to within one interval, so the interval is a small
-// part of the age.
+// sandboxes removes the directories of executors' runs that ended long ago, or earlier if the disk fills. It works for live nodes, on
+// another goroutine. The node knows which runs are alive. For the others, the modification time of the directory says when they ended,
+// because the end and each sweep renew it. So this works across restarts without any record.
+type sandboxes struct {
+	n    *AgentNode
+	root string        // the agent's WorkDir
+	age  time.Duration // below 0: none is removed
+}
+
+// sweepSandboxes starts the sweeps.
+func (n *AgentNode) sweepSandboxes() {
+	if n.hasSandboxes() {
+		n.inBackground((&sandboxes{n, filepath.FromSlash(n.workDir), cmp.Or(n.opts.sandboxAge, sandboxAge)}).watch)
+	}
+}
+
+// watch sweeps regularly until the node has ended. If the agent was away, the end of a run is known only to within one interval, so the
+// interval is a small part of the age.
 func (s *sandboxes) watch() {
-	for wait := firstSweep; ; wait = max(firstSweep, min(sweepInterval, s.age/10)) {
+	s.each(sandbox.Close)
+	for due := time.Now().Add(firstSweep); s.age > 0; {
+		if now := time.Now(); !now.Before(due) {
+			s.sweep(now)
+			due = now.Add(max(firstSweep, min(sweepInterval, s.age/10)))
+		} else if crowded(s.root) {
+			s.sweep(now)
+		}
 		select {
 		case <-s.n.gone:
 			return
-		case <-time.After(wait):
+		case <-time.After(diskInterval):
 		}
-		live := make(chan map[msg.ContainerID]bool, 1)
-		if s.n.do(context.Background(), func() { live <- s.n.exits.live() }) != nil {
-			return
-		}
-		empty := s.sweep(<-live, time.Now())
-		_ = s.n.do(context.Background(), func() { removeEmpty(empty) }) // on the node's goroutine, so that no sandbox is being made at the same time
 	}
 }
 
-// sweep renews the modification time of directories of live runs, and removes directories that are too old. It returns their parent
-// directories, which may be empty now, inner ones first. Directories that cannot be read or removed are skipped until the next
-// sweep.
-func (s *sandboxes) sweep(live map[msg.ContainerID]bool, now time.Time) (around []string) {
+// each calls visit for all sandboxes, until the node has ended.
+func (s *sandboxes) each(visit func(dir string, info fs.FileInfo)) {
 	runs, _ := fs.Glob(os.DirFS(s.root), "frameworks/*/executors/*/runs/*")
 	for _, run := range runs {
+		if s.n.isEnded() {
+			return
+		}
 		dir := filepath.Join(s.root, filepath.FromSlash(run))
-		info, err := os.Lstat(dir)
-		switch {
-		case s.n.isEnded():
-			return nil
-		case err != nil || !info.IsDir():
-		case live[msg.ContainerID(path.Base(run))]:
-			_ = os.Chtimes(dir, now, now)
-		case now.Sub(info.ModTime()) >= s.age && removeAll(dir) == nil:
-			for at := path.Dir(run); at != "frameworks"; at = path.Dir(at) {
-				around = append(around, filepath.Join(s.root, filepath.FromSlash(at)))
-			}
+		if info, err := os.Lstat(dir); err == nil && info.IsDir() {
+			visit(dir, info)
 		}
 	}
-	return around
+}
+
+// endedRun is the sandbox of a run that has ended.
+type endedRun struct {
+	dir string
+	age time.Duration
+}
+
+// ended returns the sandboxes of ended runs, oldest first. It renews the modification time of the others.
+func (s *sandboxes) ended(now time.Time) (all []endedRun) {
+	answer := make(chan map[msg.ContainerID]bool, 1)
+	if s.n.do(context.Background(), func() {
+		live := s.n.exits.live()
+		for _, run := range s.n.machine.Runs() { // also those that are not adopted or started yet
+			live[run.Container] = true
+		}
+		answer <- live
+	}) != nil {
+		return nil
+	}
+	live := <-answer
+	s.each(func(dir string, info fs.FileInfo) {
+		sandbox.Close(dir, info) // executors of an older release may still make open sandboxes
+		if live[msg.ContainerID(info.Name())] {
+			_ = os.Chtimes(dir, now, now)
+			return
+		}
+		all = append(all, endedRun{dir, now.Sub(info.ModTime())})
+	})
+	slices.SortFunc(all, func(a, b endedRun) int { return cmp.Compare(b.age, a.age) })
+	return all
+}
+
+// sweep removes sandboxes that are too old, and then more of them while the disk is crowded. Those that cannot be removed are skipped
+// until the next sweep.
+func (s *sandboxes) sweep(now time.Time) {
+	var around []string // parent directories, which may be empty now; inner ones first
+	for _, run := range s.ended(now) {
+		if s.n.isEnded() || run.age < s.age && (run.age < readingTime || !crowded(s.root)) {
+			break
+		}
+		if removeAll(run.dir) != nil {
+			continue
+		}
+		sandbox.RemoveNotes(run.dir)
+		const parents = 4 // runs, the executor, executors, the framework
+		for i, at := 0, filepath.Dir(run.dir); i < parents; i, at = i+1, filepath.Dir(at) {
+			around = append(around, at)
+		}
+	}
+	_ = s.n.do(context.Background(), func() { removeEmpty(around) }) // on the node's goroutine, so that no sandbox is being made at the same time
 }
 
 // removeAll is like os.RemoveAll, but also removes contents that their owner made read-only. A remaining process may replace

@@ -11,6 +11,9 @@ import (
 func (n *AgentNode) start(s agent.Start) {
 	n.exits.runs[s.Container] = 0
 	err := n.volumes.Sandbox(s.Directory)
+	if err == nil {
+		err = n.noteUser(s)
+	}
 	if f, ok := n.launcher.(Fetcher); ok && err == nil && len(s.Fetch()) > 0 {
 		n.fetch(f, s)
 		return
@@ -50,7 +53,7 @@ func (n *AgentNode) fetch(f Fetcher, s agent.Start) {
 // launch launches an executor, unless err has an earlier error. The machine gets Started before Exited, however soon the executor
 // ends.
 func (n *AgentNode) launch(s agent.Start, err error) {
-	r := n.watch(s.Container)
+	r := n.watch(s.Container, s.Directory)
 	if err == nil {
 		err = n.launcher.Start(s, r.exited)
 	}

@@ -7,7 +7,9 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 
+	"github.com/proffer-go/proffer/internal/sandbox"
 	"github.com/proffer-go/proffer/offer/agent"
 )
 
@@ -24,7 +26,7 @@ type Volumes interface {
 }
 
 // Directories stores volumes as directories, and links them into sandboxes with symbolic links. It does not enforce read-only use;
-// that needs a container.
+// that needs a container. Sandboxes and volumes are closed to other users.
 type Directories struct{}
 
 var _ Volumes = Directories{}
@@ -34,20 +36,20 @@ func (Directories) Do(v agent.Volume) error {
 	path := filepath.FromSlash(v.Path)
 	switch v.Kind {
 	case agent.VolumeCreate:
-		return os.MkdirAll(path, 0o755)
+		return sandbox.MakeVolume(path)
 	case agent.VolumeRemove:
 		if v.Mount {
 			return empty(path)
 		}
 		return os.RemoveAll(path)
 	case agent.VolumeLink:
-		return link(path, filepath.FromSlash(v.Target))
+		return link(path, filepath.FromSlash(v.Target), v.Shared)
 	}
 	return fmt.Errorf("%w %q: unknown work %v", ErrVolume, v.Path, v.Kind)
 }
 
 // Sandbox makes dir.
-func (Directories) Sandbox(dir string) error { return os.MkdirAll(filepath.FromSlash(dir), 0o755) }
+func (Directories) Sandbox(dir string) error { return sandbox.MakePrivate(filepath.FromSlash(dir)) }
 
 // empty removes the contents of a directory, but not the directory.
 func empty(dir string) error {
@@ -72,24 +74,26 @@ var sandboxPath = regexp.MustCompile(`^((?:.*?/)??frameworks/[^/]+/executors/[^/
 
 // link makes path a link to target, and replaces an existing link. Tasks may have put links into the sandbox: link follows none of
 // them out of it. If path is not in an agent's sandbox, its directory is not checked.
-func link(path, target string) error {
-	sandbox, name := filepath.Split(path)
+func link(path, target string, shared bool) error {
+	dir, name := filepath.Split(path)
 	if parts := sandboxPath.FindStringSubmatch(filepath.ToSlash(path)); parts != nil {
-		sandbox, name = filepath.FromSlash(parts[1]), filepath.FromSlash(parts[2])
+		dir, name = filepath.FromSlash(parts[1]), filepath.FromSlash(parts[2])
 	}
 	target, err := filepath.Abs(target)
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(sandbox, 0o755); err != nil {
-		return err
+	if _, err := os.Stat(dir); err != nil { // an existing one may be open for the tasks of a group
+		if err := sandbox.MakePrivate(dir); err != nil {
+			return err
+		}
 	}
-	box, err := os.OpenRoot(sandbox)
+	box, err := os.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
 	defer box.Close()
-	if err := box.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+	if err := makeParents(box, name); err != nil {
 		return fmt.Errorf("%w: no directory for %q: %w; choose another container path", ErrVolume, path, err)
 	}
 	info, err := box.Lstat(name)
@@ -103,7 +107,26 @@ func link(path, target string) error {
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	}
-	return box.Symlink(target, name)
+	if err := box.Symlink(target, name); err != nil {
+		return err
+	}
+	var uid, gid int
+	owner, _ := sandbox.ReadNote(sandbox.Note(dir, "", sandbox.OwnerNote))
+	if _, err := fmt.Sscan(owner, &uid, &gid); err != nil {
+		return nil // the launcher hands the volume over when it starts the command
+	}
+	return sandbox.GiveVolume(target, uid, gid, shared)
+}
+
+// makeParents makes the missing directories above a link. The task's user can read them, whatever the umask is.
+func makeParents(box *os.Root, name string) error {
+	dir := "."
+	for part := range strings.SplitSeq(filepath.Dir(name), string(filepath.Separator)) {
+		if dir = filepath.Join(dir, part); box.Mkdir(dir, 0o755) == nil {
+			_ = box.Chmod(dir, 0o755) // an error: the file system has no modes
+		}
+	}
+	return box.MkdirAll(dir, 0o755)
 }
 
 // NoVolumes does nothing and returns no error. It is for agents whose executors use no files.

@@ -163,7 +163,7 @@ func (m *Machine) Shutdown(now offer.Time) {
 	most := m.cfg.ShutdownGrace - min(lastWords, m.cfg.ShutdownGrace/2)
 	for _, t := range m.tasks {
 		if !t.killing {
-			m.kill(t, t.grace(), "")
+			m.kill(t, t.grace(), "its executor was shut down")
 		}
 		t.force = min(t.force, m.now.Add(most))
 	}

@@ -211,9 +211,9 @@ func TestShutdown(t *testing.T) {
 	r.wait(6 * time.Second)
 	r.did("KILL t2")
 	r.Exited(r.now, "t2", builtin.Exit{Signal: "Killed"})
-	r.did("t2 KILLED: Command terminated with signal Killed")
+	r.did("t2 KILLED: Command terminated with signal Killed; its executor was shut down")
 	r.Exited(r.now, "t1", builtin.Exit{Signal: "Killed"})
-	r.did("t1 KILLED: Command terminated with signal Killed", "end")
+	r.did("t1 KILLED: Command terminated with signal Killed; its executor was shut down", "end")
 
 	r = newRig(t, builtin.Config{})
 	r.Shutdown(0)

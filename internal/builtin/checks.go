@@ -71,13 +71,18 @@ func (c *check) answer(now offer.Time) bool {
 
 // Checked answers a Check. s has no value if the check failed or timed out.
 func (m *Machine) Checked(now offer.Time, id msg.TaskID, health bool, s msg.CheckStatus) {
+	m.CheckedBecause(now, id, health, s, "")
+}
+
+// CheckedBecause is like Checked. cause describes the result for people; if a health check has failed, the updates contain it.
+func (m *Machine) CheckedBecause(now offer.Time, id msg.TaskID, health bool, s msg.CheckStatus, cause string) {
 	m.at(now)
 	t := m.find(id)
 	switch {
 	case t == nil:
 	case health:
 		if t.health.answer(m.now) {
-			m.judge(t, t.health, healthy(t.health.info, s))
+			m.judge(t, t.health, healthy(t.health.info, s), cause)
 		}
 	case t.check.answer(m.now) && !reflect.DeepEqual(*t.checked, s):
 		t.checked = &s
@@ -86,7 +91,7 @@ func (m *Machine) Checked(now offer.Time, id msg.TaskID, health bool, s msg.Chec
 }
 
 // judge handles the result of a health check. It kills a task after too many failures in a row.
-func (m *Machine) judge(t *task, h *check, good bool) {
+func (m *Machine) judge(t *task, h *check, good bool, cause string) {
 	switch {
 	case good && h.passed && h.failures == 0, !good && !h.passed && m.now <= h.grace:
 		return
@@ -96,9 +101,14 @@ func (m *Machine) judge(t *task, h *check, good bool) {
 		h.failures++
 	}
 	t.healthy = &good
-	m.update(t, msg.TaskStatus{State: msg.TaskRunning, Reason: msg.ReasonTaskHealthCheckStatusUpdated})
+	s := msg.TaskStatus{State: msg.TaskRunning, Reason: msg.ReasonTaskHealthCheckStatusUpdated}
+	if !good && cause != "" {
+		cause = ": " + cause
+		s.Message = "its health check failed" + cause
+	}
+	m.update(t, s)
 	if h.failures >= h.most {
-		m.kill(t, t.grace(), fmt.Sprintf("its health check failed %d times in a row", h.failures))
+		m.kill(t, t.grace(), fmt.Sprintf("its health check failed %d times in a row%s", h.failures, cause))
 	}
 }
 

@@ -8,24 +8,53 @@ import (
 	"net"
 	"net/http"
 	"strconv"
+	"strings"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// localhost is the address of all tasks: they share the network of the host.
-const localhost = "127.0.0.1"
+// The addresses of all tasks: they share the network of the host.
+const (
+	localhost  = "127.0.0.1"
+	localhost6 = "::1"
+)
 
 // prober sends health checks to tasks. Like Mesos it accepts any certificate, because no known authority signs one for localhost.
 var prober = &http.Client{
-	Transport:     &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
+	Transport:     &http.Transport{DialContext: dialHere, DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
 	CheckRedirect: stayHere,
 }
 
-// stayHere follows redirects only on localhost, so that a task cannot make the agent call other machines. Any other redirect counts as
+// dialHere connects to a port of this host. A task may listen on IPv4 or on IPv6. Names are not resolved.
+func dialHere(ctx context.Context, network, address string) (net.Conn, error) {
+	var d net.Dialer
+	host, port, _ := net.SplitHostPort(address)
+	if host != localhost && net.ParseIP(host) != nil {
+		return d.DialContext(ctx, network, address)
+	}
+	c, err := d.DialContext(ctx, network, net.JoinHostPort(localhost, port))
+	if err != nil {
+		if c, err := d.DialContext(ctx, network, net.JoinHostPort(localhost6, port)); err == nil {
+			return c, nil
+		}
+	}
+	return c, err
+}
+
+// maxRedirects limits the redirects of a check or a download.
+const maxRedirects = 10
+
+var errRedirects = fmt.Errorf("the server redirects more than %d times", maxRedirects)
+
+// stayHere follows redirects only on this host, so that a task cannot make the agent call other machines. Any other redirect counts as
 // the answer.
 func stayHere(next *http.Request, before []*http.Request) error {
-	if next.URL.Hostname() != localhost || len(before) >= 10 {
+	switch host := strings.TrimSuffix(next.URL.Hostname(), "."); {
+	case !strings.EqualFold(host, "localhost") && !net.ParseIP(host).IsLoopback():
 		return http.ErrUseLastResponse
+	case len(before) > maxRedirects:
+		return errRedirects
 	}
 	return nil
 }
@@ -48,61 +77,70 @@ func (x *executor) checksUsers(t msg.TaskInfo) error {
 	return nil
 }
 
-// look checks a task once. The result has no value if the check failed or timed out.
-func (x *executor) look(t *task, i msg.CheckInfo) msg.CheckStatus {
+// look checks a task once. The result has no value if the check failed or timed out. cause describes the result for people.
+func (x *executor) look(t *task, i msg.CheckInfo) (s msg.CheckStatus, cause string) {
 	ctx, cancel := context.WithTimeout(t.ctx, i.Timeout)
 	defer cancel()
-	s := msg.CheckStatus{Kind: i.Kind()}
-	switch s.Kind {
+	var err error
+	switch s.Kind = i.Kind(); s.Kind {
 	case msg.CheckCommand:
-		s.ExitCode = x.try(ctx, t, *i.Command)
-	case msg.CheckHTTP:
-		scheme := "http"
-		if i.HTTP.Scheme != "" {
-			scheme = i.HTTP.Scheme
+		if s.ExitCode, err = x.try(ctx, t, *i.Command); err == nil {
+			cause = fmt.Sprintf("the command exited with status %d%s", *s.ExitCode, shellStatuses[*s.ExitCode])
 		}
-		s.HTTPStatus = get(ctx, fmt.Sprintf("%s://%s:%d%s", scheme, localhost, i.HTTP.Port, i.HTTP.Path))
+	case msg.CheckHTTP:
+		if s.HTTPStatus, err = get(ctx, fmt.Sprintf("%s://%s:%d%s", cmp.Or(i.HTTP.Scheme, "http"), localhost, i.HTTP.Port, i.HTTP.Path)); err == nil {
+			cause = strings.TrimSpace(fmt.Sprintf("port %d answers %d %s", i.HTTP.Port, *s.HTTPStatus, http.StatusText(*s.HTTPStatus)))
+		}
 	case msg.CheckTCP:
-		c, err := (&net.Dialer{}).DialContext(ctx, "tcp", net.JoinHostPort(localhost, strconv.Itoa(i.TCP.Port)))
-		if err == nil {
+		var c net.Conn
+		if c, err = dialHere(ctx, "tcp", net.JoinHostPort(localhost, strconv.Itoa(i.TCP.Port))); err == nil {
 			c.Close()
 		}
 		if connected := err == nil; connected || ctx.Err() == nil {
 			s.Connected = &connected
 		}
 	}
-	return s
+	switch {
+	case err != nil && ctx.Err() != nil:
+		cause = fmt.Sprintf("it took longer than its timeout of %v", i.Timeout)
+	case err != nil:
+		cause = withoutURL(err).Error()
+	}
+	return s, cause
 }
 
-// get sends a GET and returns the status of the answer, or nil if there was no answer.
-func get(ctx context.Context, url string) *int {
+// shellStatuses explains the exit statuses that shells reserve.
+var shellStatuses = map[int]string{126: " (not executable)", 127: " (not found)"}
+
+// get sends a GET and returns the status of the answer.
+func get(ctx context.Context, url string) (*int, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	a, err := prober.Do(r)
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	a.Body.Close()
-	return &a.StatusCode
+	return &a.StatusCode, nil
 }
 
-// try runs a command in the task's sandbox, with the task's environment, and returns the exit status. It returns nil if the command did
-// not run or did not end by itself. The output is discarded.
-func (x *executor) try(ctx context.Context, t *task, i msg.CommandInfo) *int {
+// try runs a command in the task's sandbox, with the task's environment, and returns the exit status. It returns an error if the command
+// did not run or did not end by itself. The output is discarded: more people may read a status than a sandbox.
+func (x *executor) try(ctx context.Context, t *task, i msg.CommandInfo) (*int, error) {
 	c, err := x.command(t, i)
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	p, err := run(c, nil, nil)
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	defer context.AfterFunc(ctx, func() { p.Signal(true) })()
 	exit := p.Wait()
 	if exit.Signal != "" || ctx.Err() != nil {
-		return nil
+		return nil, fmt.Errorf("the command %v", builtin.Exit(exit))
 	}
-	return &exit.Status
+	return &exit.Status, nil
 }

@@ -8,12 +8,14 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/sandbox"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 )
@@ -40,6 +42,7 @@ func (x *executor) launch(t *task) (*reaper.Process, error) {
 	if err := errors.Join(ownVolumes(x.dir, volumes, c.User), x.furnish(t)); err != nil {
 		return nil, fmt.Errorf("%w: its sandbox: %w", ErrCommand, err)
 	}
+	openPath(x.dir, c.User)
 	if err := x.l.fetch(t.ctx, c, t.info.Command.URIs); err != nil {
 		return nil, err
 	}
@@ -69,10 +72,8 @@ func (l *Launcher) withOutput(ctx context.Context, c reaper.Command, start func(
 		}
 		defer out[i].Close()
 	}
-	if l.opts.SwitchUser {
-		err = box.Chmod(".", 0o700)
-	}
-	if err = errors.Join(err, own(box, c.User)); err != nil {
+	_ = box.Chmod(".", sandbox.Private) // an error: the file system has no modes
+	if err = own(box, c.User); err != nil {
 		return fmt.Errorf("%w: its sandbox: %w", ErrCommand, err)
 	}
 	if err := ctx.Err(); err != nil {
@@ -113,15 +114,12 @@ func run(c reaper.Command, stdout, stderr *os.File) (*reaper.Process, error) {
 	return p, nil
 }
 
-// tasksDirectory is the directory in an executor's sandbox that has the sandboxes of the tasks in groups.
-const tasksDirectory = "tasks"
-
 // directory returns a task's sandbox. For a command task it is the executor's; tasks of a group have directories in it.
 func (x *executor) directory(id msg.TaskID) string {
 	if x.start.Command {
 		return x.dir
 	}
-	return filepath.Join(x.dir, tasksDirectory, string(id))
+	return filepath.Join(x.dir, sandbox.Tasks, string(id))
 }
 
 // furnish creates the sandbox of a task in a group, with the volumes of the executor's sandbox. An earlier task with the same id may have
@@ -135,9 +133,15 @@ func (x *executor) furnish(t *task) error {
 		return err
 	}
 	defer executors.Close()
-	name := filepath.Join(tasksDirectory, string(t.info.ID))
-	if err := executors.MkdirAll(name, 0o755); err != nil {
+	if err := sandbox.WriteNote(sandbox.Note(x.dir, string(t.info.ID), sandbox.UserNote), sandbox.User(x.start.Framework, t.info.Command)); err != nil {
 		return err
+	}
+	name := filepath.Join(sandbox.Tasks, string(t.info.ID))
+	if err := executors.MkdirAll(name, sandbox.Private); err != nil {
+		return err
+	}
+	for _, dir := range []string{sandbox.Tasks, "."} { // the tasks may have different users
+		_ = executors.Chmod(dir, sandbox.Passage) // an error: the file system has no modes
 	}
 	box, err := executors.OpenRoot(name)
 	if err != nil {
@@ -163,8 +167,37 @@ func (x *executor) furnish(t *task) error {
 func (x *executor) command(t *task, i msg.CommandInfo) (reaper.Command, error) {
 	i.User = cmp.Or(i.User, t.info.Command.User)
 	i.Env = slices.Concat(t.info.Command.Env, i.Env)
-	return x.l.command(x.start, string(t.info.ID), t.dir, i, []msg.EnvVar{{Name: "MESOS_TASK_ID", Value: string(t.info.ID)}})
+	env := append(slices.Clone(x.env), msg.EnvVar{Name: "MESOS_TASK_ID", Value: string(t.info.ID)}, msg.EnvVar{Name: "MESOS_DIRECTORY", Value: t.dir})
+	for r := range t.info.Resources.All() {
+		if r.AllocationRole != "" {
+			env = append(env, msg.EnvVar{Name: "MESOS_ALLOCATION_ROLE", Value: string(r.AllocationRole)})
+			break
+		}
+	}
+	return x.l.command(x.start, string(t.info.ID), t.dir, i, env)
 }
+
+// taskEnv returns the variables that tasks inherit from their executor, as in Mesos. They do not get its token: with it they could speak
+// for other tasks.
+func (l *Launcher) taskEnv(s agent.Start) []msg.EnvVar {
+	env := []msg.EnvVar{{Name: "MESOS_SLAVE_ID", Value: string(s.AgentID)}}
+	if l.opts.ExecutorEnv == nil {
+		return env
+	}
+	for _, v := range l.opts.ExecutorEnv(s) {
+		if slices.Contains(inherited, v.Name) {
+			env = append(env, v)
+		}
+		if v.Name == "MESOS_AGENT_ENDPOINT" {
+			ip, _, _ := net.SplitHostPort(v.Value) // tasks share the network of the agent
+			env = append(env, msg.EnvVar{Name: "MESOS_CONTAINER_IP", Value: ip}, msg.EnvVar{Name: "MESOS_SLAVE_PID", Value: "slave(1)@" + v.Value})
+		}
+	}
+	return env
+}
+
+var inherited = []string{"MESOS_AGENT_ENDPOINT", "MESOS_CHECKPOINT", "MESOS_RECOVERY_TIMEOUT", "MESOS_SUBSCRIPTION_BACKOFF_MAX",
+	"MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD"}
 
 // command translates a command that runs in dir, for the executor of s. env has additional environment variables.
 func (l *Launcher) command(s agent.Start, name, dir string, i msg.CommandInfo, env []msg.EnvVar) (reaper.Command, error) {
@@ -193,6 +226,8 @@ func (l *Launcher) command(s agent.Start, name, dir string, i msg.CommandInfo, e
 		switch {
 		case v.Secret != "":
 			return c, fmt.Errorf("%w: its variable %s is a secret, but this agent does not support secrets; set a plain value", ErrCommand, v.Name)
+		case strings.Contains(v.Name+v.Value, "\x00"): // the value may be a password
+			return c, fmt.Errorf("%w: its variable %q contains a zero byte, which cannot be passed to a process", ErrCommand, v.Name)
 		case v.Name == "" || strings.Contains(v.Name, "="):
 			return c, fmt.Errorf("%w: a variable of its environment cannot be named %q", ErrCommand, v.Name)
 		}
@@ -201,7 +236,7 @@ func (l *Launcher) command(s agent.Start, name, dir string, i msg.CommandInfo, e
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		c.Env = append(c.Env, name+"="+values[name])
 	}
-	for _, text := range slices.Concat(c.Args, c.Env, []string{c.Program}) {
+	for _, text := range slices.Concat(c.Args, []string{c.Program}) {
 		if strings.Contains(text, "\x00") {
 			return c, fmt.Errorf("%w: %q contains a zero byte, which cannot be passed to a process", ErrCommand, text)
 		}

@@ -10,19 +10,21 @@
 // A command starts in its sandbox. This is a directory of the agent, and for a task of a group tasks/<task id> in it. The sandbox has the
 // files of the command's URIs, and its output in stdout and stderr. Options.MaxOutput limits these two. Standard input is empty.
 //
-// A command does not inherit the environment of this program. It gets PATH, HOME, MESOS_SANDBOX, MESOS_FRAMEWORK_ID, MESOS_EXECUTOR_ID
-// and MESOS_TASK_ID, then the variables of Options.Env, then those of the task. Later ones override earlier ones.
+// A command does not inherit the environment of this program. It gets PATH, HOME and the variables of Mesos, such as MESOS_SANDBOX,
+// MESOS_TASK_ID and MESOS_AGENT_ENDPOINT; then those of Options.Env; then those of the task. Later ones override earlier ones. If the
+// agent has agent.Config.GPUs, CUDA_VISIBLE_DEVICES names the task's own devices.
 //
 // A command runs as the user of this program. If that is root, CommandInfo.User can name another user. With Options.SwitchUser, commands
-// without a user run as FrameworkInfo.User. The command gets the groups of its user, and the user owns the sandbox. The user must be able
-// to enter the agent's WorkDir.
+// without a user run as FrameworkInfo.User. The command gets the groups of its user, and the user owns the sandbox and the volumes. No other
+// user can enter them. The launcher lets the user pass through the agent's WorkDir; the directories above it must allow that, too.
 //
-// An executor's command starts in the executor's sandbox, in the same way. Instead of MESOS_TASK_ID its environment has MESOS_DIRECTORY,
-// with the value of MESOS_SANDBOX, and the variables of Options.ExecutorEnv.
+// An executor's command starts in the executor's sandbox, in the same way. Its environment has no MESOS_TASK_ID, but all variables
+// of Options.ExecutorEnv.
 //
-// A URI is an absolute path or file:// URL of a file on this host, or the URL of a file on a web server. Archives (tar, gz, bz2, zip) are
-// unpacked if Extract is set. Names and links in them must not lead out of the sandbox. The download of all files of a command may take
-// an hour. There is no cache.
+// A URI is an absolute path or file:// URL of a file on this host, or the URL of a file on a web server. With Extract, a file is unpacked
+// if its name ends like an archive's (tar, zip, gz, bz2, xz, zst); its content decides how. A damaged archive fails the task. Links in an
+// archive may point anywhere, but nothing is written outside the sandbox. A login in a URL goes only to its own server, and never appears
+// in a status. The download of all files of a command may take an hour. There is no cache.
 //
 // With Options.Limits, a container cannot exceed its mem. It can use idle processors, unless a task has a limit for cpus. Other resources
 // are not limited, only counted.
@@ -34,7 +36,7 @@
 //
 // The agent asks an executor to end, and kills it after the shutdown grace period. Launcher.Shutdown sends it SIGTERM.
 //
-// Each command has its own session. A kill sends SIGTERM to its process group, and after the grace period SIGKILL to all remaining
+// Each command has its own session. A kill sends SIGTERM to all its processes, and after the grace period SIGKILL to all remaining
 // processes. When its first process ends by itself, the others are killed, too. On Linux no process outlives its task or this program,
 // even if this program is killed or the process has moved to another session. On other systems, processes that leave the command's process
 // group can survive.

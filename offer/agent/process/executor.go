@@ -22,7 +22,9 @@ type executor struct {
 	framework.NopExecutor
 	l       *Launcher
 	start   agent.Start
-	dir     string // the sandbox
+	dir     string       // the sandbox
+	group   string       // the directory of its control group; "": it has none
+	env     []msg.EnvVar // the variables of Mesos that its tasks inherit
 	began   time.Time
 	over    chan struct{} // closed after the last task
 	working sync.WaitGroup
@@ -93,11 +95,11 @@ func (x *executor) do(e builtin.Effect) {
 	case builtin.Check:
 		t := x.tasks[e.Task]
 		x.working.Go(func() {
-			result := x.look(t, e.Info)
-			x.step(func(m *builtin.Machine, now offer.Time) { m.Checked(now, e.Task, e.Health, result) })
+			result, cause := x.look(t, e.Info)
+			x.step(func(m *builtin.Machine, now offer.Time) { m.CheckedBecause(now, e.Task, e.Health, result, cause) })
 		})
 	case builtin.Update:
-		x.l.opts.Limits.blame(x.start.Container, &e.Status)
+		blame(x.group, &e.Status)
 		e.Status.Message = strings.ToValidUTF8(e.Status.Message[:min(len(e.Status.Message), maxMessage)], "?")
 		_ = x.driver.SendStatus(e.Status) // an error: the session has ended, and the agent reports the end of the task
 	case builtin.End:

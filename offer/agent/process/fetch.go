@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"math"
-	"net/http"
 	"net/url"
 	"os"
 	"path"
@@ -30,9 +30,10 @@ const (
 type fetcher struct {
 	ctx   context.Context
 	box   *os.Root
-	left  int64        // bytes that may still be written
-	user  *reaper.User // of the command; nil: the one of this program
-	links []string
+	left  int64           // bytes that may still be written
+	user  *reaper.User    // of the command; nil: the one of this program
+	links map[string]bool // that archives have made
+	dirs  []dirTime       // of the current archive
 }
 
 // fetch downloads or copies the files of uris into the sandbox of a command.
@@ -44,10 +45,10 @@ func (l *Launcher) fetch(ctx context.Context, c reaper.Command, uris []msg.URI) 
 		return fmt.Errorf("%w: its sandbox: %w", ErrCommand, err)
 	}
 	defer box.Close()
-	f := &fetcher{ctx: ctx, box: box, left: min(cmp.Or(l.opts.MaxFetch, maxFetch), math.MaxInt64-1), user: c.User}
+	f := &fetcher{ctx: ctx, box: box, left: min(cmp.Or(l.opts.MaxFetch, maxFetch), math.MaxInt64-1), user: c.User, links: map[string]bool{}}
 	for _, u := range uris {
 		if err := f.fetch(u); err != nil {
-			return fmt.Errorf("%w: fetch %q: %w", ErrCommand, u.Value, err)
+			return fmt.Errorf("%w: fetch %q: %w", ErrCommand, withoutSecrets(u.Value), err)
 		}
 	}
 	return nil
@@ -113,67 +114,39 @@ func (f *fetcher) local(name string) (io.ReadCloser, error) {
 	return os.Open(name)
 }
 
-// stream is the body of an HTTP answer. A read fails if the server sends nothing for too long.
-type stream struct {
-	ctx      context.Context
-	stop     context.CancelCauseFunc
-	patience *time.Timer
-	body     io.ReadCloser
-}
-
-func (f *fetcher) download(where string) (io.ReadCloser, error) {
-	r, err := http.NewRequest(http.MethodGet, where, nil)
-	if err != nil {
-		return nil, err
-	}
-	s := &stream{}
-	s.ctx, s.stop = context.WithCancelCause(f.ctx)
-	s.patience = time.AfterFunc(stalled, func() { s.stop(fmt.Errorf("the server sent nothing for %v", stalled)) })
-	a, err := http.DefaultClient.Do(r.WithContext(s.ctx))
-	if err != nil {
-		s.body = http.NoBody
-		return nil, errors.Join(cmp.Or(context.Cause(s.ctx), err), s.Close())
-	}
-	s.body = a.Body
-	if a.StatusCode != http.StatusOK {
-		s.Close()
-		return nil, fmt.Errorf("the server answers %s", a.Status)
-	}
-	return s, nil
-}
-
-// Read reads the body.
-func (s *stream) Read(b []byte) (int, error) {
-	n, err := s.body.Read(b)
-	s.patience.Reset(stalled)
-	if err != nil && err != io.EOF {
-		err = cmp.Or(context.Cause(s.ctx), err)
-	}
-	return n, err
-}
-
-// Close ends the download.
-func (s *stream) Close() error {
-	s.patience.Stop()
-	s.stop(nil)
-	return s.body.Close()
-}
-
 // write writes a file within the sandbox.
 func (f *fetcher) write(name string, mode os.FileMode, from io.Reader) error {
-	if err := f.box.MkdirAll(path.Dir(name), 0o755); err != nil {
+	if err := f.clear(name); err != nil {
 		return err
 	}
-	to, err := f.box.OpenFile(name, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, mode)
+	to, err := f.box.OpenFile(name, os.O_CREATE|os.O_WRONLY|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}
 	n, err := io.Copy(to, io.LimitReader(contextReader{f.ctx, from}, f.left+1))
 	f.left -= n
 	if f.left < 0 {
-		err = errors.New("the files exceed the size limit for one command")
+		err = errTooLarge
 	}
 	return errors.Join(err, to.Chmod(mode), to.Close())
+}
+
+var errTooLarge = errors.New("the files exceed the size limit for one command")
+
+// clear makes room for a new file or link. It removes an existing one, so that nothing is written through a link.
+func (f *fetcher) clear(name string) error {
+	if err := f.box.MkdirAll(path.Dir(name), 0o755); err != nil {
+		return err
+	}
+	if to, err := f.box.Readlink(name); err == nil && !f.links[name] && path.IsAbs(to) {
+		if info, err := os.Stat(to); err == nil && info.IsDir() {
+			return fmt.Errorf("%q would replace the link to a volume; choose another container path", name)
+		}
+	}
+	if err := f.box.Remove(name); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 // contextReader ends with its context.

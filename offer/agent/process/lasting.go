@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/sandbox"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
@@ -51,7 +52,7 @@ func NewLasting(tr transport.Transport, lasting Lasting, o Options, opts ...host
 	l := LastingLauncher{newLauncher(tr, o, opts...)}
 	var err error
 	if lasting.Dir, err = filepath.Abs(lasting.Dir); err == nil {
-		err = os.MkdirAll(lasting.Dir, 0o700)
+		err = sandbox.MakePrivate(lasting.Dir)
 	}
 	if err == nil && o.ExecutorEnv == nil {
 		err = errors.New("set Options.ExecutorEnv, which tells executors how to reach the agent")
@@ -163,7 +164,7 @@ func (l *Lasting) start(s agent.Start, c reaper.Command, stdout, stderr *os.File
 // startLasting starts the executor of a command task or of task groups as a separate process. The process runs as the user of this program,
 // so that root can start tasks as other users.
 func (l *Launcher) startLasting(s agent.Start, exited func(host.Exit)) error {
-	dir, err := sandbox(s)
+	dir, err := sandboxOf(s)
 	if err != nil {
 		return err
 	}
@@ -172,7 +173,8 @@ func (l *Launcher) startLasting(s agent.Start, exited func(host.Exit)) error {
 		return fmt.Errorf("%w: %w", ErrCommand, err)
 	}
 	settings, err := json.Marshal(settings{Command: s.Command, Killing: s.Framework.Capabilities.TaskKillingState, ShutdownGrace: s.ShutdownGrace,
-		Env: l.opts.Env, MaxFetch: l.opts.MaxFetch, SwitchUser: l.opts.SwitchUser, MaxOutput: l.opts.MaxOutput})
+		Env: l.opts.Env, MaxFetch: l.opts.MaxFetch, SwitchUser: l.opts.SwitchUser, MaxOutput: l.opts.MaxOutput,
+		Group: l.opts.Limits.group(s.Container), TaskEnv: l.taskEnv(s)})
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrCommand, err)
 	}

@@ -26,8 +26,8 @@ type Options struct {
 	Env []msg.EnvVar
 	// MaxFetch limits the size of all files of a command's URIs, including unpacked files, in bytes. 0: 4 GiB.
 	MaxFetch int64
-	// SwitchUser runs commands without a user as their framework's user, like --switch_user of Mesos. Other users cannot read the sandbox
-	// then. It has no effect if this program does not run as root.
+	// SwitchUser runs commands without a user as their framework's user, like --switch_user of Mesos. It has no
+	// effect if this program does not run as root.
 	SwitchUser bool
 	// MaxOutput limits the size of each of a command's files stdout and stderr, in bytes. A full file is renamed to stdout.1 or stderr.1,
 	// which replaces the previous one. 0: no limit.
@@ -110,11 +110,12 @@ func (l *Launcher) startBuiltin(s agent.Start, exited func(host.Exit)) error {
 	if l.lasts(s) {
 		return l.startLasting(s, exited)
 	}
-	dir, err := sandbox(s)
+	dir, err := sandboxOf(s)
 	if err != nil {
 		return err
 	}
 	x := newExecutor(l, s, dir)
+	x.group, x.env = l.opts.Limits.group(s.Container), l.taskEnv(s)
 	l.mu.Lock()
 	ending := l.ending
 	if !ending {
@@ -137,8 +138,8 @@ func (l *Launcher) startBuiltin(s agent.Start, exited func(host.Exit)) error {
 	return err
 }
 
-// sandbox returns the absolute path of an executor's sandbox. It returns ErrCommand if the directory does not exist.
-func sandbox(s agent.Start) (string, error) {
+// sandboxOf returns the absolute path of an executor's sandbox. It returns ErrCommand if the directory does not exist.
+func sandboxOf(s agent.Start) (string, error) {
 	dir, err := filepath.Abs(filepath.FromSlash(s.Directory))
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", ErrCommand, err)

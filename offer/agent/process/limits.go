@@ -78,13 +78,13 @@ func (l *Limits) group(c msg.ContainerID) string {
 	return l.groups.Dir(string(c))
 }
 
-// blame changes a task's last status if its container exceeded its memory limit. The kernel has then killed all processes of the container,
-// but the executor cannot know why.
-func (l *Limits) blame(c msg.ContainerID, s *msg.TaskStatus) {
-	if l == nil || s.State != msg.TaskFailed && s.State != msg.TaskKilled {
+// blame changes a task's last status if its control group exceeded its memory limit. The kernel has then killed all processes of the
+// container, but the executor cannot know why.
+func blame(group string, s *msg.TaskStatus) {
+	if group == "" || s.State != msg.TaskFailed && s.State != msg.TaskKilled {
 		return
 	}
-	if mem := l.groups.MemExceeded(string(c)); mem > 0 {
+	if mem := cgroup.MemExceeded(group); mem > 0 {
 		s.State, s.Reason, s.Limitation = msg.TaskFailed, msg.ReasonContainerLimitationMemory, memLimit(mem)
 		s.Message = fmt.Sprintf("Command used more memory than it may: %v MiB", mem)
 	}

@@ -60,6 +60,9 @@ func (l *Launcher) Fetch(ctx context.Context, s agent.Start) error {
 	if err != nil {
 		return err
 	}
+	if err := ownProgramVolumes(s, c); err != nil {
+		return err
+	}
 	return l.fetch(ctx, c, s.Fetch())
 }
 
@@ -68,7 +71,7 @@ func (l *Launcher) programCommand(s agent.Start) (c reaper.Command, err error) {
 	if err := contained(s.Executor.Container); err != nil {
 		return c, err
 	}
-	dir, err := sandbox(s)
+	dir, err := sandboxOf(s)
 	if err != nil {
 		return c, err
 	}
@@ -84,8 +87,10 @@ func (l *Launcher) startProgram(s agent.Start, exited func(host.Exit)) error {
 	if err != nil {
 		return err
 	}
-	if err := ownVolumes(c.Dir, s.Executor.Resources, c.User); err != nil {
-		return fmt.Errorf("%w: its volumes: %w", ErrCommand, err)
+	if len(s.Fetch()) == 0 { // else Fetch has done it: the sandbox may now have links from archives
+		if err := ownProgramVolumes(s, c); err != nil {
+			return err
+		}
 	}
 	if !l.lasts(s) {
 		return l.watch(s.Container, false, exited, func(ctx context.Context) (process, error) {

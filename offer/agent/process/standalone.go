@@ -21,6 +21,8 @@ type settings struct {
 	Command       bool // for one command task; else for groups
 	Killing       bool // the framework can handle TASK_KILLING
 	ShutdownGrace time.Duration
+	Group         string // this and the next field are as in executor
+	TaskEnv       []msg.EnvVar
 	Env           []msg.EnvVar // this and the following fields are as in Options
 	MaxFetch      int64
 	SwitchUser    bool
@@ -45,7 +47,9 @@ func NewExecutor() (Executor, error) {
 	}
 	l := &Launcher{opts: Options{Env: s.Env, MaxFetch: s.MaxFetch, SwitchUser: s.SwitchUser, MaxOutput: s.MaxOutput}}
 	f := msg.FrameworkInfo{Capabilities: msg.Capabilities{TaskKillingState: s.Killing}}
-	return Executor{newExecutor(l, agent.Start{Command: s.Command, Framework: f, ShutdownGrace: s.ShutdownGrace}, os.Getenv("MESOS_DIRECTORY"))}, nil
+	x := newExecutor(l, agent.Start{Command: s.Command, Framework: f, ShutdownGrace: s.ShutdownGrace}, os.Getenv("MESOS_DIRECTORY"))
+	x.group, x.env = s.Group, s.TaskEnv
+	return Executor{x}, nil
 }
 
 // Registered stores the framework whose tasks it runs.

@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/sandbox"
+	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -93,16 +95,43 @@ func ownVolumes(dir string, r resource.Resources, u *reaper.User) error {
 			continue
 		}
 		path := filepath.Join(dir, filepath.FromSlash(v.Disk.Volume.ContainerPath))
+		if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+			continue // the host hands it over when it makes the link
+		}
 		parent, err := filepath.EvalSymlinks(filepath.Dir(path))
 		if err != nil {
 			return err
 		}
-		if parent != filepath.Dir(path) || strings.HasPrefix(path, filepath.Join(dir, tasksDirectory)+string(filepath.Separator)) {
+		if parent != filepath.Dir(path) || strings.HasPrefix(path, filepath.Join(dir, sandbox.Tasks)+string(filepath.Separator)) {
 			continue
 		}
-		if err := os.Chown(path, int(u.UID), int(u.GID)); err != nil {
+		if err := sandbox.GiveVolume(path, int(u.UID), int(u.GID), v.Shared); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// ownProgramVolumes gives an executor that is a program its volumes and those of its tasks. For links that are made later, it leaves a note
+// to the host. The note comes first, so that one of the two sees each link.
+func ownProgramVolumes(s agent.Start, c reaper.Command) error {
+	if c.User == nil {
+		return nil
+	}
+	openPath(c.Dir, c.User)
+	err := sandbox.WriteNote(sandbox.Note(c.Dir, "", sandbox.OwnerNote), fmt.Sprint(c.User.UID, c.User.GID))
+	if err == nil {
+		err = ownVolumes(c.Dir, s.Allowance.Resources.Add(s.Executor.Resources), c.User)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: its volumes: %w", ErrCommand, err)
+	}
+	return nil
+}
+
+// openPath lets another user reach an executor's sandbox by its path.
+func openPath(dir string, u *reaper.User) {
+	if work, ok := sandbox.WorkDir(dir); ok && u != nil {
+		sandbox.OpenPath(work, dir)
+	}
 }

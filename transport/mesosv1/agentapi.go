@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/proffer-go/proffer/offer"
@@ -16,13 +15,17 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
-// AgentAPI serves an agent's POST /api/v1, GET /metrics/snapshot and GET /health, also under /slave(1) (docs/http.md §1). Protect it with
-// Access, because it shows every task and its output.
+// AgentAPI serves an agent's POST /api/v1, and /state, /flags, /files/…, /metrics, /metrics/snapshot and /health, also under /slave(1)
+// (docs/http.md §1). Protect it with Access, because it shows every task and its output.
 type AgentAPI struct {
 	Files   Sandboxes
 	Version string // "": 1.12.0, whose API this is
+	// Authorize returns an error if a request is not allowed; see acl.Rules.Authorize. It is asked about flags, metrics, each row of the
+	// state, and sandboxes. A sandbox is judged by the user of its command, or else by the user of its framework. Tasks and executors are
+	// shown only to those who may also read their sandbox. nil: everything is allowed.
+	Authorize func(master.Request) error
 	// MayRead returns an error if a principal may not read the files of a framework's tasks. The caller gets the error. Other answers omit
-	// such a framework. nil: everybody may read everything.
+	// such a framework. It is asked in addition to Authorize. nil: it allows everything.
 	MayRead func(ctx context.Context, principal string, f offer.FrameworkID) error
 	// Do runs a function with the agent's machine: host.AgentNode.Do. nil: only calls about files, health and version are served.
 	Do func(ctx context.Context, f func(*agent.Machine)) error
@@ -40,10 +43,8 @@ func (a AgentAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a.serve(w, r)
 	case at == outputPath:
 		a.serveOutput(w, r)
-	case at == "/metrics/snapshot" && a.Do != nil:
-		a.serveMetrics(w, r)
 	default:
-		http.Error(w, "This agent serves /api/v1, /metrics/snapshot and /health.", http.StatusNotFound)
+		a.serveRoute(w, r, at)
 	}
 }
 
@@ -68,16 +69,6 @@ func (a AgentAPI) serve(w http.ResponseWriter, r *http.Request) {
 		wire.Message(o, strings.ToLower(c.kind), wire.Must, fields)
 	})
 	answerWith(w, r, how.Content, answer, err)
-}
-
-func (a AgentAPI) serveMetrics(w http.ResponseWriter, r *http.Request) {
-	v, err := a.view(r.Context())
-	if err != nil {
-		answerError(w, refuse(agentStatus(err), "%v", err))
-		return
-	}
-	document, err := metricsSnapshot(v.metrics())
-	answerWith(w, r, wire.JSON, document, err)
 }
 
 // agentCall is a call to an agent. Only calls about files have parameters.
@@ -120,17 +111,18 @@ func (a AgentAPI) answer(ctx context.Context, c agentCall) (func(*wire.Object), 
 		files, err := a.listFiles(ctx, c.path)
 		return func(o *wire.Object) { wire.List(o, "file_infos", &files, fileRow) }, err
 	case "READ_FILE":
-		if err := a.mayRead(ctx, frameworkOf(c.path)); err != nil {
+		name, err := a.permit(ctx, c.path)
+		if err != nil {
 			return nil, err
 		}
-		data, size, err := a.Files.ReadFile(c.path, c.offset, c.length)
+		data, size, err := a.Files.ReadFile(name, c.offset, c.length)
 		return func(o *wire.Object) { fileData(o, &data, &size) }, err
 	}
 	read := agentReads[c.kind]
 	if read == nil || a.Do == nil {
 		return nil, fmt.Errorf("%w %.40q", errNoCall, c.kind)
 	}
-	v, err := a.view(ctx)
+	v, err := a.viewFor(ctx, c.kind)
 	return func(o *wire.Object) { read(o, &v) }, err
 }
 
@@ -152,37 +144,6 @@ var (
 	errMayNotRead = errors.New("you may not read these files")
 )
 
-// frameworkOf returns the framework in a path of Sandboxes, or "" if the path has none.
-func frameworkOf(name string) offer.FrameworkID {
-	if parts := strings.FieldsFunc(name, func(r rune) bool { return r == '/' }); len(parts) > 1 {
-		return offer.FrameworkID(parts[1])
-	}
-	return ""
-}
-
-// mayRead asks a.MayRead about a framework. If f is "", everybody may read: directories above the frameworks need no protection.
-func (a AgentAPI) mayRead(ctx context.Context, f offer.FrameworkID) error {
-	if a.MayRead == nil || f == "" {
-		return nil
-	}
-	if err := a.MayRead(ctx, Principal(ctx), f); err != nil {
-		return fmt.Errorf("%w: %w", errMayNotRead, err)
-	}
-	return nil
-}
-
-// listFiles lists a directory, without the frameworks whose files the caller may not read.
-func (a AgentAPI) listFiles(ctx context.Context, name string) ([]FileInfo, error) {
-	if err := a.mayRead(ctx, frameworkOf(name)); err != nil {
-		return nil, err
-	}
-	files, err := a.Files.ListFiles(name)
-	if frameworkOf(name) == "" {
-		files = slices.DeleteFunc(files, func(f FileInfo) bool { return a.mayRead(ctx, frameworkOf(f.Path)) != nil })
-	}
-	return files, err
-}
-
 // unixMode returns permissions and file type in the format of stat(2).
 func unixMode(m fs.FileMode) uint32 {
 	const regular, directory, link = 0o100000, 0o040000, 0o120000
@@ -202,7 +163,7 @@ func agentStatus(err error) int {
 	switch {
 	case errors.Is(err, ErrNoFile):
 		return http.StatusNotFound
-	case errors.Is(err, fs.ErrPermission), errors.Is(err, errMayNotRead):
+	case errors.Is(err, fs.ErrPermission), errors.Is(err, errMayNotRead), errors.Is(err, master.ErrUnauthorized):
 		return http.StatusForbidden
 	case errors.Is(err, errNoCall):
 		return http.StatusNotImplemented

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	workdir "github.com/proffer-go/proffer/internal/sandbox"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/master"
@@ -22,6 +23,8 @@ type agentView struct {
 	frameworks []msg.FrameworkInfo
 	executors  []msg.ExecutorReport
 	tasks      []msg.TaskReport
+	runs       []agent.Start
+	ended      map[msg.TaskState]int
 }
 
 // agentReads has a function for each call that reads an agent's state. It lists the fields of the answer (docs/http.md §1).
@@ -41,19 +44,51 @@ var agentReads = map[string]func(*wire.Object, *agentView){
 	},
 }
 
-// view returns a snapshot of the agent, without the frameworks that the caller may not read.
-func (a AgentAPI) view(ctx context.Context) (v agentView, err error) {
-	err = a.Do(ctx, func(m *agent.Machine) {
-		v = agentView{m.Info(), m.State() == agent.Running, m.Total(), m.Frameworks(), m.Executors(), m.Tasks()}
-	})
-	shown := map[offer.FrameworkID]bool{}
-	for _, f := range v.frameworks {
-		shown[f.ID] = a.mayRead(ctx, f.ID) == nil
+// viewFor returns a snapshot of the agent for a call, if the caller may make it.
+func (a AgentAPI) viewFor(ctx context.Context, call string) (agentView, error) {
+	switch call {
+	case "GET_FLAGS":
+		if err := a.mayView(ctx, msg.GetFlags{}); err != nil {
+			return agentView{}, err
+		}
+	case "GET_METRICS":
+		if err := a.mayView(ctx, msg.GetMetrics{}); err != nil {
+			return agentView{}, err
+		}
+		a.Authorize = nil // metrics are sums for the whole agent
 	}
-	v.frameworks = slices.DeleteFunc(v.frameworks, func(f msg.FrameworkInfo) bool { return !shown[f.ID] })
-	v.executors = slices.DeleteFunc(v.executors, func(e msg.ExecutorReport) bool { return !shown[e.Info.Framework] })
-	v.tasks = slices.DeleteFunc(v.tasks, func(t msg.TaskReport) bool { return !shown[t.Framework] })
-	return v, err
+	return a.view(ctx)
+}
+
+// view returns a snapshot of the agent, without the rows that the caller may not see.
+func (a AgentAPI) view(ctx context.Context) (agentView, error) {
+	var all agentView
+	if err := a.Do(ctx, func(m *agent.Machine) {
+		all = agentView{m.Info(), m.State() == agent.Running, m.Total(), m.Frameworks(), m.Executors(), m.Tasks(), m.Runs(), m.EndedTasks()}
+	}); err != nil {
+		return agentView{}, err
+	}
+	v, readable := all, map[offer.FrameworkID]msg.FrameworkInfo{}
+	for _, f := range v.frameworks {
+		if a.mayRead(ctx, f.ID) == nil {
+			readable[f.ID] = f
+		}
+	}
+	hides := func(read msg.OperatorCall, id offer.FrameworkID, c *msg.CommandInfo) bool {
+		f, ok := readable[id]
+		return !ok || !a.shows(ctx, read, id, workdir.User(f, c))
+	}
+	v.frameworks = slices.DeleteFunc(v.frameworks, func(f msg.FrameworkInfo) bool { return hides(msg.GetFrameworks{}, f.ID, nil) })
+	v.executors = slices.DeleteFunc(v.executors, func(e msg.ExecutorReport) bool { return hides(msg.GetExecutors{}, e.Info.Framework, e.Info.Command) })
+	v.runs = slices.DeleteFunc(v.runs, func(s agent.Start) bool { return hides(msg.GetExecutors{}, s.Framework.ID, s.Executor.Command) })
+	v.tasks = slices.DeleteFunc(v.tasks, func(t msg.TaskReport) bool {
+		c := t.Info.Command
+		if e := t.Info.Executor; e != nil && (c == nil || c.User == "") {
+			c = e.Command
+		}
+		return hides(msg.GetTasks{}, t.Framework, c)
+	})
+	return v, nil
 }
 
 func agentFrameworks(o *wire.Object, v *agentView) {
@@ -112,15 +147,25 @@ func (v *agentView) flags() []master.Flag {
 	}
 }
 
-// metrics returns the metrics for the tasks that the caller may see.
+// The states and resources that have metrics.
+var (
+	liveStates        = []msg.TaskState{msg.TaskStaging, msg.TaskStarting, msg.TaskRunning, msg.TaskKilling}
+	endStates         = []msg.TaskState{msg.TaskFinished, msg.TaskFailed, msg.TaskKilled, msg.TaskLost, msg.TaskDropped, msg.TaskGone, msg.TaskGoneByOperator}
+	measuredResources = []string{"cpus", "mem", "disk", "gpus"}
+)
+
+// metrics returns the metrics of the view.
 func (v *agentView) metrics() []master.Metric {
 	figures := map[string]float64{"slave/registered": 0, "slave/frameworks_active": float64(len(v.frameworks)),
 		"slave/executors_running": float64(len(v.executors))}
 	if v.registered {
 		figures["slave/registered"] = 1
 	}
-	for _, s := range []msg.TaskState{msg.TaskStaging, msg.TaskStarting, msg.TaskRunning, msg.TaskKilling} {
+	for _, s := range liveStates {
 		figures[taskFigure(s)] = 0
+	}
+	for _, s := range endStates {
+		figures[taskFigure(s)] = float64(v.ended[s])
 	}
 	var used resource.Quantities
 	for _, e := range v.executors {
@@ -133,7 +178,7 @@ func (v *agentView) metrics() []master.Metric {
 		}
 	}
 	total := v.total.Quantities()
-	for _, name := range []string{"cpus", "mem", "disk", "gpus"} {
+	for _, name := range measuredResources {
 		figures["slave/"+name+"_total"] = float64(total.Get(name)) / 1000
 		figures["slave/"+name+"_used"] = float64(used.Get(name)) / 1000
 	}

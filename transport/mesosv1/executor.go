@@ -57,6 +57,10 @@ func (a *ExecutorAPI) Handler(access Access, others http.Handler) http.Handler {
 			executors.ServeHTTP(w, r)
 			return
 		}
+		if r.URL.Path == "/slave(1)/health" { // Access knows only the short path, which needs no password
+			r = r.Clone(r.Context())
+			r.URL.Path = "/health"
+		}
 		others.ServeHTTP(w, r)
 	})
 }

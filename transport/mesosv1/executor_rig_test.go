@@ -59,6 +59,7 @@ func newPrograms(t *testing.T, access mesosv1.Access, timeouts agent.Timeouts, c
 	running.Go(func() { _ = host.RunAgent(ctx, api, cfg, nil, host.WithLauncher(launcher)) })
 	c.stop = func() { cancel(); running.Wait() }
 	t.Cleanup(func() {
+		_ = launcher.Close() // at once: executors that the test plays would use up their grace period
 		c.stop()
 		masters.Close()
 		agents.Close()

@@ -70,6 +70,7 @@ func event(t *testing.T, r *bufio.Reader) (kind string, fields map[string]any) {
 
 // docs/http.md §3, §1: calls of executors that are wrong in themselves.
 func TestExecutorStatuses(t *testing.T) {
+	t.Parallel()
 	c := newPrograms(t, mesosv1.Access{}, agent.Timeouts{})
 	c.launch(msg.ExecutorInfo{ID: "e", Command: idle}, "")
 	c.subscribe("")
@@ -133,6 +134,7 @@ func TestExecutorTokens(t *testing.T) {
 // docs/http.md §4, §1: SUBSCRIBED comes first, also before the acknowledgements of what came with SUBSCRIBE; a new subscription
 // ends the old one; an executor that the agent does not know is told to end.
 func TestExecutorSubscribes(t *testing.T) {
+	t.Parallel()
 	c := newPrograms(t, mesosv1.Access{}, agent.Timeouts{})
 	c.launch(msg.ExecutorInfo{ID: "e", Command: idle}, "hello")
 	first := c.subscribe("")
@@ -162,6 +164,7 @@ func TestExecutorSubscribes(t *testing.T) {
 
 // The session of docs/http.md §4, with the calls that stand there.
 func TestExecutorSession(t *testing.T) {
+	t.Parallel()
 	for _, content := range []string{typeJSON, typeProtobuf} {
 		t.Run(content, func(t *testing.T) {
 			c := newPrograms(t, mesosv1.Access{}, agent.Timeouts{})

@@ -7,10 +7,13 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 	"time"
+
+	workdir "github.com/proffer-go/proffer/internal/sandbox"
 )
 
 // Errors of Sandboxes.
@@ -53,6 +56,21 @@ func (s Sandboxes) ReadFile(name string, offset, length int64) (data []byte, siz
 	if offset < 0 || length < 0 {
 		return nil, 0, fmt.Errorf("%w: offset %d and length %d must not be negative", ErrPath, offset, length)
 	}
+	f, size, err := s.openFile(name)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer f.Close()
+	data = make([]byte, max(0, min(length, MaxRead, size-offset)))
+	n, err := f.ReadAt(data, offset)
+	if err != nil && !errors.Is(err, io.EOF) { // the file may have been truncated
+		return nil, 0, fileError(name, err)
+	}
+	return data[:n], size, nil
+}
+
+// openFile opens a regular file, and returns its size.
+func (s Sandboxes) openFile(name string) (*os.File, int64, error) {
 	root, rest, err := s.open(name)
 	if err != nil {
 		return nil, 0, err
@@ -65,13 +83,7 @@ func (s Sandboxes) ReadFile(name string, offset, length int64) (data []byte, siz
 	if err != nil {
 		return nil, 0, fileError(name, err)
 	}
-	defer f.Close()
-	data = make([]byte, max(0, min(length, MaxRead, size-offset)))
-	n, err := f.ReadAt(data, offset)
-	if err != nil && !errors.Is(err, io.EOF) { // the file may have been truncated
-		return nil, 0, fileError(name, err)
-	}
-	return data[:n], size, nil
+	return f, size, nil
 }
 
 var (
@@ -136,8 +148,9 @@ func (s Sandboxes) ListFiles(name string) ([]FileInfo, error) {
 		return nil, fmt.Errorf("%w: %q holds more than %d files", ErrPath, name, maxList)
 	}
 	list := make([]FileInfo, 0, len(entries))
+	above := len(pathParts(name)) < len(sandboxLayout) // files there are the agent's own notes
 	for _, e := range entries {
-		if info, err := e.Info(); err == nil { // an error: it was removed in the meantime
+		if info, err := e.Info(); err == nil && (!above || e.IsDir()) { // an error: it was removed in the meantime
 			list = append(list, FileInfo{Path: path.Join("/", name, e.Name()), Size: info.Size(), Modified: info.ModTime(), Mode: info.Mode()})
 		}
 	}
@@ -145,24 +158,70 @@ func (s Sandboxes) ListFiles(name string) ([]FileInfo, error) {
 	return list, nil
 }
 
-// open returns the sandbox in a path and the rest of the path. For a path above the sandboxes it returns that directory.
-func (s Sandboxes) open(name string) (*os.Root, string, error) {
-	parts := strings.FieldsFunc(name, func(r rune) bool { return r == '/' })
+func pathParts(name string) []string {
+	return strings.FieldsFunc(name, func(r rune) bool { return r == '/' })
+}
+
+// checkedParts splits a path, which must follow sandboxLayout.
+func checkedParts(name string) ([]string, error) {
+	parts := pathParts(name)
 	other := len(parts) == 0
 	for i, part := range parts {
-		if part == "." || part == ".." {
-			return nil, "", fmt.Errorf("%w: %q: the path must not have . or .. as a component", ErrPath, name)
+		if part == "." || part == ".." || strings.ContainsRune(part, filepath.Separator) {
+			return nil, fmt.Errorf("%w: %q: the path must not have . or .. as a component", ErrPath, name)
 		}
 		other = other || i < len(sandboxLayout) && sandboxLayout[i] != "" && sandboxLayout[i] != part
 	}
 	if other {
-		return nil, "", fmt.Errorf("%w: %q: want /frameworks/FRAMEWORK/executors/EXECUTOR/runs/latest/FILE", ErrPath, name)
+		return nil, fmt.Errorf("%w: %q: want /frameworks/FRAMEWORK/executors/EXECUTOR/runs/latest/FILE", ErrPath, name)
+	}
+	return parts, nil
+}
+
+// file returns the real path of checked parts.
+func (s Sandboxes) file(parts []string) string {
+	return filepath.Join(s.WorkDir, filepath.Join(parts...))
+}
+
+// pinRun replaces "latest" in a path by the container id. It returns an error if the run has no sandbox.
+func (s Sandboxes) pinRun(parts []string) error {
+	run := len(sandboxLayout) - 1
+	runs, err := os.OpenRoot(s.file(parts[:run]))
+	if err != nil {
+		return err
+	}
+	defer runs.Close()
+	if parts[run] == "latest" {
+		parts[run], err = latestRun(runs)
+	} else {
+		_, err = runs.Lstat(parts[run])
+	}
+	return err
+}
+
+// taskUser returns the user of a task in a group, if the path is in the sandbox of such a task.
+func (s Sandboxes) taskUser(parts []string) (string, bool) {
+	n := len(sandboxLayout)
+	if len(parts) < n+2 || parts[n] != workdir.Tasks {
+		return "", false
+	}
+	return workdir.ReadNote(workdir.Note(s.file(parts[:n]), parts[n+1], workdir.UserNote))
+}
+
+// open returns the sandbox in a path and the rest of the path. For a path above the sandboxes it returns that directory.
+func (s Sandboxes) open(name string) (*os.Root, string, error) {
+	parts, err := checkedParts(name)
+	if err != nil {
+		return nil, "", err
 	}
 	at, err := os.OpenRoot(s.WorkDir)
 	if err != nil {
 		return nil, "", fileError(name, err)
 	}
 	above := min(len(parts), len(sandboxLayout))
+	if _, own := s.taskUser(parts); own { // its links must not lead to the other tasks, which may have other users
+		above += 2
+	}
 	for i, part := range parts[:above] {
 		next, err := descend(at, part, i == len(sandboxLayout)-1)
 		at.Close()

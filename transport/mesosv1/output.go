@@ -31,7 +31,7 @@ func (a AgentAPI) serveOutput(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var part output.Part
-	if err = a.mayRead(r.Context(), frameworkOf(name)); err == nil {
+	if name, err = a.permit(r.Context(), name); err == nil {
 		part, err = a.Files.readOutput(name, offset)
 	}
 	w.Header().Set(offsetHeader, strconv.FormatInt(part.Offset, 10))

@@ -73,6 +73,9 @@ func (s *Sorter) above(n *node) *level { return &s.levels[s.nodes[n.parent].leve
 
 // share is the weighted dominant share of a node's summed vector.
 func (s *Sorter) share(n *node) float64 {
+	if s.custom != nil {
+		return s.custom(n.counts(), s.pool.totals) / n.weight
+	}
 	if n.scaled != nil {
 		return s.pool.Share(&n.scaled.held, n.weight)
 	}

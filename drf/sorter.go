@@ -31,9 +31,10 @@ type Sorter struct {
 	freeNodes  *btree.FreeListG[*node]
 
 	pool    Pool
-	version uint64 // the caller's version of the totals
-	epoch   uint64 // counts changes of the totals; 0 before the first
-	clock   uint64 // the last place among ties that was given out
+	custom  func(held, total Vec) float64 // of SetShare
+	version uint64                        // the caller's version of the totals
+	epoch   uint64                        // counts changes of the totals; 0 before the first
+	clock   uint64                        // the last place among ties that was given out
 
 	reads  uint64 // orders read that used a weight for the first time, see look
 	unread bool   // there are weights that no order has used
@@ -210,6 +211,16 @@ func (s *Sorter) SetTotals(t *Vec, version uint64) error {
 		s.pool.set(t, &s.config)
 	}
 	return nil
+}
+
+// SetShare replaces the dominant share; nil brings it back. share gets the holdings of a client or a subtree, and the totals, both
+// with excluded names. It must not change them, must depend on nothing else, and must not return NaN. The Sorter divides the result
+// by the weight.
+func (s *Sorter) SetShare(share func(held, total Vec) float64) {
+	s.custom = share
+	if s.epoch > 0 {
+		s.epoch++ // all keys are out of date
+	}
 }
 
 // BeginAgent implements Orderer. It names the draw of NewRandom; New gives every agent the same order.

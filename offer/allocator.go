@@ -8,6 +8,7 @@ import (
 	"github.com/proffer-go/proffer/offer/internal/entitle"
 	"github.com/proffer-go/proffer/offer/internal/next"
 	"github.com/proffer-go/proffer/offer/internal/refusal"
+	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
 )
@@ -22,8 +23,13 @@ type Config struct {
 	AgentOrder Order // in which agents are visited
 	// Policy replaces weighted dominant-resource fairness in runs; nil keeps it. It needs QuotaTree.
 	Policy Policy
+	// Share replaces the dominant share; nil keeps it. held has the scalars of a framework, or of a role with the roles below it, and
+	// total those of the cluster. Both lack Rules.Excluded, and held has only names of total. The allocator divides the result by the
+	// weight, and serves the lowest first. Share must depend on its arguments only. NaN counts as 0.
+	Share func(held, total resource.Quantities) float64
 	// NewOrderer returns the order of roles or, if flat is set, the order of the frameworks of a role, whose ids are single names. nil
-	// stands for weighted dominant-resource fairness. Equal arguments must give equal orders.
+	// stands for weighted dominant-resource fairness. Equal arguments must give equal orders. An order follows Share if it has the
+	// method SetShare of drf.Sorter.
 	NewOrderer func(seed uint64, flat bool) drf.Orderer
 
 	PieceOrder Order // in which pieces of an agent are taken if only a part is offered
@@ -111,6 +117,7 @@ func New(cfg Config) (*Allocator, error) {
 	r.OfferWhileHeld = r.OfferWhileHeld && r.Quota == QuotaTree
 	a.roles.list = make([]*node, 1) // the root needs no record
 	a.order = next.New(a.orderRules(), a.newPool())
+	a.bindShare()
 	a.quota = entitle.New(entitle.Rules{
 		Reference: r.Quota == QuotaReference, GuaranteeFirst: r.GuaranteeFirst, Expiry: r.HeadroomExpiry,
 	}, a.sizes)
@@ -162,6 +169,9 @@ func (a *Allocator) shareRules() (opts []drf.Option) {
 	}
 	return opts
 }
+
+// uncorrected reports whether the allocator must decide as revision 1 did.
+func (a *Allocator) uncorrected() bool { return a.cfg.Revision == 1 }
 
 // Stats returns the counters.
 func (a *Allocator) Stats() Stats {

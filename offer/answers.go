@@ -57,7 +57,13 @@ func (a *Allocator) Accept(now Time, ids []OfferID, ops []reservation.Op, used r
 		a.refusals.EndStreak(g.index, c.index)
 		a.unsettle(c, g)
 	}
-	a.refuse(c, g, a.sizes.Bundle(untouched(pool, t.pool, used)), f)
+	if rest := a.sizes.Bundle(untouched(pool, t.pool, used)); b.Res.IsEmpty() || a.uncorrected() {
+		a.refuse(c, g, rest, f)
+	} else {
+		a.order.SetWorking(c.index, true)
+		a.refusals.Took(g.index, c.index, b, g.free)
+		a.filter(c, g, rest, f.time())
+	}
 	a.changed(g)
 	al := Allocation{Framework: c.framework.id, Role: c.role.name, Agent: g.id}
 	a.dropClient(c)
@@ -255,6 +261,9 @@ func (a *Allocator) Charge(now Time, al Allocation, r resource.Resources) error 
 	c := a.ensureClient(f, al.Role)
 	a.charge(c, g, a.sizes.Bundle(r.Unallocate()))
 	a.unsettle(c, g)
+	if !a.uncorrected() {
+		a.refusals.NewRound(g.index)
+	}
 	a.refill(g)
 	a.changed(g)
 	a.dropClient(c)
@@ -427,14 +436,18 @@ func (f Filter) time() time.Duration {
 	return min(f.Refuse, longestRefusal)
 }
 
-// refuse stops offers of b on g to c for as long as f says.
+// refuse records that c took nothing of b on g. It has had its turn, and gets no offer of b for at least as long as f says.
 func (a *Allocator) refuse(c *client, g *agent, b *amount.Bundle, f Filter) {
 	if b.Res.IsEmpty() {
 		return
 	}
 	a.refusals.HadTurn(g.index, c.index, g.free)
-	d := a.refusals.BackOff(a.since(), g.index, c.index, b, f.time(), !a.hasRival(c.framework))
-	if d == 0 || a.filters(c.framework) >= a.bounds.Filters {
+	a.filter(c, g, b, a.refusals.BackOff(a.since(), g.index, c.index, b, f.time(), !a.hasRival(c.framework)))
+}
+
+// filter stops offers of b on g to c for d.
+func (a *Allocator) filter(c *client, g *agent, b *amount.Bundle, d time.Duration) {
+	if d == 0 || b.Res.IsEmpty() || a.filters(c.framework) >= a.bounds.Filters {
 		return
 	}
 	if a.rules.FilterFloor {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -102,7 +103,7 @@ func TestMemoryOfTheTable(t *testing.T) {
 //
 // docs/allocator.md §9
 func TestHeapAfterManyFrameworks(t *testing.T) {
-	guests := 20_000
+	guests := long.Or(t, 20_000, 5000)
 	if text, ok := os.LookupEnv("PROFFER_GUESTS"); ok {
 		n, err := strconv.Atoi(text)
 		require.NoError(t, err)
@@ -180,7 +181,7 @@ func TestNamesAreBoundedAndForgotten(t *testing.T) {
 //
 // docs/allocator.md §9
 func TestManyRolesWithQuota(t *testing.T) {
-	const n = 4000
+	n := long.Or(t, 4000, 500)
 	a, err := offer.New(offer.Config{Bounds: offer.Bounds{Roles: 2 * n}})
 	require.NoError(t, err)
 	var out offer.Batch

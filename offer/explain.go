@@ -128,22 +128,23 @@ func (a *Allocator) lookBoth(c *client, g *agent) verdict {
 		}
 	}
 	r.stage = fairShare
-	v := r.look(c, g)
+	had, _ := a.refusals.Turns(g.index, g.free)
+	v := r.lookPastCap(c, g, had)
 	switch {
 	case v.gate == GateCutTooSmall:
 		v.gate = v.named()
 	case v.gate == GateRefused && a.refusals.BacksOff(g.index, c.index):
 		v.gate = GateBackoff
-	case v.gate == 0 && a.refusals.HadItsTurn(g.index, c.index, g.free) && r.othersWant(g):
+	case v.gate == 0 && had.Has(c.index) && r.othersWant(g, had):
 		v.gate = GateTurn
 	}
 	return v
 }
 
 // othersWant reports whether a client that has not had its turn on g would get something of it.
-func (r *run) othersWant(g *agent) bool {
+func (r *run) othersWant(g *agent, had amount.Set) bool {
 	for c := range r.a.clients.all() {
-		if c.listed() && !r.a.refusals.HadItsTurn(g.index, c.index, g.free) && r.look(c, g).gate == 0 {
+		if c.listed() && !had.Has(c.index) && r.look(c, g).gate == 0 {
 			return true
 		}
 	}
@@ -189,6 +190,9 @@ func (a *Allocator) reason(c *client, g *agent, gate Gate) string {
 	case GateBackoff:
 		return fmt.Sprintf("framework %q recently refused the free resources of agent %q again and again", c.framework.id, g.id)
 	case GateTurn:
+		if a.refusals.Stalled(g.index, c.index) {
+			return fmt.Sprintf("the tasks of framework %q end too fast to fill agent %q, so others are offered it first", c.framework.id, g.id)
+		}
 		return fmt.Sprintf("framework %q refused agent %q as it is, and others have not seen it yet", c.framework.id, g.id)
 	case GateHeadroom:
 		return fmt.Sprintf("what is free on agent %q is held back for the guarantees of other roles", g.id)

@@ -12,6 +12,7 @@ func (a *Allocator) Fork() *Allocator {
 	f := forker{from: a, to: &b}
 	b.sizes = a.sizes.Clone()
 	b.order, b.quota, b.refusals = a.order.Clone(b.newPool()), a.quota.Clone(b.sizes), a.refusals.Clone()
+	b.bindShare()
 	s := &b.cluster
 	s.totals, s.revocable, s.freeRevocable = s.totals.Clone(), s.revocable.Clone(), s.freeRevocable.Clone()
 	s.taken, s.open = s.taken.Clone(), slices.Clone(s.open)

@@ -130,9 +130,10 @@ func (r *run) lookOn(c *client, g *agent, b *amount.Bundle) (v verdict) {
 	}
 	if v.gate == 0 && a.refusals.Refuses(g.index, c.index, nil) {
 		a.dropRefused(c, g, &v)
+		v.short = v.gate != 0 && c.hint != nil && a.rules.Hints && !a.uncorrected() // room for more units is not refused
 	}
 	if v.gate == 0 {
-		a.capOffers(c, &v)
+		r.capOffers(c, &v)
 	}
 	return v
 }
@@ -168,11 +169,11 @@ func (a *Allocator) splits(b *amount.Bundle) bool {
 }
 
 // capOffers checks gate 11 (docs/allocator.md §6). The cap does not apply to resources that fill a guarantee.
-func (a *Allocator) capOffers(c *client, v *verdict) {
-	switch {
+func (r *run) capOffers(c *client, v *verdict) {
+	switch a := r.a; {
 	case c.framework.out >= a.bounds.Offers:
 		v.gate = GateCap
-	case len(c.offers) > 0 && v.Sure.IsZero() && a.order.IsSated(c.index):
+	case len(c.offers) > 0 && c != r.uncapped && v.Sure.IsZero() && a.order.IsSated(c.index):
 		v.gate, v.sated = GateCap, true
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/proffer-go/proffer/offer/internal/amount"
+	"github.com/proffer-go/proffer/offer/internal/next"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -11,10 +12,11 @@ import (
 // of no agent. So the resources that small tasks free there add up, instead of going to the next small task.
 //
 // At the end of each run a listed client starves if a unit of its Hint fits into the free part of no agent, but into the total of some
-// agent. Of those agents the allocator keeps the one that lacks least, and among equals the one with the smallest id. Other clients
-// are not offered (GateKept) the resources there that the client could use, unless they fill a guarantee. The agent is released when
-// the client was offered it, waits for nothing more or is not listed; when a unit no longer fits into its total or the client refused
-// some of it; and after Rules.KeepWhole. If the agent was kept in vain, the client gets no other one for as long again.
+// agent. Such clients get an agent in the order of their shares: the one that lacks least, and among equals the one with the smallest
+// id. Other clients are not offered (GateKept) the resources there that the client could use, unless they fill a guarantee or their
+// share is lower. The agent is released when the client was offered it, waits for nothing more or is not listed; when a unit no longer
+// fits into its total or the client refused some of it; and after Rules.KeepWhole. If the agent was kept in vain, the client gets no
+// other one for as long again. After a timeout it then gets the next agent by id.
 
 // keeping has the clients that agents are kept for.
 type keeping struct {
@@ -24,9 +26,10 @@ type keeping struct {
 
 // kept is a client's record about kept agents.
 type kept struct {
-	agent *agent // kept for the client; nil: no agent
-	since Time   // when the agent was kept
-	not   Time   // no agent is kept before this time
+	agent *agent  // kept for the client; nil: no agent
+	since Time    // when the agent was kept
+	not   Time    // no agent is kept before this time
+	vain  AgentID // the last agent whose time ran out
 }
 
 // setHint changes the hint of c. The list of clients with a hint has the order in which they got it.
@@ -84,7 +87,11 @@ func (a *Allocator) nextLetGo() (Time, bool) {
 // endKeeping releases agents after their time.
 func (a *Allocator) endKeeping() {
 	for end, any := a.nextLetGo(); any && end <= a.now; end, any = a.nextLetGo() {
-		a.changed(a.letGo(a.keeping.kept[0], false))
+		c := a.keeping.kept[0]
+		if !a.uncorrected() {
+			c.keep.vain = c.keep.agent.id
+		}
+		a.changed(a.letGo(c, false))
 	}
 }
 
@@ -93,16 +100,27 @@ func (a *Allocator) keepWhole() {
 	for _, c := range slices.Clone(a.keeping.kept) {
 		if a.served(c) || a.waits(c) <= 0 {
 			a.run.again.Add(a.letGo(c, true).index)
+			c.keep.vain = ""
 		}
 	}
-	for _, c := range a.keeping.hinted {
-		if len(a.keeping.kept) >= a.mostKept() {
-			return
-		}
+	if len(a.keeping.hinted) == 0 || len(a.keeping.kept) >= a.mostKept() {
+		return
+	}
+	try := func(c *client) (more bool) {
 		if c.keep.agent == nil && c.keep.not <= a.now && c.listed() {
 			a.keepFor(c)
 		}
+		return len(a.keeping.kept) < a.mostKept()
 	}
+	if a.uncorrected() {
+		slices.Values(a.keeping.hinted)(try)
+		return
+	}
+	who := next.Who{Run: a.figures.Runs}
+	for _, c := range a.keeping.hinted {
+		who.Only[0].Add(c.index)
+	}
+	a.order.Ask(&who, func(c int32) bool { return try(a.clients.list[c]) })
 }
 
 // mostKept returns how many agents may be kept at once.
@@ -126,6 +144,15 @@ func (a *Allocator) keepFor(c *client) {
 	}
 	var best *agent
 	part, whole := int64(0), int64(1)
+	isBetter := func(g *agent, p, w int64) bool {
+		if k.vain == "" {
+			return amount.Smaller(p, w, part, whole) || !amount.Smaller(part, whole, p, w) && g.id < best.id
+		}
+		if (g.id > k.vain) != (best.id > k.vain) { // tasks that never end may block an agent, so each one is tried in turn
+			return g.id > k.vain
+		}
+		return g.id < best.id
+	}
 	for g := range a.agents.all() {
 		switch {
 		case g.keptFor != nil || !a.fitsWhole(c, g):
@@ -135,8 +162,7 @@ func (a *Allocator) keepFor(c *client) {
 		case a.refusals.Refuses(g.index, c.index, nil):
 			continue
 		}
-		p, w := a.lack(c, g)
-		if best == nil || amount.Smaller(p, w, part, whole) || !amount.Smaller(part, whole, p, w) && g.id < best.id {
+		if p, w := a.lack(c, g); best == nil || isBetter(g, p, w) {
 			best, part, whole = g, p, w
 		}
 	}
@@ -208,8 +234,11 @@ func (c *client) canUse(e resource.Resource) bool {
 }
 
 // leaveKept checks gate 13. If an agent is kept for another client, it offers only resources that this client cannot use. It does not
-// apply to an offer that fills a guarantee.
+// apply to an offer that fills a guarantee, nor to a client with a lower share.
 func (a *Allocator) leaveKept(c *client, g *agent, v *verdict) {
+	if !a.uncorrected() && a.isPoorer(c, g.keptFor) {
+		return
+	}
 	if !v.Sure.IsZero() {
 		return
 	}

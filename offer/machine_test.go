@@ -316,7 +316,7 @@ func (m *machine) removeAgent(t *rapid.T) {
 		delete(m.p.agents, g.ID)
 		delete(m.p.reference.list, g.ID)
 		m.p.forget(func(_ key, id offer.AgentID) bool { return id == g.ID }, true)
-		delete(m.p.turn, g.ID)
+		m.p.newRound(g.ID)
 		delete(m.p.streaks, g.ID)
 		m.poll(t)
 	}
@@ -352,7 +352,7 @@ func (m *machine) attributes(t *rapid.T) {
 			g.Attributes = at
 			m.p.ask(g.ID)
 			m.p.forgive(func(_ key, id offer.AgentID) bool { return id == g.ID })
-			delete(m.p.turn, g.ID)
+			m.p.newRound(g.ID)
 			delete(m.p.streaks, g.ID)
 		}
 		m.poll(t)
@@ -528,9 +528,6 @@ func (m *machine) hint(t *rapid.T) {
 	if m.p.hints[key{f.ID, r}] = h; !m.rules.Hints {
 		delete(m.p.hints, key{f.ID, r})
 	}
-	if k := (key{f.ID, r}); m.p.hints[k] != nil && !slices.Contains(m.p.hinted, k) {
-		m.p.hinted = append(m.p.hinted, k)
-	}
 	m.poll(t)
 }
 
@@ -651,7 +648,14 @@ func (p *plain) refuse(o offer.Offer, r resource.Resources, f offer.Filter) {
 		f.Refuse = 5 * time.Second
 	}
 	f.Refuse = p.backOff(key{o.Framework, o.Role}, o.Agent, r, f.Refuse)
-	if f.Refuse > 0 {
+	p.filter(o, r, f)
+}
+
+func (p *plain) filter(o offer.Offer, r resource.Resources, f offer.Filter) {
+	if f.Refuse < 0 {
+		f.Refuse = 5 * time.Second
+	}
+	if f.Refuse > 0 && !r.IsEmpty() {
 		if p.rules.FilterFloor {
 			f.Refuse = max(f.Refuse, p.rules.Interval)
 		}
@@ -693,11 +697,13 @@ func (m *machine) accept(t *rapid.T) {
 	m.p.take(o.ID)
 	m.p.agents[o.Agent].Total = total
 	m.p.use(plainUse{key{o.Framework, o.Role}, o.Agent, used}, false)
-	rest := pool.SubSaturating(used)
-	if !used.IsEmpty() {
+	if rest := pool.SubSaturating(used).SubSaturating(pool.SubSaturating(o.Resources)); used.IsEmpty() {
+		m.p.refuse(o, rest, f)
+	} else {
 		delete(m.p.streaks[o.Agent], key{o.Framework, o.Role})
+		m.p.took(key{o.Framework, o.Role}, o.Agent, used)
+		m.p.filter(o, rest, f)
 	}
-	m.p.refuse(o, rest.SubSaturating(pool.SubSaturating(o.Resources)), f)
 	m.poll(t)
 }
 
@@ -750,6 +756,7 @@ func (m *machine) charge(t *rapid.T) {
 	}
 	r, res := rapid.SampledFrom(someRoles).Draw(t, "role"), someResources(t)
 	require.NoError(t, m.a.Charge(m.now, offer.Allocation{Framework: f.ID, Role: r, Agent: g.ID}, res))
+	m.p.newRound(g.ID)
 	m.p.use(plainUse{key{f.ID, r}, g.ID, res}, true)
 	m.poll(t)
 }
@@ -846,6 +853,7 @@ func (m *machine) poll(t *rapid.T) {
 		}
 		if r.Reason == offer.RescindTimeout {
 			m.p.refusedNow(key{r.Framework, r.Role}, r.Agent)
+			delete(m.p.working, key{r.Framework, r.Role})
 		}
 	}
 	if x := &m.p.reference; m.rules.OfferWhileHeld && x.needed > 0 && x.until <= m.now {

@@ -154,6 +154,7 @@ func (a *Allocator) expire() {
 	for o := a.offers.first(); o != nil && o.deadline > 0 && o.deadline <= a.now; o = a.offers.first() {
 		a.figures.Expired++
 		c, g := o.client, o.agent
+		a.order.SetWorking(c.index, false)
 		a.rescind(o, RescindTimeout)
 		a.refusals.HadTurn(g.index, c.index, g.free)
 	}

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
 )
 
 // This file is Rules.KeepWhole of the plain allocator (docs/allocator.md §6).
@@ -40,7 +42,7 @@ func (p *plain) usable(k key, r resource.Resources) resource.Resources {
 // leaveKept is gate 13.
 func (p *plain) leaveKept(k key, g *plainAgent, r resource.Resources) resource.Resources {
 	owner, kept := p.keptFor(g.ID)
-	if !kept || owner == k {
+	if !kept || owner == k || p.poorer(k, owner) {
 		return r
 	}
 	for name, q := range r.Filter(isRationed).ScalarQuantities().All() {
@@ -49,6 +51,26 @@ func (p *plain) leaveKept(k key, g *plainAgent, r resource.Resources) resource.R
 		}
 	}
 	return r.SubSaturating(p.usable(owner, r))
+}
+
+// poorer reports whether k has a lower share than other, where their paths part.
+func (p *plain) poorer(k, other key) bool {
+	totals := p.totals()
+	if k.r == other.r {
+		share := func(k key) float64 { return p.share(totals, []role.Name{k.r}, func(o key) bool { return o == k }) }
+		return share(k) < share(other)
+	}
+	share := func(r, other role.Name) float64 {
+		parts := strings.Split(string(r), "/")
+		for i := range parts {
+			if top := role.Name(strings.Join(parts[:i+1], "/")); !other.IsWithin(top) {
+				roles := slices.DeleteFunc(slices.Collect(maps.Keys(p.inner)), func(r role.Name) bool { return !r.IsWithin(top) })
+				return p.roleShare(totals, roles) / p.weightOf(string(top))
+			}
+		}
+		return p.roleShare(totals, []role.Name{r})
+	}
+	return share(k.r, other.r) < share(other.r, k.r)
 }
 
 // couldServe reports whether a unit fits into all that g has.
@@ -81,15 +103,18 @@ func unitsOf(r resource.Resources, unit resource.Quantities) int {
 	}
 }
 
-// review drops what is kept for no reason any more, and hints that are gone.
+// review drops what is kept for no reason any more.
 func (p *plain) review() {
-	p.hinted = slices.DeleteFunc(p.hinted, func(k key) bool { return p.hints[k] == nil })
 	maps.DeleteFunc(p.keepNot, func(k key, _ offer.Time) bool { return !slices.Contains(p.members(), k) })
+	maps.DeleteFunc(p.vain, func(k key, _ offer.AgentID) bool { return !slices.Contains(p.members(), k) })
 	p.kept = slices.DeleteFunc(p.kept, func(x plainKept) bool {
 		g := p.agents[x.agent]
 		if g != nil && p.hints[x.key] != nil && p.listed(x.key) && p.couldServe(x.key, g) && !p.anyRefusal(x.key, g) &&
-			p.waits(x.key) > 0 && x.since.Add(p.rules.KeepWhole) > p.now {
-			return false
+			p.waits(x.key) > 0 {
+			if x.since.Add(p.rules.KeepWhole) > p.now {
+				return false
+			}
+			p.vain[x.key] = x.agent
 		}
 		p.keepNot[x.key] = p.now.Add(p.now.Sub(x.since))
 		return true
@@ -102,12 +127,20 @@ func (p *plain) keepWhole(made []offer.Offer) {
 		return
 	}
 	p.kept = slices.DeleteFunc(p.kept, func(x plainKept) bool {
-		return p.waits(x.key) <= 0 || slices.ContainsFunc(made, func(o offer.Offer) bool {
+		served := p.waits(x.key) <= 0 || slices.ContainsFunc(made, func(o offer.Offer) bool {
 			return o.Framework == x.f && o.Role == x.r && o.Agent == x.agent
 		})
+		if served {
+			delete(p.vain, x.key)
+		}
+		return served
 	})
-	for _, k := range p.hinted {
-		if slices.ContainsFunc(p.kept, func(x plainKept) bool { return x.key == k }) || !p.listed(k) || p.keepNot[k] > p.now ||
+	var order []key
+	for _, r := range p.roleOrder(p.totals()) {
+		order = append(order, p.clientOrder(r, p.totals())...)
+	}
+	for _, k := range order {
+		if p.hints[k] == nil || slices.ContainsFunc(p.kept, func(x plainKept) bool { return x.key == k }) || !p.listed(k) || p.keepNot[k] > p.now ||
 			p.waits(k) <= 0 || len(p.kept) >= cmp.Or(p.most, max(len(p.agents)/10, 1)) {
 			continue
 		}
@@ -140,6 +173,9 @@ func (p *plain) starves(k key) (best offer.AgentID) {
 		lack := 0.0
 		for name, q := range unit.All() {
 			lack = max(lack, float64(q-min(free.Quantity(name), q))/float64(q))
+		}
+		if vain := p.vain[k]; vain != "" { // the first after it, or else the first of all
+			lack = map[bool]float64{true: 0, false: 1}[id > vain]
 		}
 		if lack < least && !p.anyRefusal(k, g) {
 			best, least = id, lack

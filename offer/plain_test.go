@@ -33,13 +33,16 @@ type plain struct {
 	inner        map[role.Name]map[string]uint64 // of the frameworks of each role: when served last
 	clock        uint64
 	turn         map[offer.AgentID]*plainTurn
+	filling      map[offer.AgentID]*plainFilling
+	working      map[key]uint64 // clients that used an offer and let none expire since; the value is born
+	uncapped     key
 	streaks      map[offer.AgentID]map[key]*plainStreak
 	born         map[key]uint64
 	seq          uint64
 	hints        map[key]*offer.Hint
-	hinted       []key // in the order in which they got their hint
 	kept         []plainKept
 	keepNot      map[key]offer.Time
+	vain         map[key]offer.AgentID
 	most         int                  // agents kept at once; 0: a tenth
 	expired      func(role.Name) bool // whether a guarantee holds nothing back any more; nil: they all do
 	listedBefore int                  // frameworks, when last looked at
@@ -98,6 +101,7 @@ func newPlain(rules offer.Rules) *plain {
 		turns: turns{node: make(map[string]uint64), virtual: make(map[string]uint64)},
 		inner: make(map[role.Name]map[string]uint64),
 		turn:  make(map[offer.AgentID]*plainTurn), streaks: make(map[offer.AgentID]map[key]*plainStreak),
+		filling: make(map[offer.AgentID]*plainFilling), working: make(map[key]uint64), vain: make(map[key]offer.AgentID),
 		born: make(map[key]uint64), hints: make(map[key]*offer.Hint), keepNot: make(map[key]offer.Time),
 		reference: newPlainReference(rules),
 	}
@@ -578,26 +582,42 @@ func (p *plain) pass(first bool, made *[]offer.Offer) {
 		for _, r := range p.roleOrder(totals) {
 			order = append(order, p.clientOrder(r, totals)...)
 		}
-		var served, others []key
+		var served, others, capped []key
 		everybody := len(order)
 		for i := 0; i < len(order); i++ {
 			k := order[i]
+			if i == everybody {
+				capped = nil
+			}
 			if i < everybody && p.hadTurn(k, id, free) {
 				if others = append(others, k); !first {
 					order = append(order, k)
 				}
 				continue
 			}
-			got := p.look(k, g, first, *made)
-			if got.IsEmpty() {
+			serve := func(k key) {
+				if got := p.look(k, g, first, *made); !got.IsEmpty() {
+					served = append(served, k)
+					p.book(k, g, got, made)
+					p.offers = append(slices.Clone(saved), *made...)
+				}
+			}
+			if p.look(k, g, first, *made).IsEmpty() {
+				if born, works := p.working[k]; works && born == p.born[k] && !first {
+					capped = append(capped, k)
+				}
 				continue
 			}
-			served = append(served, k)
-			p.book(k, g, got, made)
-			p.offers = append(slices.Clone(saved), *made...)
+			for _, p.uncapped = range capped {
+				if !slices.Contains(served, p.uncapped) {
+					serve(p.uncapped)
+				}
+			}
+			p.uncapped = key{}
+			serve(k)
 		}
-		if t := p.turn[id]; t != nil && t.free.Equal(free) && !first && !slices.ContainsFunc(served, func(k key) bool { return !slices.Contains(others, k) }) {
-			delete(p.turn, id)
+		if p.hasTurns(id, free) && !first && !slices.ContainsFunc(served, func(k key) bool { return !slices.Contains(others, k) }) {
+			p.newRound(id)
 		}
 		for _, k := range served {
 			p.serve(k)
@@ -686,7 +706,7 @@ func (p *plain) overCap(k key, r resource.Resources, made []offer.Offer) bool {
 	for _, id := range p.agentIDs() {
 		held = held.Add(p.held(id, func(o key) bool { return o == k }).ScalarQuantities())
 	}
-	if !p.rules.CapOffers || !slices.ContainsFunc(p.offers, func(o offer.Offer) bool { return o.Framework == k.f && o.Role == k.r }) {
+	if !p.rules.CapOffers || k == p.uncapped || !slices.ContainsFunc(p.offers, func(o offer.Offer) bool { return o.Framework == k.f && o.Role == k.r }) {
 		return false
 	}
 	for name, q := range r.Filter(isRationed).ScalarQuantities().All() {
@@ -848,29 +868,6 @@ func (p *plain) refuses(k key, g *plainAgent, r resource.Resources) bool {
 		}
 	}
 	return false
-}
-
-func (p *plain) hadTurn(k key, g offer.AgentID, free resource.Resources) bool {
-	t := p.turn[g]
-	return t != nil && t.free.Equal(free) && t.who[k] && t.since >= p.born[k]
-}
-
-// refusedNow notes a turn.
-func (p *plain) refusedNow(k key, id offer.AgentID) {
-	g := p.agents[id]
-	if g == nil || !p.rules.TurnRule {
-		return
-	}
-	free := p.free(g)
-	if free.IsEmpty() {
-		return
-	}
-	t := p.turn[id]
-	if t == nil || !t.free.Equal(free) || t.since < p.born[k] {
-		t = &plainTurn{free: free, who: make(map[key]bool), since: p.seq}
-		p.turn[id] = t
-	}
-	t.who[k] = true
 }
 
 func (p *plain) endStreaks(of func(key) bool) {

@@ -40,7 +40,10 @@ func (g Agent) Free() resource.Resources { return g.g.free.Res }
 func (g Agent) Attributes() resource.Attributes { return g.g.attrs }
 
 // A Client is a framework in one role; it is valid during Plan.
-type Client struct{ c *client }
+type Client struct {
+	a *Allocator
+	c *client
+}
 
 // Framework returns the client's framework.
 func (c Client) Framework() FrameworkID { return c.c.framework.id }
@@ -51,12 +54,32 @@ func (c Client) Role() role.Name { return c.c.role.name }
 // Out returns the number of offers that the client has not answered.
 func (c Client) Out() int { return len(c.c.offers) }
 
+// Held returns the scalars that the client uses or is offered, with the grants of this run.
+func (c Client) Held() resource.Quantities {
+	held := c.a.order.Held(c.c.index).View()
+	return c.a.sizes.Quantities(&held)
+}
+
+// Weight returns the weight of the client's role among its siblings.
+func (c Client) Weight() float64 { return c.a.set.weights.Of(c.c.role.name) }
+
+// Share returns the dominant share of Held, or the result of Config.Share. It is not divided by Weight.
+func (c Client) Share() float64 { return c.a.shareOf(c.c) }
+
+// Hint returns the client's hint, and false if it has none.
+func (c Client) Hint() (Hint, bool) {
+	if c.c.hint == nil {
+		return Hint{}, false
+	}
+	return *c.c.hint, true
+}
+
 // View has the resources of an agent that a client may have.
 type View struct {
 	Gate       Gate                // the first gate that refuses; then the other fields are empty
 	Resources  resource.Resources  // all that the client may have within limits and headroom
 	Guaranteed resource.Quantities // the part of its unreserved scalars that fills a guarantee
-	HadTurn    bool                // when the run began, the client had refused the unchanged agent
+	HadTurn    bool                // when the run began, the client had had its turn on the agent (Rules.TurnRule)
 }
 
 // Want selects the resources to offer from those of a View.
@@ -101,7 +124,7 @@ func (c *Cycle) Agent(id AgentID) (Agent, bool) {
 func (c *Cycle) Client(f FrameworkID, r role.Name) (Client, bool) {
 	if fw := c.r.a.framework(f); fw != nil {
 		if cl := fw.in(r); cl != nil && cl.listed() {
-			return Client{cl}, true
+			return Client{c.r.a, cl}, true
 		}
 	}
 	return Client{}, false
@@ -119,10 +142,11 @@ func (c *Cycle) Clients(g Agent) iter.Seq[Client] {
 		defer func() { r.plan.reading-- }()
 		who := next.Who{Run: r.number, Agent: g.g.hash, Open: func(int32) bool { return true }}
 		r.a.order.Ask(&who, func(i int32) bool {
-			if r.freshOnly && !r.a.sched.marked.Has(g.g.index) && !r.a.sched.fresh.Has(i) || r.a.refusals.RefusedAll(g.g.index, i, g.g.free) {
+			stale := r.freshOnly && !r.a.sched.marked.Has(g.g.index) && !r.a.sched.fresh.Has(i)
+			if stale && !r.a.order.IsCapped(i) || r.a.refusals.RefusedAll(g.g.index, i, g.g.free) {
 				return true // the client has no reason to look at g in this run
 			}
-			return yield(Client{r.a.clients.list[i]})
+			return yield(Client{r.a, r.a.clients.list[i]})
 		})
 	}
 }
@@ -249,7 +273,7 @@ func (r *run) lookFor(c *client, g *agent) (v verdict) {
 	case !g.offerable || g.free.Res.IsEmpty():
 		v.gate = GateNothingFree
 	default:
-		v = r.look(c, g)
+		v = r.lookPastCap(c, g, r.plan.turns[g])
 		r.note(c, g, &v)
 	}
 	return v

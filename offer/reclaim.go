@@ -79,13 +79,13 @@ func (a *Allocator) newPlan() *reclaiming {
 	for _, u := range p.uses {
 		c := u.client
 		held := f.order.Held(c.index).View()
-		ofRole[c.role], ofClient[c] = p.shareOf(c.role), f.order.Dominant(&held)
+		ofRole[c.role], ofClient[c] = p.shareOf(c.role), f.order.ShareOf(&held)
 	}
 	slices.SortFunc(p.uses, func(x, y *use) int {
 		return cmp.Or(
 			cmp.Compare(ofRole[y.client.role], ofRole[x.client.role]), cmp.Compare(x.client.role.name, y.client.role.name),
 			cmp.Compare(ofClient[y.client], ofClient[x.client]), cmp.Compare(x.client.framework.id, y.client.framework.id),
-			cmp.Compare(f.order.Dominant(&y.b.Unres), f.order.Dominant(&x.b.Unres)), cmp.Compare(x.agent.id, y.agent.id),
+			cmp.Compare(f.order.ShareOf(&y.b.Unres), f.order.ShareOf(&x.b.Unres)), cmp.Compare(x.agent.id, y.agent.id),
 		)
 	})
 	return p
@@ -93,7 +93,7 @@ func (a *Allocator) newPlan() *reclaiming {
 
 // shareOf returns the weighted dominant share of n, including the roles below it.
 func (p *reclaiming) shareOf(n *node) float64 {
-	return p.a.order.Dominant(p.all[n]) / p.a.set.weights.Of(n.name)
+	return p.a.order.ShareOf(p.all[n]) / p.a.set.weights.Of(n.name)
 }
 
 // take takes q of name i from the uses below top (nil is the root). It does not increase the unmet guarantees of roles below top. It

@@ -109,7 +109,7 @@ func (s *sharing) shares(x, y *node) (ofX, ofY float64) {
 		if i < len(way) {
 			return s.shareOf(way[i])
 		}
-		return s.a.order.Dominant(s.own[n]) // it competes with roles below it as a leaf of weight 1
+		return s.a.order.ShareOf(s.own[n]) // it competes with roles below it as a leaf of weight 1
 	}
 	return at(wx, x), at(wy, y)
 }

@@ -42,7 +42,7 @@ func (a *Allocator) Roles() []RoleReport {
 		row := RoleReport{
 			Role: n.name, Weight: a.set.weights.Of(n.name), Guarantee: config.Guarantees, Limit: config.Limits,
 			Offered: a.sizes.Quantities(&offered), Allocated: a.sizes.Quantities(&allocated),
-			Reserved: a.sizes.Quantities(a.quota.Reserved(n.index)), Share: a.order.Dominant(&weighs),
+			Reserved: a.sizes.Quantities(a.quota.Reserved(n.index)), Share: a.order.ShareOf(&weighs),
 		}
 		for _, c := range n.clients {
 			if c.subscribed {
@@ -93,7 +93,7 @@ func (a *Allocator) heldBelow(n int32) (sum amount.Vec) {
 // treeShare returns the weighted dominant share of n and all roles below it.
 func (a *Allocator) treeShare(n *node) float64 {
 	v := a.weighs(n)
-	return a.order.Dominant(&v) / a.set.weights.Of(n.name)
+	return a.order.ShareOf(&v) / a.set.weights.Of(n.name)
 }
 
 // AgentReport has an agent's resources by their use. A shared volume stays in Free while it is offered or allocated.

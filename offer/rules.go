@@ -8,7 +8,7 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// Version numbers a set of default rules. A new version never changes an old one.
+// Version numbers a set of default rules. A new rule goes into a new version; faults are corrected within a version.
 type Version int
 
 // V1 is the first set of default rules.
@@ -99,7 +99,8 @@ type Rules struct {
 	AcceptSettles bool
 	// OfferLifetime is how long an offer may stay unanswered; 0: for ever.
 	OfferLifetime time.Duration
-	// TurnRule puts clients that refused the unchanged agent behind all others (docs/allocator.md §4).
+	// TurnRule puts clients that declined the unchanged agent behind all others, until a task starts there or all had their turn
+	// (docs/allocator.md §4).
 	TurnRule bool
 	// BackoffCap is the longest refusal that repeated refusals of an agent can double to, if the agent has not grown; 0: no doubling.
 	BackoffCap time.Duration
@@ -108,7 +109,8 @@ type Rules struct {
 	BackoffAlone time.Duration
 	// SplitRevocable applies refusals to the regular and the revocable part of an agent separately.
 	SplitRevocable bool
-	// CapOffers allows a client more than one open offer only while its use is below its fair share (docs/allocator.md §6).
+	// CapOffers allows a client more than one open offer only while it is below its fair share. A client that uses its offers keeps
+	// its place in the order: it still gets the resources that would go to a client behind it (docs/allocator.md §6).
 	CapOffers bool
 	// Hints lets frameworks describe their waiting tasks (Allocator.SetHint).
 	Hints bool
@@ -119,8 +121,8 @@ type Rules struct {
 	// and if it is not text, the framework must check it itself (docs/allocator.md §5).
 	EveryAttribute bool
 	// KeepWhole is the longest time that an agent is kept for a client whose hinted task fits into the free resources of no agent; 0:
-	// never. Others get its free resources only for guarantees, so this is off by default. A client has at most one such agent;
-	// Bounds.KeptWhole limits them all (docs/allocator.md §6). It needs Hints.
+	// never. Others get its free resources only for guarantees, or if their share is lower. So resources stay idle, and this is off by
+	// default. A client has at most one such agent; Bounds.KeptWhole limits them all (docs/allocator.md §6). It needs Hints.
 	KeepWhole time.Duration
 	// Rescind allows the allocator to take back offers: for changed agents, quota, weights, roles, operators and time.
 	Rescind bool

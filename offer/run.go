@@ -32,12 +32,13 @@ type run struct {
 	freshOnly bool       // unchanged agents are offered to fresh clients only
 	again     amount.Set // unchanged agents that the next run must visit
 
-	agent  *agent // that is visited
-	who    next.Who
-	closed amount.Vec // names of which limits allow no client anything
-	ask    func(c int32) bool
-	served []grantee
-	plan   plan
+	agent    *agent // that is visited
+	who      next.Who
+	closed   amount.Vec // names of which limits allow no client anything
+	ask      func(c int32) bool
+	served   []grantee
+	uncapped *client // the cap does not apply to this client now
+	plan     plan
 }
 
 func (r *run) bind(a *Allocator) {
@@ -121,7 +122,7 @@ func (r *run) pass(s stage) {
 	}
 }
 
-// visit offers the free resources of g. Clients that refused the unchanged agent come last. If no other client takes anything, all had
+// visit offers the free resources of g. Clients that had their turn on it come last. If no other client takes anything, all had
 // their turn and a new round begins. A guarantee does not change whose turn it is: the second stage still fills it.
 func (r *run) visit(g *agent) {
 	a := r.a
@@ -195,6 +196,12 @@ func (r *run) offer(i int32) (more bool) {
 	if v.gate != 0 {
 		a.figures.tell(c, &v)
 		return true
+	}
+	if a.order.Sated > 0 && r.stage == fairShare && r.offerCapped(&r.who, c, g) {
+		v = r.look(c, g)
+		if r.note(c, g, &v); v.gate != 0 {
+			return !g.free.Res.IsEmpty() && !a.tooLittle(g)
+		}
 	}
 	r.give(c, g, &v)
 	return !g.free.Res.IsEmpty() && !a.tooLittle(g)

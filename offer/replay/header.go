@@ -13,6 +13,7 @@ import (
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 )
 
 // Header describes the machine of a tape. Exactly one of the four configurations is set. It is the one that was passed
@@ -26,6 +27,8 @@ type Header struct {
 	// Policy, Orderer and Authorizer are names for the master's Allocator.Policy, Allocator.NewOrderer and Authorize,
 	// if these are set. A tape cannot hold functions, so a replay finds them by these names in Known.
 	Policy, Orderer, Authorizer string
+	// Share is such a name for Allocator.Share.
+	Share string
 }
 
 // Known has the policies, orders and authorizers of a program, by their names in headers.
@@ -33,6 +36,7 @@ type Known struct {
 	Policies    map[string]offer.Policy
 	Orderers    map[string]func(seed uint64, flat bool) drf.Orderer
 	Authorizers map[string]func(master.Request) error
+	Shares      map[string]func(held, total resource.Quantities) float64
 }
 
 // Machine returns the kind of the machine: "master", "agent", "scheduler" or "executor". Without a configuration it
@@ -71,6 +75,7 @@ type (
 		Policy     string         `json:"policy,omitempty"`
 		Orderer    string         `json:"orderer,omitempty"`
 		Authorizer string         `json:"authorizer,omitempty"`
+		Share      string         `json:"share,omitempty"`
 		Master     *masterForm    `json:"master,omitempty"`
 		Agent      *agentForm     `json:"agent,omitempty"`
 		Scheduler  *schedulerForm `json:"scheduler,omitempty"`
@@ -83,8 +88,8 @@ type (
 	}
 	allocatorForm struct {
 		offer.Config
-		Rules              *rulesForm `json:",omitempty"` // nil: the zero value of offer.Rules, which differs from rules with all fields off
-		Policy, NewOrderer bool
+		Rules                     *rulesForm `json:",omitempty"` // nil: the zero value of offer.Rules, which differs from rules with all fields off
+		Policy, NewOrderer, Share bool
 	}
 	agentForm struct {
 		agent.Config
@@ -118,7 +123,7 @@ func marshalHeader(h Header) ([]byte, error) {
 		return nil, fmt.Errorf("%w: a header must have exactly one configuration; this one has %d", ErrUnrecordable, h.configurations())
 	}
 	f := headerForm{Node: h.Node, Machine: h.Machine(), Digest: digestForm, Revision: revision,
-		Policy: h.Policy, Orderer: h.Orderer, Authorizer: h.Authorizer}
+		Policy: h.Policy, Orderer: h.Orderer, Authorizer: h.Authorizer, Share: h.Share}
 	var err error
 	switch {
 	case h.Master != nil:
@@ -153,14 +158,15 @@ func formOfMaster(h Header) (*masterForm, error) {
 	}{
 		{"Allocator.Policy", "Policy", h.Policy, c.Policy != nil},
 		{"Allocator.NewOrderer", "Orderer", h.Orderer, c.NewOrderer != nil},
+		{"Allocator.Share", "Share", h.Share, c.Share != nil},
 		{"Authorize", "Authorizer", h.Authorizer, h.Master.Authorize != nil},
 	} {
 		if f.set != (f.name != "") {
 			return nil, fmt.Errorf("%w: the master has %s: %t, but Header.%s is %q; set the name if and only if there is one", ErrUnnamed, f.what, f.set, f.header, f.name)
 		}
 	}
-	f := &masterForm{Config: *h.Master, Allocator: allocatorForm{Config: c, Policy: c.Policy != nil, NewOrderer: c.NewOrderer != nil},
-		Authorize: h.Master.Authorize != nil}
+	f := &masterForm{Config: *h.Master, Authorize: h.Master.Authorize != nil,
+		Allocator: allocatorForm{Config: c, Policy: c.Policy != nil, NewOrderer: c.NewOrderer != nil, Share: c.Share != nil}}
 	if !reflect.ValueOf(c.Rules).IsZero() {
 		f.Allocator.Rules = &rulesForm{c.Rules}
 	}
@@ -180,7 +186,7 @@ func unmarshalHeader(text []byte) (h Header, digest int, err error) {
 	if f.Digest < 0 || f.Digest > digestForm {
 		return h, 0, fmt.Errorf("%w: its digests have form %d; this version reads forms up to %d", ErrVersion, f.Digest, digestForm)
 	}
-	h = Header{Node: f.Node, Policy: f.Policy, Orderer: f.Orderer, Authorizer: f.Authorizer}
+	h = Header{Node: f.Node, Policy: f.Policy, Orderer: f.Orderer, Authorizer: f.Authorizer, Share: f.Share}
 	switch {
 	case f.Master != nil:
 		h.Master = f.Master.config()

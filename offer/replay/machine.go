@@ -66,6 +66,11 @@ func newMaster(h Header, known Known) (*Machine, error) {
 			return nil, fmt.Errorf("%w: order %q; pass it in Known", ErrUnnamed, h.Orderer)
 		}
 	}
+	if h.Share != "" {
+		if cfg.Allocator.Share = known.Shares[h.Share]; cfg.Allocator.Share == nil {
+			return nil, fmt.Errorf("%w: share %q; pass it in Known", ErrUnnamed, h.Share)
+		}
+	}
 	if h.Authorizer != "" {
 		if cfg.Authorize = known.Authorizers[h.Authorizer]; cfg.Authorize == nil {
 			return nil, fmt.Errorf("%w: authorizer %q; pass it in Known", ErrUnnamed, h.Authorizer)

@@ -24,6 +24,52 @@ func (o *Order) IsSated(c int32) bool {
 	return o.pool.Share(&offered, 1) >= fair-o.pool.Share(&used, 1)
 }
 
+// SetWorking records whether client c works: it has used an offer, and has let no offer expire since.
+func (o *Order) SetWorking(c int32, on bool) {
+	if on {
+		o.working.Add(c)
+	} else {
+		o.working.Drop(c)
+	}
+}
+
+// IsWorking returns the value of SetWorking.
+func (o *Order) IsWorking(c int32) bool { return o.working.Has(c) }
+
+// IsCapped reports whether client c works and is recorded as sated.
+func (o *Order) IsCapped(c int32) bool { return o.working.Has(c) && o.sated.Has(c) }
+
+// AskCapped calls ask for the working clients that are sated and come before client c, in their order, until it returns false. Of w
+// it uses the first set of Only and of Not.
+func (o *Order) AskCapped(w *Who, c int32, ask func(c int32) (more bool)) {
+	if o.Sated == 0 || len(o.working) == 0 {
+		return
+	}
+	capped := Who{Run: w.Run, Agent: w.Agent}
+	if capped.Only[0].Select(o.sated, []amount.Set{o.working, w.Only[0]}, w.Not[:1]) == 0 {
+		return
+	}
+	capped.Only[0].Add(c)
+	o.Ask(&capped, func(d int32) bool { return d != c && ask(d) })
+}
+
+// AskBehind calls ask for the clients that are not sated and come after client c, in their order, until it returns false. Of w it uses
+// the first set of Only and of Not.
+func (o *Order) AskBehind(w *Who, c int32, ask func(c int32) (more bool)) {
+	rivals, behind := Who{Run: w.Run, Agent: w.Agent}, false
+	if rivals.Only[0].Select(o.listed, w.Only[:1], []amount.Set{w.Not[0], o.sated}) == 0 {
+		return
+	}
+	rivals.Only[0].Add(c)
+	o.Ask(&rivals, func(d int32) bool {
+		if !behind {
+			behind = d == c
+			return true
+		}
+		return ask(d)
+	})
+}
+
 // Sate records that client c gets nothing from any agent until it holds less or fair shares change.
 func (o *Order) Sate(c int32) {
 	if !o.sated.Has(c) {

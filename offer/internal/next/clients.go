@@ -11,6 +11,7 @@ func (o *Order) Join(c, n int32, id string) {
 		o.clients = append(o.clients, client{})
 	}
 	o.clients[c] = client{role: n, id: id}
+	o.working.Drop(c)
 	r := &o.roles[n]
 	if r.members++; r.members == 1 {
 		o.enter(n, true)
@@ -18,13 +19,13 @@ func (o *Order) Join(c, n int32, id string) {
 	switch {
 	case r.order != nil:
 	case o.rules.Foreign: // a user's order may have state of its own
-		r.order = o.rules.Orderer(true)
+		r.order = o.withShare(o.rules.Orderer(true))
 	case r.members == 1:
 		r.sole = c
 		return
 	default: // tell the new order the holdings and the number of grants of the first client
 		first := &o.clients[r.sole]
-		made := o.rules.Orderer(true).(*drf.Sorter)
+		made := o.withShare(o.rules.Orderer(true)).(*drf.Sorter)
 		must(made.Add(drf.Client(r.sole), first.id, o.listed.Has(r.sole)))
 		held := first.held.View()
 		must(made.Restore(drf.Client(r.sole), &held, first.services))
@@ -128,7 +129,8 @@ func (o *Order) Share(c int32) float64 {
 	x := &o.clients[c]
 	r := &o.roles[x.role]
 	if r.order == nil {
-		return o.pool.SlimShare(&x.held, 1)
+		held := x.held.View()
+		return o.ShareOf(&held)
 	}
 	o.refresh(r)
 	return r.order.Share(drf.Client(c))
@@ -137,5 +139,10 @@ func (o *Order) Share(c int32) float64 {
 // ShareOfRole returns the weighted dominant share of role n, and 0 if it is not in the order of roles.
 func (o *Order) ShareOfRole(n int32) float64 { return o.byRole.Share(drf.Client(n)) }
 
-// Dominant returns the largest fraction of the cluster that v has of any name that counts.
-func (o *Order) Dominant(v *amount.Vec) float64 { return o.pool.Share(v, 1) }
+// ShareOf returns the share of a holder of v, without a weight.
+func (o *Order) ShareOf(v *amount.Vec) float64 {
+	if o.share != nil {
+		return o.share(*v, o.totals)
+	}
+	return o.pool.Share(v, 1)
+}

@@ -38,8 +38,10 @@ type Order struct {
 	listed  amount.Set
 	alone   int32 // XOR of all listed clients: if only one is listed, it is that client
 	sated   amount.Set
-	moves   uint64    // counts the changes of fair shares
-	readers []*reader // unused readers, kept for reuse
+	working amount.Set                           // see SetWorking
+	share   func(held, total amount.Vec) float64 // nil: the dominant share
+	moves   uint64                               // counts the changes of fair shares
+	readers []*reader                            // unused readers, kept for reuse
 }
 
 // role is the record of a role. Fields that every run reads of every role come first, to be close in memory.
@@ -77,12 +79,31 @@ func New(r Rules, pool drf.Pool) Order {
 	return Order{rules: r, byRole: r.Orderer(false), pool: pool, roles: make([]role, 1), moves: 1}
 }
 
+// SetShare replaces the dominant share, in every order that supports it.
+func (o *Order) SetShare(share func(held, total amount.Vec) float64) {
+	o.share = share
+	o.withShare(o.byRole)
+	for i := range o.roles {
+		o.withShare(o.roles[i].order)
+	}
+}
+
+// withShare passes the function of SetShare on to order, and returns order.
+func (o *Order) withShare(order drf.Orderer) drf.Orderer {
+	if s, ok := order.(interface {
+		SetShare(func(held, total drf.Vec) float64)
+	}); ok && o.share != nil {
+		s.SetShare(o.share)
+	}
+	return order
+}
+
 // Clone returns an independent copy that computes shares with pool.
 func (o *Order) Clone(pool drf.Pool) Order {
 	c := *o
 	c.byRole, c.pool, c.totals, c.readers = o.byRole.Clone(), pool, o.totals.Clone(), nil
 	c.pool.SetTotals(&c.totals)
-	c.listed, c.sated = slices.Clone(o.listed), slices.Clone(o.sated)
+	c.listed, c.sated, c.working = slices.Clone(o.listed), slices.Clone(o.sated), slices.Clone(o.working)
 	c.roles, c.clients = slices.Clone(o.roles), slices.Clone(o.clients)
 	for i := range c.roles {
 		r := &c.roles[i]

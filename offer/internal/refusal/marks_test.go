@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/offer/internal/amount"
 	"pgregory.net/rapid"
 
 	"github.com/proffer-go/proffer/offer/internal/refusal"
@@ -71,9 +73,13 @@ func TestTurns(t *testing.T) {
 	k.HadTurn(agent, bob, free)
 	had, _ := k.Turns(agent, bundle("cpus:4")) // as much is free as before
 	require.Equal(t, []int32{ann, bob}, slices.Collect(had.All()))
-	require.True(t, k.HadItsTurn(agent, ann, free))
-	require.False(t, k.HadItsTurn(agent, eve, free))
-	require.False(t, k.HadItsTurn(agent, ann, bundle("cpus:3")))
+	hadItsTurn := func(c int32, free *amount.Bundle) bool {
+		had, _ := k.Turns(agent, free)
+		return had.Has(c)
+	}
+	require.True(t, hadItsTurn(ann, free))
+	require.False(t, hadItsTurn(eve, free))
+	require.False(t, hadItsTurn(ann, bundle("cpus:3")))
 
 	k.Enter(ann) // the number is for another client now
 	had, _ = k.Turns(agent, free)

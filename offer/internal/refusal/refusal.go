@@ -37,6 +37,7 @@ type client struct {
 type agent struct {
 	turns    marks // clients that had their turn
 	all      marks // clients that refused all free resources
+	filling  *filling
 	number   int32
 	refusals []refusal
 	who      amount.Set    // clients with refusals; some may have no refusal left
@@ -76,6 +77,7 @@ func (k *Book) Clone() Book {
 		x := *old
 		x.refusals, x.who, x.streaks = slices.Clone(x.refusals), slices.Clone(x.who), slices.Clone(x.streaks)
 		x.all.who, x.turns.who = slices.Clone(x.all.who), slices.Clone(x.turns.who)
+		x.filling = x.filling.clone()
 		c.agents[g] = &x
 		if x.waits {
 			c.ends.ReplaceOrInsert(&x)

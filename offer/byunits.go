@@ -1,0 +1,86 @@
+package offer
+
+import (
+	"slices"
+
+	"github.com/proffer-go/proffer/offer/internal/amount"
+)
+
+// ByUnits returns a Policy that offers one hinted unit at a time: the first client in the order gets room for one unit of its Hint,
+// until no unit fits. So shares are exact to one unit instead of one agent. The order follows Config.Share and Config.NewOrderer. A
+// client without a hint gets the rest of an agent if it comes first, or if no unit fits. It needs Rules.Hints.
+//
+// It has no state: several allocators may use one value.
+func ByUnits() Policy { return byUnits{} }
+
+type byUnits struct{}
+
+// Plan fills the guarantees, then the agents unit by unit.
+func (byUnits) Plan(c *Cycle) {
+	for g := range c.Agents() {
+		c.FillGuarantees(g)
+	}
+	if c.r.a.uncorrected() {
+		c.hintedFirst()
+		return
+	}
+	for g := range c.Agents() {
+		var done amount.Set
+		for c.grantNext(g, false, &done) || c.grantNext(g, true, &done) {
+		}
+	}
+}
+
+// grantNext makes one grant of g to the first client that takes one, and returns false if there is none. It asks either the clients
+// that had their turn on g, or the others. done has the clients that got the rest of g.
+func (c *Cycle) grantNext(g Agent, hadTurn bool, done *amount.Set) bool {
+	r := c.r
+	if g.g.free.Res.IsEmpty() || hadTurn && r.plan.turns[g.g] == nil {
+		return false
+	}
+	for cl := range c.Clients(g) {
+		if r.plan.turns[g.g].Has(cl.c.index) != hadTurn || done.Has(cl.c.index) {
+			continue
+		}
+		want := Want{Whole: true}
+		if cl.c.hint != nil && r.a.rules.Hints {
+			want = Want{Scalars: cl.c.hint.Unit, Members: -1}
+			// The hint limits its offers, and the order decides. The cap stops only a client that leaves offers unanswered.
+			if r.a.order.IsWorking(cl.c.index) || !slices.ContainsFunc(cl.c.offers, func(o *offer) bool { return o.run != r.number }) {
+				r.uncapped = cl.c
+			}
+		}
+		got := c.Grant(g, cl, want)
+		r.uncapped = nil
+		if got.Gate == 0 {
+			if want.Whole {
+				done.Add(cl.c.index)
+			}
+			return true
+		}
+	}
+	return false
+}
+
+// hintedFirst is ByUnits of revision 1. It obeys the cap instead of the order, and serves clients without a hint last.
+func (c *Cycle) hintedFirst() {
+	grantUnit := func(g Agent) bool {
+		for cl := range c.Clients(g) {
+			if h := cl.c.hint; h != nil && c.Grant(g, cl, Want{Scalars: h.Unit, Members: -1}).Gate == 0 {
+				return true
+			}
+		}
+		return false
+	}
+	for g := range c.Agents() {
+		for grantUnit(g) {
+		}
+	}
+	for g := range c.Agents() {
+		for cl := range c.Clients(g) {
+			if cl.c.hint == nil {
+				c.Grant(g, cl, Want{Whole: true})
+			}
+		}
+	}
+}

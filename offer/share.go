@@ -1,0 +1,62 @@
+package offer
+
+import (
+	"math"
+	"slices"
+
+	"github.com/proffer-go/proffer/offer/internal/amount"
+	"github.com/proffer-go/proffer/resource"
+)
+
+// largestShare bounds the results of Config.Share, so that reports have finite numbers.
+const largestShare = 1e100
+
+// bindShare makes the orders use Config.Share. A Fork calls it again, because it numbers new names in its own way.
+func (a *Allocator) bindShare() {
+	share := a.cfg.Share
+	if share == nil {
+		return
+	}
+	counted := func(v, total *amount.Vec) resource.Quantities {
+		list := make([]resource.Quantity, 0, 8)
+		for i := range a.sizes.Len() {
+			if name := a.sizes.Name(i); v.Get(i) > 0 && total.Get(i) > 0 && !slices.Contains(a.rules.Excluded, name) {
+				list = append(list, resource.Quantity{Name: name, Amount: resource.Scalar(v.Get(i))})
+			}
+		}
+		return resource.SumQuantities(list...)
+	}
+	a.order.SetShare(func(held, total amount.Vec) float64 {
+		s := share(counted(&held, &total), counted(&total, &total))
+		if math.IsNaN(s) {
+			return 0
+		}
+		return min(max(s, -largestShare), largestShare)
+	})
+}
+
+// isPoorer reports whether c has a lower weighted share than d. If their roles differ, it compares the two ancestors that are siblings.
+func (a *Allocator) isPoorer(c, d *client) bool {
+	if c.role == d.role {
+		return a.shareOf(c) < a.shareOf(d)
+	}
+	return a.shareBeside(c.role, d.role) < a.shareBeside(d.role, c.role)
+}
+
+// shareOf returns the share of c, without a weight.
+func (a *Allocator) shareOf(c *client) float64 {
+	held := a.order.Held(c.index).View()
+	return a.order.ShareOf(&held)
+}
+
+// shareBeside returns the weighted share with which role n competes against another role.
+func (a *Allocator) shareBeside(n, other *node) float64 {
+	if other.name.IsWithin(n.name) { // its own frameworks compete like a sub-role of weight 1
+		held := a.order.HeldBy(n.index).View()
+		return a.order.ShareOf(&held)
+	}
+	for n.parent != nil && !other.name.IsWithin(n.parent.name) {
+		n = n.parent
+	}
+	return a.treeShare(n)
+}

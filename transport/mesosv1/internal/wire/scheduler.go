@@ -99,6 +99,9 @@ func DecodeCall(content string, b []byte) (c SchedulerCall, err error) {
 		c.Kind, c.Body = o.tagged(calls, nil)
 		c.Refusal, c.Refused = o.refusal, o.refused
 	})
+	if err == nil && c.Kind == "UPDATE_FRAMEWORK" { // it removes what is absent
+		err = CheckSpelling(content, "scheduler.Call", b, false)
+	}
 	return c, err
 }
 

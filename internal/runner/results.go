@@ -1,0 +1,212 @@
+package runner
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+// maxListed limits the failures that the summary describes. Of the others it names only the indexes.
+const maxListed = 50
+
+// results are the outcomes of the commands that have ended.
+type results struct {
+	succeeded int
+	failed    []int          // indexes
+	causes    map[int]string // of the first failures
+	status    int            // the exit status of the last command
+	hint      string
+}
+
+// title names a command in a message.
+func (s *session) title(c *Command) string {
+	if item, ok := s.cfg.Many.item(c.Index); ok {
+		return fmt.Sprintf("Command %d (%.200q)", c.Index, item)
+	}
+	if s.cfg.Many != nil {
+		return fmt.Sprintf("Command %d", c.Index)
+	}
+	return "The command"
+}
+
+// record notes the outcome of a command whose output was copied.
+func (s *session) record(c *Command, f *follower) {
+	delete(s.followers, c)
+	r, missing := &s.results, f.missing()
+	if errors.Is(missing, syscall.EPIPE) {
+		s.closedPipe, missing = true, nil
+	}
+	text := describe(c, &s.cfg.Spec, s.stopped)
+	if r.status = exitStatus(c.Status); c.Status.State != msg.TaskFinished && !s.stopped {
+		r.status = cmp.Or(r.status, exitFail) // a command that was cut short may still exit with 0
+	}
+	if r.status != 0 && r.hint == "" && s.cfg.Dir == "" && c.Status.State == msg.TaskFailed {
+		r.hint = hereHint(s.cfg.commandInfo(c.Index, s.cfg.Needs).Arguments)
+	}
+	if s.cfg.Many == nil {
+		s.console.conclude("%s", text)
+		s.err = cmp.Or(s.err, missing)
+	}
+	if c.Status.State == msg.TaskFinished && missing == nil {
+		r.succeeded++
+		return
+	}
+	if missing != nil {
+		text += "; " + missing.Error()
+	}
+	if r.failed = append(r.failed, c.Index); len(r.causes) < maxListed {
+		if r.causes == nil {
+			r.causes = map[int]string{}
+		}
+		r.causes[c.Index] = fmt.Sprintf("%s on %s: %s", s.title(c), c.On.Hostname, text)
+	}
+}
+
+// verdict prints the summary, and returns the exit status of the run.
+func (s *session) verdict() int {
+	r := &s.results
+	ended := r.succeeded + len(r.failed)
+	if s.cfg.Many != nil && s.framework != "" && !s.closedPipe {
+		s.summarize()
+	}
+	if r.hint != "" {
+		s.console.conclude("%s", r.hint)
+	}
+	switch {
+	case s.cfg.Many == nil && ended == 1 && r.status != 0:
+		return r.status
+	case s.err != nil:
+		return exitFail
+	case s.cfg.Many == nil && ended == 1, r.succeeded == s.cfg.count():
+		return 0
+	case s.interrupted:
+		return exitInterrupted
+	}
+	return exitFail
+}
+
+func (s *session) summarize() {
+	r := &s.results
+	slices.Sort(r.failed)
+	for _, index := range r.failed {
+		if cause, ok := r.causes[index]; ok {
+			s.console.conclude("%s", cause)
+		}
+	}
+	text := fmt.Sprintf("%d of %d commands succeeded", r.succeeded, s.cfg.count())
+	if len(r.failed) > 0 {
+		text += fmt.Sprintf("; %d failed: %s", len(r.failed), indexRanges(r.failed))
+	}
+	var open []int
+	for _, c := range s.tasks {
+		open = append(open, c.Index)
+	}
+	if slices.Sort(open); len(open) > 0 {
+		text += fmt.Sprintf("; %d had not ended: %s", len(open), indexRanges(open))
+	}
+	if left := s.cfg.count() - r.succeeded - len(r.failed) - len(open); left > 0 {
+		text += fmt.Sprintf("; %d did not start", left)
+	}
+	s.console.conclude("%s", text)
+}
+
+// indexRanges writes sorted indexes as 1-3, 7.
+func indexRanges(indexes []int) string {
+	var parts []string
+	for i := 0; i < len(indexes); i++ {
+		first := indexes[i]
+		for i+1 < len(indexes) && indexes[i+1] == indexes[i]+1 {
+			i++
+		}
+		part := strconv.Itoa(first)
+		if indexes[i] > first {
+			part += "-" + strconv.Itoa(indexes[i])
+		}
+		parts = append(parts, part)
+	}
+	return strings.Join(parts, ", ")
+}
+
+// describe says how a command has ended, and who or what has ended it. asked means that the run itself has killed its commands.
+func describe(c *Command, spec *Spec, asked bool) string {
+	last, cause := c.Status, ""
+	switch {
+	case last.State == msg.TaskFinished:
+	case last.Reason == msg.ReasonMaxCompletionTimeReached:
+		cause = fmt.Sprintf("it was killed at its time limit, --time %v", spec.Time)
+	case last.Reason == msg.ReasonContainerLimitationMemory:
+		cause = fmt.Sprintf("it was killed because it used more memory than --mem %v allows", spec.Needs.Quantity("mem"))
+	case last.Reason == msg.ReasonAgentDraining:
+		cause = "it was killed because an operator drains " + c.On.Hostname
+	case last.State == msg.TaskGoneByOperator, last.Reason == msg.ReasonAgentRemovedByOperator:
+		cause = "an operator has removed " + c.On.Hostname
+	case last.Reason == msg.ReasonFrameworkRemoved:
+		cause = "an operator has ended the run"
+	case last.State == msg.TaskKilled && !asked:
+		cause = "it was killed because an operator has stopped the agent on " + c.On.Hostname
+	case last.State == msg.TaskUnreachable:
+		cause = c.On.Hostname + " does not answer. The command may still run there; it is killed if the agent returns"
+	case last.State != msg.TaskFailed && last.State != msg.TaskKilled && last.State != msg.TaskError:
+		cause = "it may have run, so it was not started again"
+	}
+	text := last.State.String()
+	if last.Message != "" {
+		text += ": " + last.Message
+	}
+	if cause != "" {
+		text += "; " + cause
+	}
+	return text
+}
+
+// hereHint returns a hint if a failed command names a file that is in the caller's directory, and so not in its sandbox.
+func hereHint(args []string) string {
+	for _, arg := range args {
+		for _, word := range append([]string{arg}, strings.Fields(arg)...) {
+			if filepath.IsAbs(word) {
+				continue
+			}
+			if info, err := os.Stat(word); err == nil && info.Mode().IsRegular() {
+				return fmt.Sprintf("%.200q is in your directory, but commands run in an empty one. Add --here if the agents share your file system", word)
+			}
+		}
+	}
+	return ""
+}
+
+var (
+	exited   = regexp.MustCompile(`^Command exited with status (\d+)`)
+	signaled = regexp.MustCompile(`^Command terminated with signal ([A-Za-z0-9 ]+)`)
+)
+
+// exitStatus returns a command's exit status as a shell does. The API of Mesos has no field for it, only these two forms of the message.
+func exitStatus(s msg.TaskStatus) int {
+	if m := exited.FindStringSubmatch(s.Message); m != nil {
+		if n, err := strconv.Atoi(m[1]); err == nil && (n > 0 || s.State != msg.TaskFailed) {
+			return n
+		}
+	}
+	if m := signaled.FindStringSubmatch(s.Message); m != nil {
+		for n := syscall.Signal(1); n < 65; n++ {
+			if strings.EqualFold(strings.TrimSpace(m[1]), n.String()) {
+				return 128 + int(n)
+			}
+		}
+	}
+	switch s.State {
+	case msg.TaskFinished:
+		return 0
+	case msg.TaskKilled: // before the command was started
+		return exitInterrupted
+	}
+	return exitFail
+}

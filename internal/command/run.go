@@ -2,66 +2,89 @@ package command
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
-	"errors"
-	"fmt"
 	"io"
 	"log/slog"
+	"os"
 	"os/user"
-	"path"
 	"sync"
-	"unicode/utf8"
 
 	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/runner"
 	"github.com/proffer-go/proffer/offer"
-	"github.com/proffer-go/proffer/resource"
-	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/daemon"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
 const runUsage = `usage: proffer run [flags] -- COMMAND [ARG…]
 
-Runs a command on a cluster through the HTTP API of Mesos, and exits with the command's status. A status of 128 or more means that a
-signal ended the command. The command's output is printed while it runs. The states of the task go to standard error.
+Runs a command on a cluster, prints its output, and exits with its status. A status of 128 or more means that a signal ended the
+command. No command is started twice. An interrupt kills the command; a second one exits at once.
 
-Without --master, proffer run starts a temporary cluster on this machine. The command runs in its own directory, so use absolute paths
-for files. Its standard input is empty. An interrupt kills the task; a second one exits at once.
+The command runs in an empty directory of its own, unless you give --here. Its standard input is empty. Without --master or
+$PROFFER_MASTER, it runs on a temporary cluster on this machine.
+
+With --array or --each it runs many commands, as many at once as there is room for. Their lines are not mixed. A summary names
+those that failed, and then the status is 1.
+
+  proffer run --gpus 1 --time 2h --here -- python3 train.py
+  proffer run --array 1-100 -- sh -c 'echo $PROFFER_INDEX'
+  proffer run --each files.txt --here -- gzip {}
 
 `
 
-// runOptions are the flags of proffer run.
-type runOptions struct {
-	remote
-	needs   resource.Resources
-	role    role.Name
-	name    string
-	command []string
+var runCommand = cli.Command{Name: "run", Summary: "run one command or many on a cluster", Usage: runUsage, Args: cli.ArgsLast, Interrupts: 2, Flags: runFlags}
+
+func runFlags(f *cli.Flags) (check, run cli.Action) {
+	var to remote
+	var spec runner.Spec
+	checkRemote, checkSpec := to.flags(f, "start a temporary cluster"), specFlags(f, &spec)
+	return func(c *cli.Call) error {
+		if err := checkSpec(c); err != nil {
+			return err
+		}
+		return checkRemote()
+	}, func(c *cli.Call) error { return runSpec(c, to, spec) }
 }
 
-var runCommand = cli.Command{Name: "run", Summary: "run a command on a cluster", Usage: runUsage, Args: cli.ArgsLast, Interrupts: 2, Flags: runFlags}
-
-// run exits with the command's status. It fails if the task was lost or the cluster cannot be reached.
-func (o *runOptions) run(c *cli.Call) (err error) {
+func runSpec(c *cli.Call, to remote, spec runner.Spec) (err error) {
+	cfg := runner.Config{Spec: spec, User: userName(), Stdout: c.Stdout, Terminal: isDevice(c.Stderr), Temporary: to.masters == nil,
+		Agent: func(o msg.Offer) (*mesosv1.AgentClient, error) { return to.agentClient(o.Hostname, o.IP, o.Port, o.TLS) }}
 	c.Stderr = &shared{w: c.Stderr}
-	lost := make(chan error, 1)
+	atOnce, abort := context.WithCancelCause(c.AtOnce)
+	defer abort(nil)
 	var own *daemon.Daemon
-	if o.masters == nil {
-		if own, err = o.ownCluster(c); c.Ctx.Err() != nil && err != nil {
+	if cfg.Temporary {
+		if own, err = startTemporary(c, &to); c.Ctx.Err() != nil && err != nil {
 			return cli.Exit(cli.ExitInterrupted, nil)
 		} else if err != nil {
 			return inFlags(err)
 		}
-		go func() { lost <- own.Wait() }()
+		go func() { abort(own.Wait()) }()
 	}
-	status, err := newJob(*o, c.Stdout, c.Stderr, c.Tell).run(c.Ctx, c.AtOnce, lost)
+	cfg.Master, cfg.Stderr = to.client(), c.Stderr
+	status, err := runner.Run(c.Ctx, atOnce, cfg)
 	if own != nil {
-		err = cmp.Or(err, own.Stop(c.AtOnce))
-	}
-	if err != nil {
-		status = cmp.Or(status, cli.ExitFail)
+		if broken := own.Stop(c.AtOnce); broken != nil {
+			status, err = cli.ExitFail, cmp.Or(err, broken)
+		}
 	}
 	return cli.Exit(status, err)
+}
+
+// startTemporary starts a cluster that only this run can use, and points to at it.
+func startTemporary(c *cli.Call, to *remote) (*daemon.Daemon, error) {
+	to.credential = mesosv1.Credential{Principal: "run", Secret: rand.Text()}
+	d, err := daemon.StartLocal(c.Ctx, daemon.LocalConfig{
+		Allocator: offer.Config{Rules: offer.DefaultRules(offer.V1)},
+		Worker:    daemon.Worker{MaxOutput: 1 << 60}, // never reached; with a limit the agent counts the output that a full disk drops
+		Server:    daemon.Server{Access: mesosv1.Access{Credentials: []mesosv1.Credential{to.credential}}, Log: slog.New(slog.NewTextHandler(c.Stderr, nil))}})
+	if err == nil {
+		to.masters = []string{d.Status().URL}
+	}
+	return d, err
 }
 
 // shared is a writer for several goroutines. Writes are not mixed.
@@ -76,57 +99,14 @@ func (s *shared) Write(p []byte) (int, error) {
 	return s.w.Write(p)
 }
 
-// ownCluster starts a temporary cluster that only this command can use.
-func (o *runOptions) ownCluster(c *cli.Call) (*daemon.Daemon, error) {
-	o.credential = mesosv1.Credential{Principal: "run", Secret: rand.Text()}
-	d, err := daemon.StartLocal(c.Ctx, daemon.LocalConfig{Allocator: offer.Config{Rules: offer.StrictDRF()},
-		Server: daemon.Server{Access: mesosv1.Access{Credentials: []mesosv1.Credential{o.credential}}, Log: slog.New(slog.NewTextHandler(c.Stderr, nil))}})
-	if err == nil {
-		o.masters = []string{d.Status().URL}
+// isDevice reports whether w is a terminal, or a device like it.
+func isDevice(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	if !ok {
+		return false
 	}
-	return d, err
-}
-
-func runFlags(f *cli.Flags) (check, run cli.Action) {
-	var o runOptions
-	remote := o.flags(f, "start a temporary cluster")
-	cpus := f.String("cpus", "1", "number of `PROCESSORS` for the command")
-	mem := f.String("mem", "128", "`MIB` of memory for the command")
-	name := f.String("role", string(role.Default), "`ROLE` that gets the resources")
-	f.StringVar(&o.name, "name", "", "`NAME` of the task (default: the command's name)")
-	return func(c *cli.Call) (err error) {
-		if o.command = c.Args; len(o.command) == 0 || o.command[0] == "" {
-			return errors.New("name a command, as in: proffer run -- echo hello")
-		}
-		if o.name == "" {
-			o.name = path.Base(o.command[0])
-		}
-		for _, text := range append([]string{o.name}, o.command...) {
-			if !utf8.ValidString(text) {
-				return fmt.Errorf("%.80q is not UTF-8, and the HTTP API needs UTF-8; put the command into a script, and run the script", text)
-			}
-		}
-		if o.needs, err = needs(*cpus, *mem); err != nil {
-			return err
-		}
-		if o.role, err = typedRole("role", *name); err != nil {
-			return err
-		}
-		return remote()
-	}, o.run
-}
-
-// needs reads the resources that a command needs.
-func needs(cpus, mem string) (resource.Resources, error) {
-	var all []resource.Resource
-	for _, n := range []struct{ name, text, unit string }{{"cpus", cpus, "processors"}, {"mem", mem, "MiB"}} {
-		amount, err := resource.ParseScalar(n.text)
-		if err != nil || amount == 0 {
-			return resource.Resources{}, fmt.Errorf("--%s %q: want a number of %s above 0, without a unit", n.name, n.text, n.unit)
-		}
-		all = append(all, resource.Resource{Name: n.name, Kind: resource.KindScalar, Scalar: amount})
-	}
-	return resource.New(all...)
+	info, err := f.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
 // userName returns the user of this program, for FrameworkInfo.

@@ -1,0 +1,32 @@
+package command
+
+import (
+	"cmp"
+	"crypto/tls"
+	"errors"
+	"net"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/proffer-go/proffer/transport/mesosv1"
+)
+
+const (
+	agentTimeout     = 10 * time.Second
+	agentConnections = 64 // idle ones that are kept: each running command needs two
+)
+
+// agentClient returns a client for the files of an agent.
+func (r *remote) agentClient(hostname, ip string, port int, secure bool) (*mesosv1.AgentClient, error) {
+	t, scheme := http.DefaultTransport.(*http.Transport).Clone(), "http://"
+	t.MaxIdleConnsPerHost = agentConnections
+	switch {
+	case secure:
+		t.TLSClientConfig, scheme = checkEither(cmp.Or(r.tls, &tls.Config{}), ip, hostname), "https://"
+	case r.tls != nil && r.credential.Principal != "":
+		return nil, errors.New("the agent speaks plain HTTP, which would show the password to others; start it with --tls-cert")
+	}
+	return &mesosv1.AgentClient{URL: scheme + net.JoinHostPort(cmp.Or(ip, hostname), strconv.Itoa(port)), HTTP: &http.Client{Transport: t},
+		User: r.credential.Principal, Password: r.credential.Secret, Timeout: agentTimeout}, nil
+}

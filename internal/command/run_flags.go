@@ -1,0 +1,199 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/runner"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+// repeated declares a flag that may be given several times.
+func repeated(f *cli.Flags, name, usage string) *[]string {
+	var values []string
+	f.Func(name, usage+"; may be repeated", func(v string) error { values = append(values, v); return nil })
+	return &values
+}
+
+// specFlags declares the flags that say what proffer run runs. check completes spec.
+func specFlags(f *cli.Flags, spec *runner.Spec) (check cli.Action) {
+	needs, many := needsFlags(f), manyFlags(f)
+	roleName := f.String("role", string(role.Default), "`ROLE` that gets the resources")
+	f.StringVar(&spec.Name, "name", "", "`NAME` of the run (default: the command's name)")
+	on := repeated(f, "on", "use only agents with the attribute `NAME=VALUE`")
+	env := repeated(f, "env", "set the variable `NAME=VALUE` for the command, or pass on your own variable NAME")
+	here := f.Bool("here", false, "run in your current directory, which the agents must have, too")
+	limit := f.String("time", "", "kill the command after this `DURATION`, such as 90s or 2h30m")
+	return func(c *cli.Call) (err error) {
+		if spec.Command = c.Args; len(c.Args) == 0 || c.Args[0] == "" {
+			return errors.New("name a command, as in: proffer run -- echo hello")
+		}
+		if spec.Name == "" {
+			spec.Name = path.Base(c.Args[0])
+		}
+		if spec.Role, err = typedRole("role", *roleName); err != nil {
+			return err
+		}
+		if spec.Needs, err = needs(spec.Role); err != nil {
+			return err
+		}
+		if spec.On, err = readConstraints(*on); err != nil {
+			return err
+		}
+		if spec.Env, err = readVariables(*env); err != nil {
+			return err
+		}
+		if spec.Time, err = time.ParseDuration(*limit); f.Has("time") && (err != nil || spec.Time <= 0) {
+			return fmt.Errorf("--time %q: want a duration above 0 with its units, such as 90s or 2h30m", *limit)
+		}
+		if *here {
+			if spec.Dir, err = os.Getwd(); err != nil {
+				return fmt.Errorf("--here: %w", err)
+			}
+		}
+		for _, text := range slices.Concat([]string{spec.Name, spec.Dir}, c.Args, *on) {
+			if !utf8.ValidString(text) {
+				return fmt.Errorf("%.80q is not UTF-8, and the HTTP API needs UTF-8; put the command into a script, and run the script", text)
+			}
+		}
+		spec.Many, err = many(c)
+		return err
+	}
+}
+
+// needsFlags declares the flags for the resources of one command.
+func needsFlags(f *cli.Flags) (read func(role.Name) (resource.Resources, error)) {
+	amounts := []struct {
+		name, want string
+		whole      bool
+		text       *string
+	}{
+		{"cpus", "a number of processors above 0", false, f.String("cpus", "1", "number of `PROCESSORS` for the command")},
+		{"mem", "a number of MiB above 0", false, f.String("mem", "128", "`MIB` of memory for the command")},
+		{"gpus", "a whole number of GPUs", true, f.String("gpus", "0", "`NUMBER` of GPUs for the command. It finds them in $CUDA_VISIBLE_DEVICES")},
+		{"ports", "a whole number of ports", true, f.String("ports", "0", "`NUMBER` of ports for the command. It finds them in $PORT0, $PORT1, …")},
+	}
+	more := f.String("resources", "", "other `RESOURCES` for the command, such as 'disk:1024;licenses:1'")
+	volumes := repeated(f, "volume", "use the role's volume with this `ID`. It is the directory ID in the command's own directory, $MESOS_SANDBOX")
+	return func(r role.Name) (all resource.Resources, err error) {
+		if all, err = resource.Parse(*more); err != nil {
+			return all, fmt.Errorf("--resources: %w", err)
+		}
+		if !all.Reserved().IsEmpty() {
+			return all, errors.New("--resources: leave the roles out; a command uses the reservations of its --role by itself")
+		}
+		for _, a := range amounts {
+			if !all.Named(a.name).IsEmpty() {
+				if f.Has(a.name) {
+					return all, fmt.Errorf("--%s and --resources both name %[1]s; remove one", a.name)
+				}
+				continue
+			}
+			amount, err := resource.ParseScalar(*a.text)
+			if _, fraction := strconv.ParseUint(*a.text, 10, 16); err != nil || a.whole && fraction != nil || !a.whole && amount == 0 {
+				return all, fmt.Errorf("--%s %q: want %s, without a unit", a.name, *a.text, a.want)
+			}
+			one, err := resource.New(resource.Resource{Name: a.name, Kind: resource.KindScalar, Scalar: amount})
+			if err != nil {
+				return all, fmt.Errorf("--%s: %w", a.name, err)
+			}
+			all = all.Add(one)
+		}
+		for _, id := range slices.Compact(slices.Sorted(slices.Values(*volumes))) {
+			one, err := volumeNeed(r, id)
+			if err != nil {
+				return all, fmt.Errorf("--volume %q: %w", id, err)
+			}
+			all = all.Add(one)
+		}
+		return all, nil
+	}
+}
+
+// volumeNeed returns a need for the volume with this id, whatever its size is.
+func volumeNeed(r role.Name, id string) (resource.Resources, error) {
+	if r == role.Default {
+		return resource.Resources{}, errors.New("a volume belongs to a role; name it with --role")
+	}
+	if err := msg.ValidateID("volume", id); err != nil {
+		return resource.Resources{}, err
+	}
+	return resource.New(resource.Resource{Name: "disk", Kind: resource.KindScalar, Scalar: resource.Whole(1),
+		Reservations: []resource.Reservation{{Type: resource.Dynamic, Role: r}},
+		Disk:         &resource.Disk{Persistence: &resource.Persistence{ID: id}, Volume: &resource.Volume{ContainerPath: id, Mode: resource.ReadWrite}}})
+}
+
+func readConstraints(texts []string) (all []offer.Constraint, err error) {
+	for _, text := range texts {
+		name, value, _ := strings.Cut(text, "=")
+		if name, value = strings.TrimSpace(name), strings.TrimSpace(value); name == "" || value == "" || strings.Contains(value, "=") {
+			return nil, fmt.Errorf("--on %q: want one NAME=VALUE, such as rack=abc; repeat the flag for more attributes", text)
+		}
+		all = append(all, offer.Constraint{By: offer.ByAttribute, Name: name, Is: offer.Equals, Value: value})
+	}
+	return all, nil
+}
+
+// readVariables reads --env. Its errors show no value, because values may be secret.
+func readVariables(texts []string) (all []msg.EnvVar, err error) {
+	for _, text := range texts {
+		name, value, set := strings.Cut(text, "=")
+		if !set {
+			value, set = os.LookupEnv(name)
+		}
+		switch {
+		case name == "":
+			return nil, errors.New("--env: want NAME=VALUE, or NAME to pass on your own variable")
+		case !set:
+			return nil, fmt.Errorf("--env %q: you have no such variable to pass on; export it, or write NAME=VALUE", name)
+		case !utf8.ValidString(name + "=" + value):
+			return nil, fmt.Errorf("--env %q: the variable is not UTF-8, and the HTTP API needs UTF-8", name)
+		}
+		all = append(slices.DeleteFunc(all, func(v msg.EnvVar) bool { return v.Name == name }), msg.EnvVar{Name: name, Value: value})
+	}
+	return all, nil
+}
+
+// manyFlags declares the flags for many commands. read returns nil for one command.
+func manyFlags(f *cli.Flags) (read func(*cli.Call) (*runner.List, error)) {
+	array := f.String("array", "", "run the command once for each index in `FIRST-LAST`, which it finds in $PROFFER_INDEX")
+	each := f.String("each", "", "run the command once for each line of `FILE` (- is standard input). The line replaces {} in the arguments, and is in $PROFFER_ITEM. $PROFFER_INDEX counts from 1")
+	return func(c *cli.Call) (list *runner.List, err error) {
+		switch {
+		case f.Has("array") && f.Has("each"):
+			return nil, errors.New("--array and --each exclude each other")
+		case f.Has("array"):
+			if list, err = runner.ParseArray(*array); err != nil {
+				return nil, fmt.Errorf("--array %q: %w", *array, err)
+			}
+		case f.Has("each"):
+			if list, err = readList(c, *each); err != nil {
+				return nil, fmt.Errorf("--each: %w", err)
+			}
+		}
+		return list, nil
+	}
+}
+
+func readList(c *cli.Call, name string) (*runner.List, error) {
+	if name == "-" {
+		return runner.ReadList(cli.Until(c.Ctx, c.Stdin))
+	}
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return runner.ReadList(cli.Until(c.Ctx, file))
+}

@@ -3,6 +3,7 @@ package command
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path"
 	"slices"
@@ -90,8 +91,10 @@ func needsFlags(f *cli.Flags) (read func(role.Name) (resource.Resources, error))
 		if all, err = resource.Parse(*more); err != nil {
 			return all, fmt.Errorf("--resources: %w", err)
 		}
-		if !all.Reserved().IsEmpty() {
-			return all, errors.New("--resources: leave the roles out; a command uses the reservations of its --role by itself")
+		for one := range all.All() {
+			if one.IsReserved() || one.Kind != resource.KindScalar || one.Disk != nil || one.Revocable {
+				return all, fmt.Errorf("--resources: %v is not a plain amount such as disk:1024. Use --ports and --volume; reservations of --role are used by themselves", one)
+			}
 		}
 		for _, a := range amounts {
 			if !all.Named(a.name).IsEmpty() {
@@ -104,7 +107,7 @@ func needsFlags(f *cli.Flags) (read func(role.Name) (resource.Resources, error))
 			if _, fraction := strconv.ParseUint(*a.text, 10, 16); err != nil || a.whole && fraction != nil || !a.whole && amount == 0 {
 				return all, fmt.Errorf("--%s %q: want %s, without a unit", a.name, *a.text, a.want)
 			}
-			one, err := resource.New(resource.Resource{Name: a.name, Kind: resource.KindScalar, Scalar: amount})
+			one, err := resource.Build([]resource.Option{resource.ForeignNames()}, resource.Resource{Name: a.name, Kind: resource.KindScalar, Scalar: amount}) // ports as a number
 			if err != nil {
 				return all, fmt.Errorf("--%s: %w", a.name, err)
 			}
@@ -186,14 +189,26 @@ func manyFlags(f *cli.Flags) (read func(*cli.Call) (*runner.List, error)) {
 	}
 }
 
+// readList reads the list of --each. An interrupt ends the wait for a pipe or a terminal.
 func readList(c *cli.Call, name string) (*runner.List, error) {
-	if name == "-" {
-		return runner.ReadList(cli.Until(c.Ctx, c.Stdin))
+	var list *runner.List
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		in := io.NopCloser(c.Stdin)
+		if name != "-" {
+			in, err = os.Open(name)
+		}
+		if err == nil {
+			list, err = runner.ReadList(in)
+			in.Close()
+		}
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return list, err
+	case <-c.Ctx.Done():
+		return nil, cli.Exit(cli.ExitInterrupted, nil)
 	}
-	file, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	return runner.ReadList(cli.Until(c.Ctx, file))
 }

@@ -71,7 +71,7 @@ func (s *Scheduler) fill() error {
 		c, name := &Command{job: queue.JobID(s.prefix)}, s.spec.Name
 		if many := s.spec.Many; many != nil {
 			c.Index = many.First + s.queued
-			c.job, name = queue.JobID(fmt.Sprintf("%s.%d", s.prefix, c.Index)), fmt.Sprintf("%s.%d", name, c.Index)
+			c.job, name = queue.JobID(fmt.Sprintf("%s-%d", s.prefix, c.Index)), fmt.Sprintf("%s.%d", name, c.Index)
 		}
 		s.jobs[c.job] = c
 		s.queued++

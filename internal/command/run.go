@@ -51,7 +51,9 @@ func runFlags(f *cli.Flags) (check, run cli.Action) {
 
 func runSpec(c *cli.Call, to remote, spec runner.Spec) (err error) {
 	cfg := runner.Config{Spec: spec, User: userName(), Stdout: c.Stdout, Terminal: isDevice(c.Stderr), Temporary: to.masters == nil,
-		Agent: func(o msg.Offer) (*mesosv1.AgentClient, error) { return to.agentClient(o.Hostname, o.IP, o.Port, o.TLS) }}
+		Agent: func(o msg.Offer) (*mesosv1.AgentClient, error) {
+			return to.agentClient(o.Hostname, o.IP, o.Port, o.TLS)
+		}}
 	c.Stderr = &shared{w: c.Stderr}
 	atOnce, abort := context.WithCancelCause(c.AtOnce)
 	defer abort(nil)

@@ -92,6 +92,9 @@ func needsFlags(f *cli.Flags) (read func(role.Name) (resource.Resources, error))
 			return all, fmt.Errorf("--resources: %w", err)
 		}
 		for one := range all.All() {
+			if near := resource.NearPredefined(one.Name); near != "" {
+				return all, fmt.Errorf("--resources: no agent has %q; did you mean %s?", one.Name, near)
+			}
 			if one.IsReserved() || one.Kind != resource.KindScalar || one.Disk != nil || one.Revocable {
 				return all, fmt.Errorf("--resources: %v is not a plain amount such as disk:1024. Use --ports and --volume; reservations of --role are used by themselves", one)
 			}

@@ -7,7 +7,6 @@ import (
 	"context"
 	"io"
 	"net"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,9 +20,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/cli"
-	"github.com/proffer-go/proffer/offer/msg"
-	"github.com/proffer-go/proffer/resource"
-	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
 // A command's output and status come back, from a cluster that ends with it.
@@ -83,27 +79,6 @@ func TestRunReadsRotatedOutput(t *testing.T) {
 	require.Len(t, all, 200_000)
 	require.True(t, slices.IsSorted(all))
 	s.end(t, syscall.SIGTERM)
-}
-
-// What a command writes after it has emptied its output is new.
-func TestFollowEmptiedFile(t *testing.T) {
-	dir := t.TempDir()
-	file := filepath.Join(dir, "frameworks/F/executors/E/runs/C/stdout")
-	require.NoError(t, os.MkdirAll(filepath.Dir(file), 0o700))
-	require.NoError(t, os.WriteFile(file, []byte("a long line\n"), 0o600))
-	s := httptest.NewServer(mesosv1.AgentAPI{Files: mesosv1.Sandboxes{WorkDir: dir}})
-	defer s.Close()
-	f := &follower{ended: make(chan struct{}), stopped: make(chan struct{})}
-	out := &lines{want: "line", seen: make(chan struct{})}
-	copied := make(chan error)
-	go func() {
-		copied <- f.copy(t.Context(), &mesosv1.AgentClient{URL: s.URL}, "/frameworks/F/executors/E/runs/latest/stdout", out)
-	}()
-	<-out.seen
-	require.NoError(t, os.WriteFile(file, []byte("short\n"), 0o600))
-	close(f.ended)
-	require.NoError(t, <-copied)
-	require.Equal(t, "a long line\nshort\n", out.all.String())
 }
 
 // breakable forwards connections to a server until they are broken.
@@ -169,17 +144,6 @@ func TestRunComesBack(t *testing.T) {
 	require.Equal(t, 6, <-status, told.String())
 	require.Equal(t, "ready\ndone\n", out.all.String())
 	s.end(t, syscall.SIGTERM)
-}
-
-// After a loss of contact the master may tell the last state before the agent tells it again. Only the agent knows the status.
-func TestRunWaitsForStatus(t *testing.T) {
-	j := job{task: "1", output: &follower{}}
-	last := msg.TaskStatus{Task: "1", State: msg.TaskFailed, Source: msg.SourceMaster, Reason: msg.ReasonReconciliation}
-	require.Nil(t, j.update(t.Context(), last))
-	require.NotNil(t, j.waited)
-	own := msg.TaskStatus{Task: "1", State: msg.TaskFailed, Source: msg.SourceExecutor, Message: "command exited with status 6"}
-	require.Equal(t, &own, j.update(t.Context(), own))
-	require.Equal(t, 6, commandStatus(own))
 }
 
 // An interrupt while the master is away cannot kill the task yet, and says how to leave.
@@ -271,48 +235,38 @@ func TestRunIntoAClosedPipe(t *testing.T) {
 
 func TestRunRefuses(t *testing.T) {
 	for args, want := range map[string]string{
-		"":                          "name a command",
-		"--cpus 0 true":             `--cpus "0": want a number of processors above 0`,
-		"--mem 1GB true":            `--mem "1GB": want a number of MiB`,
-		"--role a//b true":          "--role: ",
-		"--master ftp://x true":     "want http://HOST:PORT",
-		"--credentials /x true":     "--credentials needs --master",
-		"--master h:1 --name x":     "name a command",
-		"--master http://u:p@h tru": "want http://HOST:PORT",
-		"cat a\xff":                 `"a\xff" is not UTF-8`,
+		"":                                 "name a command",
+		"--cpus 0 true":                    `--cpus "0": want a number of processors above 0`,
+		"--mem 1GB true":                   `--mem "1GB": want a number of MiB`,
+		"--role a//b true":                 "--role: ",
+		"--master ftp://x true":            "want http://HOST:PORT",
+		"--credentials /x true":            "--credentials needs --master",
+		"--master h:1 --name x":            "name a command",
+		"--master http://u:p@h tru":        "want http://HOST:PORT",
+		"--gpus 0.5 true":                  `--gpus "0.5": want a whole number`,
+		"--ports -1 true":                  `--ports "-1": want a whole number`,
+		"--resources cpu:1 true":           "cpus",
+		"--resources ports:[80-80] true":   "Use --ports",
+		"--resources disk(a):1 true":       "not a plain amount",
+		"--resources cpus:2 --cpus 1 true": "--cpus and --resources both",
+		"--on rack:a true":                 "want one NAME=VALUE",
+		"--volume v true":                  "name it with --role",
+		"--volume ../v --role r true":      `--volume "../v"`,
+		"--env NO_SUCH_VARIABLE true":      "no such variable",
+		"--env =x true":                    "--env: want NAME=VALUE",
+		"--time 10 true":                   "such as 90s",
+		"--time 0s true":                   "above 0",
+		"--array 5-1 true":                 "must not be above",
+		"--array 1-9:2 true":               "such as 1-100",
+		"--array 0-1000000 true":           "split the range",
+		"--array 1-2 --each x true":        "exclude each other",
+		"--each /dev/null true":            "the list is empty",
+		"--each /no/such/list true":        "no such file",
+		"cat a\xff":                        `"a\xff" is not UTF-8`,
 	} {
 		var told bytes.Buffer
 		require.Equal(t, cli.ExitUsage, run(append([]string{"run"}, strings.Fields(args)...), nil, io.Discard, &told), args)
 		require.Contains(t, told.String(), want)
 		require.Equal(t, 1, strings.Count(told.String(), "\n"), told.String())
-	}
-}
-
-func TestWhyWaiting(t *testing.T) {
-	j := &job{runOptions: runOptions{needs: resource.MustParse("cpus:4;mem:64"), role: "dev"}}
-	require.Contains(t, j.whyWaiting(), `the master has sent no offer yet. Either no agent has registered, or others use all resources, or role "dev" has reached its limit`)
-	j.most = &msg.Offer{Hostname: "h1", Resources: resource.MustParse("cpus:2;mem:512")}
-	require.Contains(t, j.whyWaiting(), "no offer was large enough. The largest, of h1, has cpus:2, and the command needs cpus:4")
-}
-
-// docs/failures.md §2: the ends of commands, in words of their messages.
-func TestCommandStatus(t *testing.T) {
-	for _, c := range []struct {
-		state   msg.TaskState
-		message string
-		status  int
-	}{
-		{msg.TaskFinished, "Command exited with status 0", 0},
-		{msg.TaskFinished, "", 0},
-		{msg.TaskFailed, "Command exited with status 255", 255},
-		{msg.TaskFailed, "Command exited with status 0; its health check failed", 1},
-		{msg.TaskKilled, "Command terminated with signal Terminated", 143},
-		{msg.TaskKilled, "Command exited with status 0", 0},
-		{msg.TaskFailed, "Command terminated with signal Segmentation fault", 139},
-		{msg.TaskFailed, "Command terminated with signal Killed; it ran longer than its maximum of 1m0s", 137},
-		{msg.TaskKilled, "killed before its command was started", cli.ExitInterrupted},
-		{msg.TaskLost, "the agent is gone", 1},
-	} {
-		require.Equal(t, c.status, commandStatus(msg.TaskStatus{State: c.state, Message: c.message}), c.message)
 	}
 }

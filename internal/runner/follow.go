@@ -123,4 +123,3 @@ func (f *follower) missing() error {
 	}
 	return cmp.Or(errs[0], errs[1])
 }
-

@@ -128,7 +128,9 @@ func besideOthers(spec *Spec) string {
 // checkAgent gives an unreachable command up if its machine is silent, too. A machine that answers or refuses the connection is alive: its
 // agent may be in an upgrade, and the command runs on. since identifies the status that has started the checks.
 func (s *session) checkAgent(c *Command, since offer.Time) {
-	current := func() bool { return s.tasks[c.Task] == c && c.Status.State == msg.TaskUnreachable && c.Status.Time == since }
+	current := func() bool {
+		return s.tasks[c.Task] == c && c.Status.State == msg.TaskUnreachable && c.Status.Time == since
+	}
 	if !current() {
 		return
 	}

@@ -1,0 +1,212 @@
+//go:build unix
+
+package command
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/reservation"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role/quota"
+	"github.com/proffer-go/proffer/transport/daemon"
+	"github.com/proffer-go/proffer/transport/mesosv1"
+)
+
+// runLab is a cluster for proffer run.
+type runLab struct {
+	t     *testing.T
+	url   string
+	agent offer.AgentID
+}
+
+// startRunLab starts a cluster in this process, with one agent.
+func startRunLab(t *testing.T) runLab {
+	d, err := daemon.StartLocal(t.Context(), daemon.LocalConfig{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V1)},
+		Worker: daemon.Worker{Resources: "cpus:4;mem:1024;disk:100;gpus:2;ports:[21000-21009]", Attributes: "rack:a;level:10", MaxOutput: 1 << 20}})
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = d.Stop(context.Background()) })
+	return runLab{t, d.Status().URL, d.Status().Agents[0].ID}
+}
+
+func (l runLab) ask(call msg.OperatorCall) master.Result {
+	r, err := (&mesosv1.Client{URL: l.url}).Ask(l.t.Context(), call)
+	require.NoError(l.t, err)
+	return r
+}
+
+// run splits flags at spaces.
+func (l runLab) run(flags string, command ...string) (status int, out, told string) {
+	var o, e bytes.Buffer
+	status = run(slices.Concat([]string{"run", "--master", l.url}, strings.Fields(flags), []string{"--"}, command), nil, &o, &e)
+	return status, o.String(), e.String()
+}
+
+// start starts a run, and returns when it has printed want on stderr. end waits for the end of the run, after an interrupt if asked.
+func (l runLab) start(want, flags, line string) (end func(interrupt bool) (status int, out, told string)) {
+	var out bytes.Buffer
+	told, status := &lines{want: want, seen: make(chan struct{})}, make(chan int, 1)
+	first, cancel := context.WithCancel(context.Background())
+	args := slices.Concat([]string{"--master", l.url}, strings.Fields(flags), []string{"--", "sh", "-c", line})
+	go func() { status <- runUntil(first, l.t.Context(), args, &out, told) }()
+	end = func(interrupt bool) (int, string, string) {
+		defer cancel()
+		if interrupt {
+			cancel()
+		}
+		select {
+		case s := <-status:
+			return s, out.String(), told.all.String()
+		case <-time.After(time.Minute):
+			l.t.Fatal("the run does not end")
+			return 0, "", ""
+		}
+	}
+	select {
+	case <-told.seen:
+	case <-time.After(time.Minute):
+		_, _, text := end(true)
+		l.t.Fatalf("it did not print %q: %s", want, text)
+	}
+	return end
+}
+
+func TestRunGivesWhatItsFlagsSay(t *testing.T) {
+	l := startRunLab(t)
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	require.NoError(t, err)
+	t.Chdir(dir)
+	t.Setenv("PASSED", "on")
+	require.NoError(t, os.WriteFile("local.sh", []byte("#!/bin/sh\necho \"$1\"; pwd -P\n"), 0o700))
+	reserved := resource.MustParse(`[{"name":"disk","type":"SCALAR","scalar":{"value":10},"reservations":[{"type":"DYNAMIC","role":"dev"}]}]`)
+	volume := resource.MustParse(`[{"name":"disk","type":"SCALAR","scalar":{"value":10},"reservations":[{"type":"DYNAMIC","role":"dev"}],
+		"disk":{"persistence":{"id":"data"},"volume":{"container_path":"elsewhere","mode":"RW"}}}]`)
+	l.ask(msg.ChangeAgent{Agent: l.agent, Op: reservation.Reserve{Resources: reserved}, Wait: true})
+	l.ask(msg.ChangeAgent{Agent: l.agent, Op: reservation.Create{Volumes: volume}, Wait: true})
+	for _, c := range []struct {
+		flags     string
+		command   []string
+		status    int
+		out, told string
+	}{
+		{"--gpus 2 --ports 2 --resources disk:5", []string{"sh", "-c", "echo $CUDA_VISIBLE_DEVICES $PORT0 $PORT1 $PORT2"}, 0, "0,1 21000 21001\n", ""},
+		{"--on rack=a --on level=10 --env A=b=c --env PASSED", []string{"sh", "-c", "echo $A $PASSED"}, 0, "b=c on\n", ""},
+		{"--role dev --volume data", []string{"sh", "-c", "echo made >data/file"}, 0, "", ""},
+		{"--role dev --volume data", []string{"cat", "data/file"}, 0, "made\n", ""},
+		{"--here", []string{"./local.sh", "$HOME; *"}, 0, "$HOME; *\n" + dir + "\n", ""},
+		{"", []string{"./local.sh"}, cli.ExitFail, "", "Add --here"},
+		{"", []string{"cat", "local.sh"}, 1, "", "Add --here"},
+		{"--time 1ms", []string{"sh", "-c", "trap '' TERM; exec sleep 300"}, -1, "", "its time limit, --time 1ms"},
+	} {
+		status, out, told := l.run(c.flags, c.command...)
+		require.True(t, status == c.status || c.status < 0 && status > 128, "%s: status %d: %s", c.flags, status, told)
+		require.Equal(t, c.out, out, c.flags)
+		require.Contains(t, told, c.told)
+	}
+}
+
+func TestRunManyCommands(t *testing.T) {
+	l := startRunLab(t)
+	status, out, told := l.run("--array 8-13", "sh", "-c", `printf "$PROFFER_INDEX "; printf {}; test $PROFFER_INDEX -lt 12 -a $PROFFER_INDEX != 9`)
+	require.Equal(t, cli.ExitFail, status)
+	require.ElementsMatch(t, []string{"8 {}", "9 {}", "10 {}", "11 {}", "12 {}", "13 {}", ""}, strings.Split(out, "\n"))
+	require.Regexp(t, `Command 9 on .*: TASK_FAILED: Command exited with status 1\n(.*\n){2}.*: 3 of 6 commands succeeded; 3 failed: 9, 12-13\n$`, told)
+
+	list := filepath.Join(t.TempDir(), "list")
+	require.NoError(t, os.WriteFile(list, []byte("\ufeffa b\r\n\r\n$(exit 1); {}\r\n"), 0o600))
+	status, out, told = l.run("--each "+list, "sh", "-c", `echo "$PROFFER_INDEX|$PROFFER_ITEM|$0"`, "<{}>")
+	require.Zero(t, status, told)
+	require.ElementsMatch(t, []string{"1|a b|<a b>", "2|$(exit 1); {}|<$(exit 1); {}>", ""}, strings.Split(out, "\n"))
+
+	status, _, told = l.start("ready", "--array 1-2000 --cpus 4", "echo ready >&2; exec sleep 300")(true)
+	require.Equal(t, cli.ExitInterrupted, status)
+	require.Contains(t, told, "0 of 2000 commands succeeded; 1 failed: 1; 1999 did not start")
+}
+
+func TestRunSaysWhoHasKilledIt(t *testing.T) {
+	l := startRunLab(t)
+	const line = "trap 'exit 0' TERM; echo ready >&2; while :; do sleep 0.1; done"
+	end := l.start("ready", "", line)
+	l.ask(msg.TeardownFramework{Framework: l.ask(msg.GetFrameworks{}).(master.FrameworksResult).Frameworks[0].Info.ID})
+	status, _, told := end(false)
+	require.NotZero(t, status)
+	require.Contains(t, told, "operator")
+
+	end = l.start("ready", "", line)
+	l.ask(msg.DrainAgent{Agent: l.agent})
+	status, _, told = end(false)
+	require.NotZero(t, status)
+	require.Contains(t, told, "an operator drains")
+}
+
+func TestRunSaysWhyItWaits(t *testing.T) {
+	long.Only(t, "a run asks after two seconds")
+	for flags, want := range map[string]string{
+		"--role dev":              `still waiting: role "dev" is at its limit of cpus:2`,
+		"--cpus 3":                "still waiting: other tasks use the resources",
+		"--role dev --cpus 3":     `can never start unless the cluster changes: it needs cpus:3, and role "dev" has a limit`,
+		"--gpus 3":                "can never start unless the cluster changes: no agent is large enough",
+		"--on rack=b":             "can never start unless the cluster changes: no agent that is large enough meets",
+		"--role ops --volume old": `can never start unless the cluster changes: no agent shows a volume "old"`,
+	} {
+		t.Run(flags, func(t *testing.T) {
+			t.Parallel()
+			l := startRunLab(t)
+			limit, err := resource.ParseLimits("cpus:2")
+			require.NoError(t, err)
+			l.ask(msg.UpdateQuota{Configs: []quota.Config{{Role: "dev", Limits: limit}}})
+			defer l.start("RUNNING", "--role dev --cpus 2", "exec sleep 300")(true)
+			status, _, told := l.start("aiting", flags, "true")(true)
+			require.Equal(t, cli.ExitInterrupted, status)
+			require.Contains(t, told, want)
+		})
+	}
+}
+
+// docs/failures.md §6: commands and their output survive an upgrade of their agent, and a crash of the master.
+func TestRunSurvivesRestarts(t *testing.T) {
+	long.Only(t, "it restarts daemons")
+	dir := t.TempDir()
+	start := func(args ...string) (*server, []string) {
+		s, lines := startProffer(t, args...)
+		require.True(t, lines.Scan(), s.errs.String())
+		t.Cleanup(func() { // if the test fails, its tasks must end, too
+			if s.Process.Signal(syscall.SIGTERM) == nil {
+				_ = s.Wait()
+			}
+		})
+		return s, strings.Fields(lines.Text())
+	}
+	masterArgs := []string{"master", "--registry", filepath.Join(dir, "registry"), "--listen"}
+	leader, words := start(append(masterArgs, "127.0.0.1:0")...)
+	l := runLab{t: t, url: words[1]}
+	agentArgs := []string{"agent", "--master", l.url, "--work-dir", filepath.Join(dir, "agent"), "--resources", "cpus:1;mem:1024", "--limits=false", "--listen", "127.0.0.1:0"}
+	agent, _ := start(agentArgs...)
+	gate := filepath.Join(dir, "gate")
+	end := l.start("ready", "--array 1-3", fmt.Sprintf("echo before; echo ready >&2; until test -e %s; do sleep 0.05; done; echo after", gate))
+	require.NoError(t, agent.Process.Signal(syscall.SIGUSR2))
+	require.NoError(t, agent.Wait())
+	require.NoError(t, leader.Process.Kill())
+	_ = leader.Wait()
+	require.NoError(t, os.WriteFile(gate, nil, 0o600))
+	start(append(masterArgs, strings.TrimPrefix(l.url, "http://"))...)
+	start(agentArgs...)
+	status, out, told := end(false)
+	require.Zero(t, status, told)
+	require.Equal(t, strings.Repeat("before\nafter\n", 3), out)
+}

@@ -1,0 +1,139 @@
+package runner_test
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/internal/runner"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/offertest"
+	"github.com/proffer-go/proffer/resource"
+)
+
+// outcomes has what a user of a run is told.
+type outcomes struct {
+	*runner.Scheduler
+	ends map[int][]msg.TaskStatus // by index
+	hold bool                     // do not release commands
+}
+
+func (*outcomes) Changed(*runner.Command) {}
+
+func (o *outcomes) Ended(c *runner.Command) {
+	if o.ends[c.Index] = append(o.ends[c.Index], c.Status); !o.hold {
+		o.Release()
+	}
+}
+
+func start(t testing.TB, c *offertest.Cluster, count int, needs string) *outcomes {
+	spec := &runner.Spec{Name: "job", Role: "dev", Command: []string{"true"}, Needs: resource.MustParse(needs), Many: &runner.List{Count: count}}
+	o := &outcomes{ends: map[int][]msg.TaskStatus{}}
+	var err error
+	o.Scheduler, err = runner.NewScheduler(spec, "x", c.Now, o)
+	require.NoError(t, err)
+	info := spec.Framework("ann", "")
+	info.FailoverTimeout = time.Hour // a run ends with an error after a minute without a master; here it must outlast every fault
+	c.Scheduler(info, o)
+	return o
+}
+
+func indexOf(t *offertest.Task) int {
+	env := t.Info.Command.Env
+	index, _ := strconv.Atoi(env[slices.IndexFunc(env, func(v msg.EnvVar) bool { return v.Name == "PROFFER_INDEX" })].Value)
+	return index
+}
+
+// Under all faults no command starts twice, each one ends once, and only one that has finished counts as a success. An interrupt leaves
+// nothing behind.
+func TestNoCommandRunsTwice(t *testing.T) {
+	for _, interrupt := range []bool{false, true} {
+		const count = 30
+		var starts, finishes map[int]int
+		offertest.CheckScheduler(t, func(c *offertest.Cluster) func() error {
+			starts, finishes = map[int]int{}, map[int]int{}
+			o := start(t, c, count, "cpus:2;mem:64")
+			if interrupt {
+				c.After(150*time.Second, o.Stop)
+			}
+			return func() error {
+				for i := range count {
+					switch ends := o.ends[i]; {
+					case starts[i] > 1, len(ends) > 1, len(ends) == 0 && (!interrupt || starts[i] > 0):
+						return fmt.Errorf("command %d started %d times, and ended %d times", i, starts[i], len(ends))
+					case len(ends) == 1 && ends[0].State == msg.TaskFinished && finishes[i] == 0:
+						return fmt.Errorf("command %d counts as a success, but did not finish", i)
+					}
+				}
+				if !o.Done() || len(c.Tasks()) > 0 {
+					return fmt.Errorf("the run has not ended; %d tasks run", len(c.Tasks()))
+				}
+				return nil
+			}
+		}, offertest.WithRuns(long.Or(t, 100, 6)), offertest.WithTasks(func(task *offertest.Task) {
+			i := indexOf(task)
+			starts[i]++
+			if i%3 > 0 { // the others are lost before their first update
+				task.Running()
+			}
+			task.After(time.Duration(1+i*7%90)*time.Second, func() { finishes[i]++; task.Finish() })
+		}))
+	}
+}
+
+// After a loss of contact the master may tell the last state before the agent tells it again. Only the agent knows the exit status.
+func TestTheAgentsStatusCounts(t *testing.T) {
+	c := offertest.New(t, offertest.WithAgents(1, "cpus:1;mem:128"))
+	o := start(t, c, 1, "cpus:1;mem:64")
+	c.Advance(time.Second)
+	var d framework.Driver // the scheduler uses the one that it has stored
+	id := c.Tasks()[0].Info.ID
+	o.StatusUpdate(d, msg.TaskStatus{Task: id, State: msg.TaskFailed, Source: msg.SourceMaster, Reason: msg.ReasonReconciliation})
+	require.Empty(t, o.ends)
+	own := msg.TaskStatus{Task: id, State: msg.TaskFailed, Source: msg.SourceExecutor, Message: "Command exited with status 6"}
+	o.StatusUpdate(d, own)
+	require.Equal(t, []msg.TaskStatus{own}, o.ends[0])
+}
+
+// Agents with gpus are used, but only when the others are full.
+func TestAgentsWithoutGPUsComeFirst(t *testing.T) {
+	for seed := range uint64(4) {
+		c := offertest.New(t, offertest.WithAgents(0, ""), offertest.WithSeed(seed), offertest.WithRules(offer.DefaultRules(offer.V1)))
+		names := []string{"a", "b", "c", "d"}
+		for i, name := range names {
+			c.AddAgent(msg.Node(name), map[bool]string{true: "cpus:2;mem:512", false: "cpus:2;mem:512;gpus:2"}[i == int(seed)])
+		}
+		start(t, c, 3, "cpus:1;mem:64")
+		c.Advance(5 * time.Second)
+		on := map[msg.Node]int{}
+		for _, task := range c.Tasks() {
+			on[task.Agent]++
+		}
+		require.Len(t, c.Tasks(), 3)
+		require.Equal(t, 2, on[msg.Node(names[seed])])
+	}
+}
+
+// While nobody reads the output, only a bounded number of commands ends.
+func TestASlowReaderSlowsTheRun(t *testing.T) {
+	long.Only(t, "it runs 1,500 tasks")
+	c := offertest.New(t, offertest.WithAgents(1, "cpus:100;mem:10000"), offertest.WithTasks(offertest.RunFor(time.Second)))
+	o := start(t, c, 1500, "cpus:1;mem:64")
+	o.hold = true
+	c.Advance(5 * time.Minute)
+	require.Less(t, len(o.ends), 1300)
+	o.hold = false
+	for range len(o.ends) {
+		o.Release()
+	}
+	c.Advance(5 * time.Minute)
+	require.Len(t, o.ends, 1500)
+	require.True(t, o.Done())
+}

@@ -93,9 +93,10 @@ func TestRunGivesWhatItsFlagsSay(t *testing.T) {
 	t.Chdir(dir)
 	t.Setenv("PASSED", "on")
 	require.NoError(t, os.WriteFile("local.sh", []byte("#!/bin/sh\necho \"$1\"; pwd -P\n"), 0o700))
-	reserved := resource.MustParse(`[{"name":"disk","type":"SCALAR","scalar":{"value":10},"reservations":[{"type":"DYNAMIC","role":"dev"}]}]`)
-	volume := resource.MustParse(`[{"name":"disk","type":"SCALAR","scalar":{"value":10},"reservations":[{"type":"DYNAMIC","role":"dev"}],
-		"disk":{"persistence":{"id":"data"},"volume":{"container_path":"elsewhere","mode":"RW"}}}]`)
+	volume, err := volumeNeed("dev", "data")
+	require.NoError(t, err)
+	reserved, err := resource.MustParse("disk:1").PushReservation(resource.Reservation{Type: resource.Dynamic, Role: "dev"})
+	require.NoError(t, err)
 	l.ask(msg.ChangeAgent{Agent: l.agent, Op: reservation.Reserve{Resources: reserved}, Wait: true})
 	l.ask(msg.ChangeAgent{Agent: l.agent, Op: reservation.Create{Volumes: volume}, Wait: true})
 	for _, c := range []struct {

@@ -20,6 +20,8 @@ const (
 	maxUnreleased = 100
 	// agentRestartTime is how long a task survives without its agent (docs/failures.md §6).
 	agentRestartTime = 15 * time.Minute
+	// widenAfter is how long commands that need no gpus wait for another agent without gpus.
+	widenAfter = 100 * time.Millisecond
 )
 
 // Command is one command of a run.
@@ -50,13 +52,15 @@ type Scheduler struct {
 	queued     int                      // commands that were submitted so far
 	jobs       map[queue.JobID]*Command // submitted, and not ended
 	tasks      map[msg.TaskID]*Command  // launched, and not ended
+	used       map[offer.AgentID]bool   // agents that got a command
 	unreleased int
 	stopped    bool
 }
 
 // NewScheduler returns the scheduler of a run. unique becomes a part of the ids of its tasks.
 func NewScheduler(spec *Spec, unique string, now func() offer.Time, l Listener) (*Scheduler, error) {
-	s := &Scheduler{spec: spec, prefix: spec.idPrefix(unique), listener: l, jobs: map[queue.JobID]*Command{}, tasks: map[msg.TaskID]*Command{}}
+	s := &Scheduler{spec: spec, prefix: spec.idPrefix(unique), listener: l, jobs: map[queue.JobID]*Command{}, tasks: map[msg.TaskID]*Command{},
+		used: map[offer.AgentID]bool{}}
 	var err error
 	s.Scheduler, err = batch.New(batch.Config{Now: now, AtMostOnce: true, AwaitUnreachable: agentRestartTime, Launch: s.launch, Ended: s.ended})
 	if err != nil {
@@ -88,8 +92,31 @@ func (s *Scheduler) launch(id queue.JobID, t *msg.TaskInfo, on msg.Offer) {
 	c := s.jobs[id]
 	delete(s.tasks, c.Task)
 	c.Task, c.On, c.Status = t.ID, on, msg.TaskStatus{}
-	s.tasks[c.Task] = c
+	s.tasks[c.Task], s.used[on.Agent] = c, true
 	t.Command = s.spec.commandInfo(c.Index, t.Resources)
+}
+
+// Registered starts the search for agents without gpus.
+func (s *Scheduler) Registered(d framework.Driver, id offer.FrameworkID, m msg.MasterInfo) {
+	s.Scheduler.Registered(d, id, m)
+	if host, ok := d.(framework.HostDriver); ok && !host.Framework().Capabilities.GPUResources {
+		s.widen(host)
+	}
+}
+
+// widen asks for agents with gpus when the other agents have no more room. A master hides them from a framework without the capability.
+// The offers themselves do not allow this choice: they come one by one, and do not show gpus that are in use.
+func (s *Scheduler) widen(d framework.HostDriver) {
+	used := len(s.used)
+	d.After(widenAfter, func() {
+		if len(s.used) > used {
+			s.widen(d)
+			return
+		}
+		info := d.Framework()
+		info.Capabilities.GPUResources = true
+		_ = d.UpdateFramework(info) // an error: the session has ended
+	})
 }
 
 // StatusUpdate reports a new state, and passes it on to the queue.

@@ -105,13 +105,14 @@ func TestTheAgentsStatusCounts(t *testing.T) {
 // Agents with gpus are used, but only when the others are full.
 func TestAgentsWithoutGPUsComeFirst(t *testing.T) {
 	for seed := range uint64(4) {
-		c := offertest.New(t, offertest.WithAgents(0, ""), offertest.WithSeed(seed), offertest.WithRules(offer.DefaultRules(offer.V1)))
+		rules := []offer.Rules{offer.DefaultRules(offer.V1), offer.StrictDRF()}[seed%2]
+		c := offertest.New(t, offertest.WithAgents(1, "cpus:2;mem:512;gpus:2"), offertest.WithSeed(seed), offertest.WithRules(rules))
 		names := []string{"a", "b", "c", "d"}
 		for i, name := range names {
 			c.AddAgent(msg.Node(name), map[bool]string{true: "cpus:2;mem:512", false: "cpus:2;mem:512;gpus:2"}[i == int(seed)])
 		}
 		start(t, c, 3, "cpus:1;mem:64")
-		c.Advance(5 * time.Second)
+		c.Advance(time.Second / 2)
 		on := map[msg.Node]int{}
 		for _, task := range c.Tasks() {
 			on[task.Agent]++

@@ -57,7 +57,8 @@ func (s *Spec) Framework(user, principal string) msg.FrameworkInfo {
 	name := s.Name
 	info := msg.FrameworkInfo{Name: "proffer run " + name, User: user, Principal: principal, Roles: []role.Name{s.Role},
 		FailoverTimeout: failoverTimeout, Checkpoint: true, Labels: []resource.Label{{Key: Label, Value: &name}},
-		Capabilities: msg.Capabilities{MultiRole: true, ReservationRefinement: true, PartitionAware: true, GPUResources: true, SharedResources: true}}
+		Capabilities: msg.Capabilities{MultiRole: true, ReservationRefinement: true, PartitionAware: true, SharedResources: true,
+			GPUResources: s.Needs.Quantity("gpus") > 0}} // else see Scheduler.widen
 	if groups := s.constraints(); groups != nil {
 		info.Constraints = offer.Constraints{s.Role: groups}
 	}

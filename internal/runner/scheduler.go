@@ -22,6 +22,8 @@ const (
 	agentRestartTime = 15 * time.Minute
 	// widenAfter is how long commands that need no gpus wait for another agent without gpus.
 	widenAfter = 100 * time.Millisecond
+	// refillAfter is how long the room of an ended command may stay without an offer. Mesos's rules offer it only once a second.
+	refillAfter = 15 * time.Millisecond
 )
 
 // Command is one command of a run.
@@ -53,6 +55,9 @@ type Scheduler struct {
 	jobs       map[queue.JobID]*Command // submitted, and not ended
 	tasks      map[msg.TaskID]*Command  // launched, and not ended
 	used       map[offer.AgentID]bool   // agents that got a command
+	host       framework.HostDriver     // nil before the first subscription
+	launches   int
+	refilling  bool // the timer of refill is set
 	unreleased int
 	stopped    bool
 }
@@ -93,29 +98,30 @@ func (s *Scheduler) launch(id queue.JobID, t *msg.TaskInfo, on msg.Offer) {
 	delete(s.tasks, c.Task)
 	c.Task, c.On, c.Status = t.ID, on, msg.TaskStatus{}
 	s.tasks[c.Task], s.used[on.Agent] = c, true
+	s.launches++
 	t.Command = s.spec.commandInfo(c.Index, t.Resources)
 }
 
 // Registered starts the search for agents without gpus.
 func (s *Scheduler) Registered(d framework.Driver, id offer.FrameworkID, m msg.MasterInfo) {
 	s.Scheduler.Registered(d, id, m)
-	if host, ok := d.(framework.HostDriver); ok && !host.Framework().Capabilities.GPUResources {
-		s.widen(host)
+	if s.host = d.(framework.HostDriver); !s.host.Framework().Capabilities.GPUResources {
+		s.widen()
 	}
 }
 
 // widen asks for agents with gpus when the other agents have no more room. A master hides them from a framework without the capability.
 // The offers themselves do not allow this choice: they come one by one, and do not show gpus that are in use.
-func (s *Scheduler) widen(d framework.HostDriver) {
+func (s *Scheduler) widen() {
 	used := len(s.used)
-	d.After(widenAfter, func() {
+	s.host.After(widenAfter, func() {
 		if len(s.used) > used {
-			s.widen(d)
+			s.widen()
 			return
 		}
-		info := d.Framework()
+		info := s.host.Framework()
 		info.Capabilities.GPUResources = true
-		_ = d.UpdateFramework(info) // an error: the session has ended
+		_ = s.host.UpdateFramework(info) // an error: the session has ended
 	})
 }
 
@@ -141,6 +147,21 @@ func (s *Scheduler) ended(id queue.JobID, last msg.TaskStatus) {
 	c.Status = last
 	s.unreleased++
 	s.listener.Ended(c)
+	s.refill()
+}
+
+// refill asks for offers if none arrives soon by itself.
+func (s *Scheduler) refill() {
+	if waiting, _ := s.Counts(); s.refilling || waiting == 0 {
+		return
+	}
+	launches := s.launches
+	s.refilling = true
+	s.host.After(refillAfter, func() {
+		if s.refilling = false; s.launches == launches && len(s.jobs) > len(s.tasks) {
+			_ = s.host.Revive()
+		}
+	})
 }
 
 // Release reports that the listener has finished with a command that has ended. So a slow reader of the output slows the run down.

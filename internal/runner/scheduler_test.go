@@ -111,8 +111,9 @@ func TestAgentsWithoutGPUsComeFirst(t *testing.T) {
 		for i, name := range names {
 			c.AddAgent(msg.Node(name), map[bool]string{true: "cpus:2;mem:512", false: "cpus:2;mem:512;gpus:2"}[i == int(seed)])
 		}
+		c.Advance(10 * time.Second) // until all have registered
 		start(t, c, 3, "cpus:1;mem:64")
-		c.Advance(time.Second / 2)
+		c.Advance(2 * time.Second)
 		on := map[msg.Node]int{}
 		for _, task := range c.Tasks() {
 			on[task.Agent]++

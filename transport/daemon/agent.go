@@ -4,11 +4,15 @@ import (
 	"context"
 	"errors"
 	"net"
-	"os"
+	"net/netip"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"sync/atomic"
 	"time"
 
+	"github.com/proffer-go/proffer/detect"
+	"github.com/proffer-go/proffer/internal/sandbox"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/agent/dirstore"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -19,8 +23,8 @@ import (
 )
 
 // StartAgent starts an agent, and returns when it serves. It looks for the leading master until one answers; Notify tells when it has
-// joined. Tasks run as this program's user. If that is root, a command can name another user; with Authorize, a command that names
-// none runs as its framework's user.
+// joined. Tasks run as this program's user. If that is root, a command can name another user; see also
+// Worker.SwitchUser.
 func StartAgent(ctx context.Context, cfg AgentConfig) (*Daemon, error) {
 	switch {
 	case len(cfg.Masters) == 0:
@@ -32,7 +36,15 @@ func StartAgent(ctx context.Context, cfg AgentConfig) (*Daemon, error) {
 	return start(ctx, cfg.Server, func(d *Daemon) error { return d.serve(links, cfg.start) })
 }
 
+// SetSecret replaces the secret of an agent's Credential, for its next connection to a master. Other daemons ignore it.
+func (d *Daemon) SetSecret(secret string) {
+	if d.links != nil {
+		d.links.SetSecret(secret)
+	}
+}
+
 func (cfg AgentConfig) start(ctx context.Context, c *nodes) error {
+	c.daemon.links = c.network
 	dir, shares, err := c.prepare(ctx, cfg.Worker, cfg.WorkDir, 1)
 	if err != nil {
 		return err
@@ -66,12 +78,12 @@ func (cfg AgentConfig) start(ctx context.Context, c *nodes) error {
 func (c *nodes) prepare(ctx context.Context, w Worker, dir string, n int) (string, []hostShare, error) {
 	dir, err := filepath.Abs(dir)
 	if err == nil {
-		err = os.MkdirAll(dir, 0o755)
+		err = sandbox.MakePath(dir)
 	}
 	if err != nil {
 		return "", nil, &ConfigError{"WorkDir", err}
 	}
-	shares, warnings, err := shareHost(ctx, n, w, dir)
+	shares, warnings, err := shareHost(ctx, detect.System(), n, w, dir)
 	for _, text := range warnings {
 		c.Log.Warn(text)
 	}
@@ -80,6 +92,9 @@ func (c *nodes) prepare(ctx context.Context, w Worker, dir string, n int) (strin
 
 // openCheckpoint opens an agent's checkpoint. This also locks its directory against other agents.
 func (c *nodes) openCheckpoint(dir string) (host.Option, error) {
+	if err := sandbox.MakePath(dir); err != nil {
+		return nil, &ConfigError{"WorkDir", err}
+	}
 	store, err := dirstore.Open(filepath.Join(dir, "checkpoint"))
 	if err != nil {
 		return nil, &ConfigError{"WorkDir", err}
@@ -109,13 +124,20 @@ func (c *nodes) startAgent(ctx context.Context, a *agentNode, l net.Listener, ob
 		Info: msg.AgentInfo{Hostname: c.hostname(), IP: reachable(at.IP).String(), Port: at.Port, TLS: c.certificate != nil,
 			Resources: a.share.resources, Attributes: a.share.attributes},
 		WorkDir:  filepath.ToSlash(a.dir),
+		GPUs:     a.share.gpus,
 		Timeouts: agent.Timeouts{RegistrationBackoff: a.backoff},
 	}
-	api, err := c.newLauncher(a, config.Info)
+	api, err := c.newLauncher(a, config.Info) // executors use the real address, not the advertised one
 	if err != nil {
 		return err
 	}
-	status := AgentStatus{URL: c.url(c.address(l))}
+	address := c.address(l, a.Advertise)
+	if a.Advertise != "" {
+		if err := advertise(ctx, &config.Info, address); err != nil {
+			return &ConfigError{"Advertise", err}
+		}
+	}
+	status := AgentStatus{URL: c.url(address)}
 	opts = append(opts, host.WithLauncher(a.launcher), host.WithSandboxAge(a.KeepSandboxes), host.Observe(func(o host.Observation) {
 		observe(o)
 		if e, ok := o.What.(host.AgentEvent); ok && (e.Event.Kind == agent.EventRegistered || e.Event.Kind == agent.EventReregistered) {
@@ -127,13 +149,24 @@ func (c *nodes) startAgent(ctx context.Context, a *agentNode, l net.Listener, ob
 		return err
 	}
 	c.agents = append(c.agents, a)
-	userOf := a.userOf
-	if c.master != nil { // the master also remembers frameworks that have ended
-		userOf = c.userOf
-	}
-	c.serveHTTP(c.certificate.listenForExecutors(l), c.certificate.protect(api.Handler(c.Access,
-		mesosv1.AgentAPI{Files: mesosv1.Sandboxes{WorkDir: a.dir}, MayRead: c.mayRead(userOf), Do: a.node.Do})))
+	c.serveHTTP(c.certificate.listenForExecutors(l), c.certificate.protect(c.protect(api.Handler,
+		mesosv1.AgentAPI{Files: mesosv1.Sandboxes{WorkDir: a.dir}, Authorize: c.rules(), Do: a.node.Do})))
 	return nil
+}
+
+// advertise makes clients reach an agent at an address. They use the IP address if there is one, and else the host name.
+func advertise(ctx context.Context, info *msg.AgentInfo, address string) error {
+	host, port, _ := net.SplitHostPort(address) // newServer has checked both
+	info.Port, _ = strconv.Atoi(port)
+	if isName(host) && host == info.Hostname {
+		info.IP = ""
+		return nil
+	}
+	found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	if err == nil {
+		info.IP = slices.MinFunc(found, func(a, b netip.Addr) int { return a.Unmap().Compare(b.Unmap()) }).Unmap().String()
+	}
+	return err
 }
 
 // end ends an agent and its tasks. It closes the agent instead of stopping it, because a stopped agent unregisters and loses its id.

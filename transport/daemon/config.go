@@ -18,7 +18,8 @@ import (
 // Server has the settings of every daemon. The zero value serves HTTP to programs of this machine, on a free port.
 type Server struct {
 	Listen    string // HOST:PORT. An address that other machines can reach needs Access.Credentials or Access.Insecure
-	Advertise string // HOST:PORT at which others reach a master; "": the address of Listen
+	Advertise string // HOST:PORT at which others reach it, such as behind NAT; port 0: that of Listen. "": the address of Listen
+	Hostname  string // the name of this machine in offers and URLs; "": the name in Advertise, or the system's
 	Access    mesosv1.Access
 	Authorize func(master.Request) error // see package acl; it needs Access.Credentials. nil: everybody may do everything
 	// CertFile and KeyFile name PEM files, and turn on HTTPS. They are read again when they change. KeyFile "": the key is in CertFile.
@@ -29,22 +30,34 @@ type Server struct {
 
 // Worker has the settings of agents: what they offer, and how they run tasks.
 type Worker struct {
-	WorkDir               string        // for sandboxes, volumes and state; it is created if it is missing
-	Resources, Attributes string        // as in detect.Options. Missing resources are detected
-	MaxOutput             int64         // bytes: see process.Options. 0: no limit
-	KeepSandboxes         time.Duration // how long the files of an ended task stay; 0: a week
+	WorkDir               string // for sandboxes, volumes and state; it is created if it is missing
+	Resources, Attributes string // as in detect.Options. Missing resources are detected
+	Detect                Detect
+	// SwitchUser runs a command that names no user as its framework's user, if this program runs as root. Authorize turns it on, too.
+	SwitchUser    bool
+	MaxOutput     int64         // bytes: see process.Options. 0: no limit
+	KeepSandboxes time.Duration // how long the files of an ended task stay; 0: a week
 	// NewLauncher returns the launcher of an agent, whose executors reach it over links. nil: process.New(links, options). The daemon
 	// closes it. Before that, Stop calls its method Shutdown(context.Context), and Leave its method Leave(), if it has them.
 	NewLauncher func(links transport.Transport, options process.Options) (host.Launcher, error)
 }
 
+// Detect says what an agent detects in addition to cpus, mem and disk.
+type Detect struct {
+	GPUs       bool // offer this machine's gpus, unless Resources states them
+	Attributes bool // add attributes such as os and arch
+	Cgroup     bool // offer no more cpus and mem than this process's control groups allow
+}
+
 // MasterConfig configures a master. It needs either RegistryDir or Registry.
 type MasterConfig struct {
 	Server
-	Allocator   offer.Config // rules and policy
-	RegistryDir string       // on a local disk. While another master uses it, this one is a standby, and does not listen
+	Allocator        offer.Config // rules and policy
+	MaxSubscriptions int          // of frameworks at a time; 0: 1,000
+	RegistryDir      string       // on a local disk. While another master uses it, this one is a standby, and does not listen
 	// Registry is another store; close it after the daemon has ended. Masters on several machines can share it if it is also a
 	// transport.Contender and a transport.Detector, as etcdstore is. Then a master that loses the lead becomes a standby.
+	// If it has a method Health(context.Context) error, its errors are logged, and make GET /health answer 503.
 	Registry registry.Store
 }
 
@@ -63,10 +76,11 @@ type AgentConfig struct {
 
 // LocalConfig configures a master and agents in one process. Without a WorkDir they use a temporary directory and remember nothing.
 type LocalConfig struct {
-	Server    // of the master. Agents take the ports after it, or free ones. Only warnings are logged
-	Worker    // of each agent. Detected resources and all ports are divided among the agents
-	Allocator offer.Config
-	Agents    int // 0: one
+	Server           // of the master. Agents take the ports after it, or free ones. Only warnings are logged
+	Worker           // of each agent. Detected resources and all ports are divided among the agents
+	Allocator        offer.Config
+	MaxSubscriptions int // see MasterConfig
+	Agents           int // 0: one
 }
 
 // ErrExposed means that other machines could use a daemon without credentials, and Access.Insecure does not allow this.

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/transport/httplink"
 )
 
 // State says what a daemon does.
@@ -39,7 +40,9 @@ type Daemon struct {
 	asked, atOnce context.Context // they end when the daemon must end, and when its tasks must be killed
 	ask, kill     context.CancelCauseFunc
 	started, done chan struct{}
-	err           error // set before done is closed
+	err           error               // set before done is closed
+	links         *httplink.Transport // of an agent; set before started is closed
+	changing      sync.Mutex          // of the access
 	notifying     sync.Mutex
 	status        atomic.Pointer[Status]
 }

@@ -1,9 +1,11 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"math"
 	"net"
 	"os"
 	"path/filepath"
@@ -18,7 +20,8 @@ import (
 func (c *nodes) newLauncher(a *agentNode, info msg.AgentInfo) (api *mesosv1.ExecutorAPI, err error) {
 	api = mesosv1.WrapAgent(c.network, net.JoinHostPort(info.IP, strconv.Itoa(info.Port)),
 		mesosv1.Options{Files: &mesosv1.Sandboxes{WorkDir: a.dir}, ExecutorKey: a.executorKey})
-	options := process.Options{SwitchUser: c.Authorize != nil, MaxOutput: a.MaxOutput, ExecutorEnv: api.Env}
+	options := process.Options{SwitchUser: a.SwitchUser || c.Authorize != nil, ExecutorEnv: api.Env,
+		MaxOutput: cmp.Or(a.MaxOutput, math.MaxInt64)} // output is counted only if it has a limit
 	if path := os.Getenv("PATH"); path != "" { // so that tasks find the same programs as the user
 		options.Env = []msg.EnvVar{{Name: "PATH", Value: path}}
 	}

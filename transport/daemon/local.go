@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/internal/sandbox"
 	"github.com/proffer-go/proffer/offer/registry/filestore"
 	"github.com/proffer-go/proffer/transport/host"
 	"github.com/proffer-go/proffer/transport/httplink"
@@ -26,20 +26,13 @@ func StartLocal(ctx context.Context, cfg LocalConfig) (*Daemon, error) {
 	if cfg.Agents < 0 || cfg.Agents > maxAgents {
 		return nil, &ConfigError{"Agents", fmt.Errorf("want 1 to %d, not %d", maxAgents, cfg.Agents)}
 	}
-	if rules := cfg.Authorize; rules != nil {
-		cfg.Authorize = func(r master.Request) error {
-			if r.Action == master.RegisterAgent && r.Principal == "" { // only agents of this process have no principal; they need no rule
-				return nil
-			}
-			return rules(r)
-		}
-	}
 	return start(ctx, cfg.Server, func(d *Daemon) error { return d.serve(httplink.Config{}, cfg.start) })
 }
 
 func (cfg LocalConfig) start(ctx context.Context, c *nodes) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, joinTimeout, errors.New("the agents did not register in time"))
 	defer cancel()
+	c.local = true
 	listener, err := c.listen(0)
 	if err != nil {
 		return err
@@ -51,7 +44,7 @@ func (cfg LocalConfig) start(ctx context.Context, c *nodes) error {
 		}
 		temporary := dir
 		c.closeLast(func() error { return removeAll(temporary) })
-		if err := os.Chmod(dir, 0o711); err != nil { // tasks may run as other users, who must reach their sandboxes
+		if err := os.Chmod(dir, sandbox.Passage); err != nil { // tasks may run as other users, who must reach their sandboxes
 			return err
 		}
 	}
@@ -68,8 +61,12 @@ func (cfg LocalConfig) start(ctx context.Context, c *nodes) error {
 		c.closeLast(store.Close)
 		opts = append(opts, host.WithStore(store))
 	}
-	status := Status{State: Leading, URL: c.url(c.address(listener))}
-	if err := c.startMaster(ctx, cfg.Allocator, listener, host.DefaultMaster, opts...); err != nil {
+	address := c.address(listener, c.Advertise)
+	if c.Advertise+c.Hostname != "" {
+		c.self = address
+	}
+	status := Status{State: Leading, URL: c.url(address)}
+	if err := c.startMaster(ctx, MasterConfig{Allocator: cfg.Allocator, MaxSubscriptions: cfg.MaxSubscriptions}, listener, host.DefaultMaster, opts...); err != nil {
 		return err
 	}
 	for i, s := range shares { // one after the other, so that ids and names have the same order

@@ -1,16 +1,15 @@
 package daemon
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"net/http"
 	"sync/atomic"
 	"time"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry/filestore"
@@ -40,6 +39,9 @@ func StartMaster(ctx context.Context, cfg MasterConfig) (*Daemon, error) {
 	}
 	_, shared := cfg.Registry.(election)
 	return start(ctx, cfg.Server, func(d *Daemon) error {
+		if r, ok := cfg.Registry.(interface{ Health(context.Context) error }); ok {
+			defer d.server.watchHealth(r.Health)()
+		}
 		for {
 			err := d.serve(httplink.Config{}, cfg.start)
 			if !shared || d.asked.Err() != nil || !errors.Is(err, master.ErrResigned) {
@@ -75,7 +77,7 @@ func (cfg MasterConfig) start(ctx context.Context, c *nodes) (err error) {
 		return err
 	}
 	c.at = listener.Addr().(*net.TCPAddr) // the next master of this daemon has the same address
-	c.self = cmp.Or(c.Advertise, c.address(listener))
+	c.self = c.address(listener, c.Advertise)
 	self, url := msg.Node(c.self), c.url(c.self)
 	opts := []host.Option{host.Observe(logMaster(c.Log)), host.WithStore(cfg.Registry)}
 	e, shared := cfg.Registry.(election)
@@ -92,7 +94,7 @@ func (cfg MasterConfig) start(ctx context.Context, c *nodes) (err error) {
 		}
 		c.closeLast(func() error { stop(); return nil })
 	}
-	if err := c.startMaster(ctx, cfg.Allocator, listener, self, opts...); err != nil {
+	if err := c.startMaster(ctx, cfg, listener, self, opts...); err != nil {
 		return err
 	}
 	if !shared {
@@ -124,12 +126,16 @@ func (c *nodes) openRegistry(ctx context.Context, dir string) (*filestore.Store,
 }
 
 // startMaster serves the HTTP API, the page and the links of agents on l. It waits until the master has read its registry and leads.
-func (c *nodes) startMaster(ctx context.Context, allocator offer.Config, l net.Listener, self msg.Node, opts ...host.Option) error {
+func (c *nodes) startMaster(ctx context.Context, cfg MasterConfig, l net.Listener, self msg.Node, opts ...host.Option) error {
+	if cfg.MaxSubscriptions < 0 {
+		return &ConfigError{"MaxSubscriptions", errors.New("must not be negative")}
+	}
 	var node atomic.Pointer[host.MasterNode]
 	api := mesosv1.Wrap(c.network, mesosv1.Options{
 		Leading: func() bool { n := node.Load(); return n != nil && n.Leading() },
 		Leader:  func() string { return string(c.leader.Node()) },
 		Address: c.self,
+		Streams: cfg.MaxSubscriptions,
 		Hand:    func(e msg.Envelope, answered func(error)) { node.Load().Hand(e, answered) },
 		Ask: func(ctx context.Context, principal string, call msg.OperatorCall) (master.Result, error) {
 			return node.Load().Ask(ctx, principal, call)
@@ -138,7 +144,11 @@ func (c *nodes) startMaster(ctx context.Context, allocator offer.Config, l net.L
 			return node.Load().Follow(ctx, principal, queue, first, next)
 		},
 	})
-	n, err := host.OpenMaster(ctx, api, master.Config{Version: mesosVersion, Allocator: allocator, Authorize: c.Authorize}, append(opts, host.As(self))...)
+	config := master.Config{Version: mesosVersion, Allocator: cfg.Allocator, Authorize: c.rules()}
+	if cfg.MaxSubscriptions > 5000 { // the default leaves room for as many frameworks that are away
+		config.Bounds.Frameworks = 2 * min(cfg.MaxSubscriptions, math.MaxInt/2)
+	}
+	n, err := host.OpenMaster(ctx, api, config, append(opts, host.As(self))...)
 	if err != nil {
 		return err
 	}
@@ -147,7 +157,7 @@ func (c *nodes) startMaster(ctx context.Context, allocator offer.Config, l net.L
 	c.run("the master", n.Run)
 	page := console.New(n, api, console.Options{MayRead: c.mayRead(c.userOf)})
 	c.closeLast(page.Close)
-	c.serveHTTP(c.certificate.listen(l), c.Access.Protect(c.withLinks(page, self)))
+	c.serveHTTP(c.certificate.listen(l), c.protect(mesosv1.Access.Protect, c.withHealth(c.withLinks(page, self))))
 	for !n.Leading() {
 		select {
 		case err := <-c.ended: // a master that cannot lead ends by itself

@@ -6,8 +6,12 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/netip"
 	"os"
+	"regexp"
 	"strconv"
+	"strings"
+	"sync/atomic"
 )
 
 // server is a checked Server.
@@ -15,7 +19,9 @@ type server struct {
 	Server
 	at          *net.TCPAddr // of Listen
 	certificate *certificate // nil: plain HTTP
-	name        string       // of this machine, as its certificate has it; "": the system's
+	local       bool         // its own agents have no principal
+	access      atomic.Pointer[access]
+	unhealthy   atomic.Bool // the registry does not work
 }
 
 // Check returns the ConfigError that a start with these settings would return. It opens no port.
@@ -31,8 +37,11 @@ func newServer(cfg Server) (s *server, err error) {
 	if s.at, err = net.ResolveTCPAddr("tcp", cmp.Or(cfg.Listen, "127.0.0.1:0")); err != nil {
 		return nil, &ConfigError{"Listen", fmt.Errorf("%w; want HOST:PORT, such as 127.0.0.1:5050", err)}
 	}
-	switch host, port, err := net.SplitHostPort(cfg.Advertise); {
-	case cfg.Advertise != "" && (err != nil || host == "" || port == ""):
+	advertised, port, _ := net.SplitHostPort(cfg.Advertise) // "" after an error
+	switch _, err := strconv.ParseUint(port, 10, 16); {
+	case cfg.Hostname != "" && !isHost(cfg.Hostname):
+		return nil, &ConfigError{"Hostname", fmt.Errorf("want a name such as node7.example.com, without a port, not %q", cfg.Hostname)}
+	case cfg.Advertise != "" && (err != nil || !isHost(advertised)):
 		return nil, &ConfigError{"Advertise", fmt.Errorf("want HOST:PORT, such as 10.0.0.1:5050, not %q", cfg.Advertise)}
 	case !s.at.IP.IsLoopback() && !cfg.Access.Insecure && len(cfg.Access.Credentials) == 0:
 		return nil, &ConfigError{"Listen", fmt.Errorf("%s without credentials: %w", cfg.Listen, ErrExposed)}
@@ -42,10 +51,24 @@ func newServer(cfg Server) (s *server, err error) {
 	if s.certificate, err = newCertificate(cfg); err != nil {
 		return nil, &ConfigError{"CertFile", err}
 	}
-	if host, _, _ := net.SplitHostPort(cfg.Listen); s.certificate != nil && !s.at.IP.IsLoopback() && net.ParseIP(host) == nil {
-		s.name = host
+	if host, _, _ := net.SplitHostPort(cfg.Listen); s.certificate != nil && isName(host) && (!s.at.IP.IsLoopback() || s.certificate.has(host)) {
+		s.Hostname = cmp.Or(cfg.Hostname, host) // clients must use the name in the certificate
 	}
+	if isName(advertised) {
+		s.Hostname = cmp.Or(cfg.Hostname, advertised)
+	}
+	s.setAccess(cfg.Access, cfg.Authorize)
 	return s, nil
+}
+
+var hostName = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_.-]{0,253}$`)
+
+func isName(host string) bool { return net.ParseIP(host) == nil && hostName.MatchString(host) }
+
+// isHost reports whether others can dial a host.
+func isHost(host string) bool {
+	ip, err := netip.ParseAddr(host)
+	return isName(host) || err == nil && !ip.IsUnspecified()
 }
 
 // listen listens at Listen until the nodes stop. If wish is not 0, it takes that port instead, or any free one.
@@ -84,17 +107,22 @@ func (s *server) hostname() string {
 	if err != nil {
 		name = "localhost"
 	}
-	return cmp.Or(s.name, name)
+	return cmp.Or(s.Hostname, name)
 }
 
 // address returns the host:port at which others reach l. With a certificate the host is a name in the certificate, if it has one.
-func (s *server) address(l net.Listener) string {
+func (s *server) address(l net.Listener, advertise string) string {
 	at := l.Addr().(*net.TCPAddr)
-	host := reachable(at.IP).String()
-	if c := s.certificate; s.name != "" || c != nil && !c.has(host) && c.has(s.hostname()) {
+	host, port := reachable(at.IP).String(), strconv.Itoa(at.Port)
+	if c := s.certificate; advertise != "" {
+		given := ""
+		if host, given, _ = net.SplitHostPort(advertise); strings.Trim(given, "0") != "" { // newServer has checked it
+			port = given
+		}
+	} else if s.Hostname != "" || c != nil && !c.has(host) && c.has(s.hostname()) {
 		host = s.hostname()
 	}
-	return net.JoinHostPort(host, strconv.Itoa(at.Port))
+	return net.JoinHostPort(host, port)
 }
 
 // url returns the URL of an address of this machine.
@@ -103,7 +131,7 @@ func (s *server) url(address string) string {
 		return "http://" + address
 	}
 	if host, _, _ := net.SplitHostPort(address); !s.certificate.has(host) {
-		s.Log.Warn("clients will refuse the certificate: it is for another name", "here", host, "cure", "listen on the name that the certificate has")
+		s.Log.Warn("clients will refuse the certificate: it is for another name", "here", host, "cure", "set the host name that the certificate has")
 	}
 	return "https://" + address
 }

@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 
 	"github.com/proffer-go/proffer/detect"
@@ -13,11 +14,12 @@ import (
 type hostShare struct {
 	resources  resource.Resources
 	attributes resource.Attributes
+	gpus       []string // a device for each gpu in resources
 }
 
 // shareHost detects the resources of this machine and divides them among n agents. Stated resources are not divided: each agent has
 // them in full. Only ports are always divided, because two agents cannot use the same port.
-func shareHost(ctx context.Context, n int, w Worker, dir string) (all []hostShare, warnings []string, err error) {
+func shareHost(ctx context.Context, p detect.Prober, n int, w Worker, dir string) (all []hostShare, warnings []string, err error) {
 	field := "Attributes"
 	defer func() {
 		if err != nil {
@@ -40,7 +42,17 @@ func shareHost(ctx context.Context, n int, w Worker, dir string) (all []hostShar
 	if err != nil {
 		return nil, nil, err
 	}
-	found, err := detect.Host(ctx, detect.Options{Resources: text, Attributes: attributes, StatedAttributesOnly: true, WorkDir: dir})
+	visible := os.Getenv("CUDA_VISIBLE_DEVICES")
+	stated := func(name string) bool {
+		return slices.ContainsFunc(items, func(r resource.Resource) bool { return r.Name == name })
+	}
+	if !w.Detect.GPUs && !stated("gpus") {
+		if seen, _ := p.GPUs(ctx); seen > 0 { // most machines have no driver to ask
+			warnings = append(warnings, fmt.Sprintf("this machine has %d gpus that are not offered; to offer them, add --detect gpus", seen))
+		}
+	}
+	found, err := detect.Host(ctx, detect.Options{Resources: text, Attributes: attributes, WorkDir: dir, Prober: p, VisibleGPUs: visible,
+		GPUs: detect.GPUs{Enabled: w.Detect.GPUs && !stated("gpus")}, StatedAttributesOnly: !w.Detect.Attributes, ClampToCgroup: w.Detect.Cgroup})
 	if err == nil {
 		err = detect.CheckSourcesIn(dir, found.Resources)
 	}
@@ -55,7 +67,7 @@ func shareHost(ctx context.Context, n int, w Worker, dir string) (all []hostShar
 			if n > 1 && r.Disk != nil && r.Disk.Source != nil {
 				return nil, nil, fmt.Errorf("%v has one disk source, which %d agents cannot share; use one agent", r, n)
 			}
-			if !slices.ContainsFunc(items, func(s resource.Resource) bool { return s.Name == r.Name }) || r.Kind == resource.KindRanges {
+			if !stated(r.Name) || r.Kind == resource.KindRanges {
 				r = part(r, i, n)
 			}
 			for range count {
@@ -65,9 +77,23 @@ func shareHost(ctx context.Context, n int, w Worker, dir string) (all []hostShar
 		if all[i].resources, err = resource.New(own...); err != nil {
 			return nil, nil, err
 		}
-		if len(all[i].resources.Names()) < len(found.Resources.Names()) {
+		if slices.ContainsFunc(found.Resources.Names(), func(name string) bool {
+			return name != "gpus" && !slices.Contains(all[i].resources.Names(), name)
+		}) {
 			return nil, nil, fmt.Errorf("%v is too little for %d agents; use fewer agents, or state the resources", found.Resources, n)
 		}
+	}
+	gpus := func(s hostShare) int { return int(s.resources.Quantity("gpus") / resource.Whole(1)) }
+	total := 0
+	for _, s := range all {
+		total += gpus(s)
+	}
+	devices, err := detect.Devices(total, visible)
+	if err != nil {
+		return nil, nil, err
+	}
+	for i, s := range all {
+		all[i].gpus, devices = devices[:gpus(s):gpus(s)], devices[gpus(s):]
 	}
 	for _, f := range found.Failed {
 		warnings = append(warnings, fmt.Sprintf("probe %s failed: %v; %s:%v is stated instead", f.Probe, f.Err, f.Probe, f.Used))
@@ -80,13 +106,16 @@ func shareHost(ctx context.Context, n int, w Worker, dir string) (all []hostShar
 
 // part returns the i-th of n parts of r. Scalars are divided into whole units if there are enough. Ranges are divided in their order.
 func part(r resource.Resource, i, n int) resource.Resource {
-	switch r.Kind {
-	case resource.KindScalar:
+	switch {
+	case r.Name == "gpus": // a device cannot be divided, so some agents may get none
+		devices := int(r.Scalar / resource.Whole(1))
+		r.Scalar = resource.Whole(1) * resource.Scalar((devices+n-1-i)/n)
+	case r.Kind == resource.KindScalar:
 		r.Scalar /= resource.Scalar(n)
 		if r.Name != "cpus" && r.Scalar > resource.Whole(1) {
 			r.Scalar -= r.Scalar % resource.Whole(1)
 		}
-	case resource.KindRanges:
+	case r.Kind == resource.KindRanges:
 		size := r.Ranges.Size()
 		r.Ranges = stretch(r.Ranges, size*uint64(i)/uint64(n), size*uint64(i+1)/uint64(n))
 	}

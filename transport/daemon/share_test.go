@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"net"
 	"os"
 	"path/filepath"
@@ -9,13 +10,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/detect"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
 // docs/resources.md §6: what is detected is divided, what is stated counts for each agent, and no port is there twice.
 func TestShareHost(t *testing.T) {
-	shares, _, err := shareHost(t.Context(), 3, Worker{Resources: "cpus:4;mem:1000", Attributes: "rack:r1"}, t.TempDir())
+	shares, _, err := shareHost(t.Context(), detect.System(), 3, Worker{Resources: "cpus:4;mem:1000", Attributes: "rack:r1"}, t.TempDir())
 	require.NoError(t, err)
 	require.Len(t, shares, 3)
 	all := resource.Ranges{}
@@ -30,9 +32,9 @@ func TestShareHost(t *testing.T) {
 		all = all.Add(ports)
 	}
 	require.Equal(t, "[31000-32000]", all.String())
-	_, _, err = shareHost(t.Context(), 2, Worker{Resources: "ports:[7-7]"}, t.TempDir())
+	_, _, err = shareHost(t.Context(), detect.System(), 2, Worker{Resources: "ports:[7-7]"}, t.TempDir())
 	require.ErrorContains(t, err, "too little for 2 agents")
-	_, _, err = shareHost(t.Context(), 1, Worker{Resources: "cpus:x"}, t.TempDir())
+	_, _, err = shareHost(t.Context(), detect.System(), 1, Worker{Resources: "cpus:x"}, t.TempDir())
 	require.ErrorContains(t, err, "Resources: item 0")
 }
 
@@ -75,7 +77,7 @@ func TestListenAddress(t *testing.T) {
 func TestShareRelativeRoot(t *testing.T) {
 	dir := t.TempDir()
 	disk := `[{"name":"disk","type":"SCALAR","scalar":{"value":5},"disk":{"source":{"type":"PATH","path":{"root":"data"}}}}]`
-	_, _, err := shareHost(t.Context(), 1, Worker{Resources: disk}, dir)
+	_, _, err := shareHost(t.Context(), detect.System(), 1, Worker{Resources: disk}, dir)
 	require.NoError(t, err)
 	require.DirExists(t, filepath.Join(dir, "data"))
 }
@@ -85,9 +87,45 @@ func TestShareTypedTexts(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "attributes"), []byte("\ufeffrack:r7\n"), 0o600))
 	attributes := "file:///" + strings.TrimPrefix(filepath.ToSlash(dir), "/") + "/attributes"
-	shares, warnings, err := shareHost(t.Context(), 1, Worker{Resources: "CPUs:8", Attributes: attributes}, dir)
+	shares, warnings, err := shareHost(t.Context(), detect.System(), 1, Worker{Resources: "CPUs:8", Attributes: attributes}, dir)
 	require.NoError(t, err)
 	require.Equal(t, "rack=r7", shares[0].attributes.String())
 	require.Len(t, warnings, 1)
 	require.Contains(t, warnings[0], `did you mean "cpus"?`)
+}
+
+// threeGPUs is this machine with three gpus.
+type threeGPUs struct{ detect.Prober }
+
+func (threeGPUs) GPUs(context.Context) (int, error) { return 3, nil }
+
+// docs/resources.md §6: gpus and attributes are detected only on request. Gpus that nobody gets are told, and no device is divided.
+func TestShareDetects(t *testing.T) {
+	t.Setenv("CUDA_VISIBLE_DEVICES", "4,5,6")
+	share := func(n int, w Worker) (gpus []string, warnings string) {
+		w.Resources += "cpus:1;mem:100;disk:100"
+		shares, told, err := shareHost(t.Context(), threeGPUs{detect.System()}, n, w, t.TempDir())
+		require.NoError(t, err)
+		for _, s := range shares {
+			require.Equal(t, resource.Whole(1)*resource.Scalar(len(s.gpus)), s.resources.Quantity("gpus"))
+			gpus = append(gpus, strings.Join(s.gpus, ","))
+		}
+		return gpus, strings.Join(told, "\n")
+	}
+	gpus, warnings := share(1, Worker{})
+	require.Equal(t, []string{""}, gpus)
+	require.Contains(t, warnings, "3 gpus that are not offered")
+	for n, want := range map[int][]string{1: {"4,5,6"}, 2: {"4,5", "6"}, 4: {"4", "5", "6", ""}} {
+		gpus, warnings = share(n, Worker{Detect: Detect{GPUs: true}})
+		require.Equal(t, want, gpus)
+		require.NotContains(t, warnings, "gpus")
+	}
+	gpus, warnings = share(1, Worker{Resources: "gpus:1;", Detect: Detect{GPUs: true}})
+	require.Equal(t, []string{"4"}, gpus)
+	require.Empty(t, warnings)
+	for _, asked := range []bool{false, true} {
+		shares, _, err := shareHost(t.Context(), detect.System(), 1, Worker{Detect: Detect{Attributes: asked}}, t.TempDir())
+		require.NoError(t, err)
+		require.Equal(t, asked, strings.Contains(shares[0].attributes.String(), "arch="))
+	}
 }

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"bytes"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
@@ -35,9 +36,14 @@ func (c *nodes) listenAgain(dir string) (l net.Listener, key []byte, err error) 
 		return nil, nil, err
 	}
 	e.Port = l.Addr().(*net.TCPAddr).Port
-	text, _ = json.Marshal(e) // a number and bytes always have a JSON form
-	if err := replaceFile(file, text); err != nil {
+	now, _ := json.Marshal(e)   // a number and bytes always have a JSON form
+	if bytes.Equal(now, text) { // an agent must be able to start on a full disk
+		return l, e.Key, nil
+	}
+	if err := replaceFile(file, now); err != nil && text == nil {
 		return nil, nil, &ConfigError{"WorkDir", err}
+	} else if err != nil {
+		c.Log.Warn("cannot remember the agent's port", "cause", err)
 	}
 	return l, e.Key, nil
 }
@@ -48,6 +54,7 @@ func nodeName(dir, hostname string) (string, error) {
 	file := filepath.Join(dir, "node")
 	text, err := os.ReadFile(file)
 	if name := strings.TrimSpace(string(text)); name != "" || err != nil && !errors.Is(err, fs.ErrNotExist) {
+		_ = os.Chmod(file, 0o600) // an older release let others read it; it is no secret that is worth a failed start
 		return name, err
 	}
 	name := hostname + "-" + strings.ToLower(rand.Text()[:10])

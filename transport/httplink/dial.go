@@ -1,6 +1,7 @@
 package httplink
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -105,7 +106,8 @@ func (t *Transport) newRequest(ctx context.Context, to msg.Node, path string, qu
 		return nil, fmt.Errorf("%q is not an address of the form host:port: %w", to, err)
 	}
 	if t.cfg.Principal != "" {
-		r.SetBasicAuth(t.cfg.Principal, t.cfg.Secret)
+		secret, _ := t.secret.Load().(string)
+		r.SetBasicAuth(t.cfg.Principal, cmp.Or(secret, t.cfg.Secret))
 	}
 	return r, nil
 }

@@ -19,6 +19,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/proffer-go/proffer/offer/msg"
@@ -64,6 +65,7 @@ type Config struct {
 type Transport struct {
 	cfg    Config
 	dialer *http.Transport
+	secret atomic.Value // a string that replaces cfg.Secret
 
 	mu    sync.Mutex
 	ports map[msg.Node]*port
@@ -81,6 +83,9 @@ func New(cfg Config) *Transport {
 	}
 	return &Transport{cfg: cfg, dialer: dialer, ports: map[msg.Node]*port{}}
 }
+
+// SetSecret replaces Config.Secret for later dials. Open links stay.
+func (t *Transport) SetSecret(secret string) { t.secret.Store(secret) }
 
 // Open makes self reachable for nodes of this Transport and, where Handler is served, for others.
 func (t *Transport) Open(ctx context.Context, self msg.Node, in transport.Inbox) (transport.Port, error) {

@@ -55,6 +55,8 @@ type Call struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer       // a failed write to Stdout makes the command fail
 	Ctx, AtOnce    context.Context // they end with the first and the second interrupt; nil before Run: context.Background()
+
+	all []Command // of the whole program
 }
 
 // Tell prints a line on Stderr.
@@ -74,8 +76,8 @@ func (e exit) Unwrap() error { return e.err }
 // Run runs the command that c.Args name, prints its error in one line, and returns the exit status.
 func Run(commands []Command, c Call) int {
 	out := &output{w: c.Stdout}
-	c.Name, c.Stdout = "proffer", out
-	err := c.choose(commands, commands)
+	c.Name, c.Stdout, c.all = "proffer", out, commands
+	err := c.choose(commands)
 	e := exit{ExitFail, err}
 	if errors.As(err, &e); err == nil || e == (exit{}) {
 		e, err = exit{ExitFail, out.err}, out.err
@@ -89,8 +91,8 @@ func Run(commands []Command, c Call) int {
 	return e.status
 }
 
-// choose runs one of commands. all are those of the whole program.
-func (c *Call) choose(commands, all []Command) error {
+// choose runs one of commands.
+func (c *Call) choose(commands []Command) error {
 	if len(c.Args) == 0 {
 		c.list(c.Stderr, commands)
 		return Exit(ExitUsage, nil)
@@ -107,9 +109,9 @@ func (c *Call) choose(commands, all []Command) error {
 		if command.Name == c.Args[0] {
 			c.Name, c.Args = c.Name+" "+command.Name, c.Args[1:]
 			if command.Commands != nil {
-				return c.choose(command.Commands, all)
+				return c.choose(command.Commands)
 			}
-			return c.run(command, all)
+			return c.run(command)
 		}
 		names = append(names, command.Name)
 	}
@@ -126,15 +128,16 @@ func (c *Call) list(w io.Writer, commands []Command) {
 	fmt.Fprintf(w, "%s help COMMAND, or %[1]s COMMAND -h, lists the flags of a command\n", c.Name)
 }
 
-func (c *Call) run(command Command, all []Command) (err error) {
+func (c *Call) run(command Command) (err error) {
 	defer c.catch(command.Interrupts)()
 	f, check, run := command.declare(c.Name)
 	if c.Args, err = f.parse(c.Args, command.Args); errors.Is(err, flag.ErrHelp) {
+		f, _, _ = command.declare(c.Name) // with its defaults
 		fmt.Fprint(c.Stdout, command.Usage, f.help())
 		return nil
 	}
 	if err == nil && command.Settings {
-		err = f.readSettings(c, all)
+		err = f.readSettings(c)
 	}
 	if err == nil && check != nil {
 		err = check(c)

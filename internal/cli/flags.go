@@ -13,6 +13,10 @@ import (
 // Flags holds the flags of one command. They are written --flag; -flag works as well.
 type Flags struct {
 	*flag.FlagSet
+	// Rewrite may replace a value before its flag gets it. Instead returns what to use for an unknown flag, or "". Both may be nil.
+	Rewrite            func(g *flag.Flag, value string) (string, error)
+	Instead            func(name string) string
+	aliases            []string
 	pairName, pairWant string
 	pair               *[]string
 }
@@ -28,6 +32,29 @@ func (command Command) declare(name string) (f *Flags, check, run Action) {
 	return f, check, run
 }
 
+// Alias declares a flag that only the command line can set. The help does not list it.
+func (f *Flags) Alias(name string, v flag.Value) {
+	f.Var(v, name, "")
+	f.aliases = append(f.aliases, name)
+}
+
+// rewritten is the value of a flag behind Flags.Rewrite.
+type rewritten struct {
+	flag.Value
+	rewrite func(string) (string, error)
+}
+
+func (r rewritten) Set(value string) error {
+	value, err := r.rewrite(value)
+	if err != nil {
+		return unreadable{err}
+	}
+	return r.Value.Set(value)
+}
+
+// unreadable is an error of Flags.Rewrite.
+type unreadable struct{ error }
+
 // PairVar declares the one flag with two values, which package flag cannot read. want says what they are. Usage must describe it.
 func (f *Flags) PairVar(to *[]string, name, want string) {
 	f.pair, f.pairName, f.pairWant = to, name, want
@@ -35,13 +62,17 @@ func (f *Flags) PairVar(to *[]string, name, want string) {
 
 func (f *Flags) names() (all []string) {
 	f.VisitAll(func(g *flag.Flag) { all = append(all, g.Name) })
-	return all
+	return slices.DeleteFunc(all, func(name string) bool { return slices.Contains(f.aliases, name) })
 }
 
 func (f *Flags) help() string {
 	var text strings.Builder
-	f.SetOutput(&text)
-	f.PrintDefaults()
+	listed := flag.NewFlagSet("", flag.ContinueOnError)
+	for _, name := range f.names() {
+		listed.Var(f.Lookup(name).Value, name, f.Lookup(name).Usage)
+	}
+	listed.SetOutput(&text)
+	listed.PrintDefaults()
 	return singleDash.ReplaceAllString(text.String(), "  --$1")
 }
 
@@ -52,6 +83,11 @@ var (
 
 // parse reads the flags and returns the arguments. For -h it returns flag.ErrHelp.
 func (f *Flags) parse(args []string, where Args) (rest []string, err error) {
+	f.VisitAll(func(g *flag.Flag) {
+		if f.Rewrite != nil && !isSwitch(g) {
+			g.Value = rewritten{g.Value, func(value string) (string, error) { return f.Rewrite(g, value) }}
+		}
+	})
 	for f.pair != nil {
 		i := slices.IndexFunc(args, func(a string) bool { return a == "--"+f.pairName || a == "-"+f.pairName })
 		if i < 0 {
@@ -66,7 +102,9 @@ func (f *Flags) parse(args []string, where Args) (rest []string, err error) {
 			return nil, err
 		} else if err != nil { // package flag has no typed errors
 			text := namedFlag.ReplaceAllString(err.Error(), "$1--$2")
-			if name, unknown := strings.CutPrefix(text, "flag provided but not defined: --"); unknown {
+			if name, unknown := strings.CutPrefix(text, "flag provided but not defined: --"); unknown && f.Instead != nil && f.Instead(name) != "" {
+				text += "; " + f.Instead(name)
+			} else if unknown {
 				text += suggest(name, f.names(), func(near string) string { return "--" + near })
 			}
 			return nil, errors.New(text)

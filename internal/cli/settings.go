@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -22,14 +23,16 @@ const (
 
 // readSettings takes a flag that was not typed from the environment, and then from the file that --config names. No error and no warning
 // shows a value of the environment.
-func (f *Flags) readSettings(c *Call, all []Command) error {
+func (f *Flags) readSettings(c *Call) error {
 	for _, name := range f.names() {
-		if value := os.Getenv(Variable(name)); value != "" && !f.Has(name) && f.Set(name, value) != nil {
-			return fmt.Errorf("the environment variable %s is not %s", Variable(name), wanted(f.Lookup(name)))
+		if value := os.Getenv(Variable(name)); value != "" && !f.Has(name) {
+			if err := f.setQuietly(name, value, "the environment variable "+Variable(name)); err != nil {
+				return err
+			}
 		}
 	}
 	var known []string // commands may share an environment
-	for _, command := range all {
+	for _, command := range c.all {
 		if command.Settings {
 			other, _, _ := command.declare("")
 			known = append(known, other.names()...)
@@ -91,7 +94,7 @@ func (f *Flags) setFromFile(file string) error {
 // setFromLine sets a flag. If it is overridden, it only checks that the flag exists.
 func (f *Flags) setFromLine(name string, value *string, overridden bool) error {
 	g := f.Lookup(name)
-	if g == nil || name == configFlag {
+	if !slices.Contains(f.names(), name) || name == configFlag {
 		cure := suggest(name, slices.DeleteFunc(f.names(), func(n string) bool { return n == configFlag }), nil)
 		return fmt.Errorf("%s has no flag %q that a file can set%s", f.Name(), name, cmp.Or(cure, "; "+f.Name()+" -h lists the flags"))
 	}
@@ -101,24 +104,29 @@ func (f *Flags) setFromLine(name string, value *string, overridden bool) error {
 	case value == nil || *value == "":
 		return fmt.Errorf("%s has no value; write %s = VALUE, or remove the line", name, name)
 	}
-	if !overridden && f.Set(name, *value) != nil {
-		return fmt.Errorf("%s is not %s", name, wanted(g))
+	if overridden {
+		return nil
 	}
-	return nil
+	return f.setQuietly(name, *value, name)
+}
+
+// setQuietly sets a flag. The error begins with source, and does not show the value.
+func (f *Flags) setQuietly(name, value, source string) error {
+	switch err := f.Set(name, value); {
+	case err == nil:
+		return nil
+	case errors.As(err, new(unreadable)):
+		return fmt.Errorf("%s: %w", source, err)
+	case isSwitch(f.Lookup(name)):
+		return fmt.Errorf("%s is not true or false", source)
+	}
+	return fmt.Errorf("%s is not a whole number", source)
 }
 
 // isSwitch reports whether a flag needs no value.
 func isSwitch(g *flag.Flag) bool {
 	b, ok := g.Value.(interface{ IsBoolFlag() bool })
 	return ok && b.IsBoolFlag()
-}
-
-// wanted describes the valid values of a flag, such as "a number".
-func wanted(g *flag.Flag) string {
-	if isSwitch(g) {
-		return "true or false"
-	}
-	return "a whole number"
 }
 
 // ReadFile reads a file of settings, which must be small.

@@ -30,7 +30,7 @@ func (s *settings) read(args ...string) error {
 		f.String("registry", "", "")
 		return nil, nil
 	}}}
-	return (&Call{Name: "proffer test", Args: args, Stderr: &s.told}).run(all[0], all)
+	return (&Call{Name: "proffer test", Args: args, Stderr: &s.told, all: all}).run(all[0])
 }
 
 func configFile(t *testing.T, text string) string {

@@ -28,11 +28,11 @@ SIGUSR2 ends the agent for an upgrade: tasks of frameworks that ask for it (chec
 crashes. Start it again within 15 minutes, with the same --listen; else they end.
 
 A task cannot use more mem than it has, and gets its share of the cpus when all are busy. For this the agent must be able to use control
-groups (version 2) of Linux: as root, or as a service of systemd with Delegate=yes and DelegateSubgroup=agent. If it cannot, its log
-says why.
+groups (version 2) of Linux: start it as a service of systemd with Delegate=yes, or with systemd-run --scope -p Delegate=yes. If it
+cannot, its log says why.
 
-A task runs as the user who started the agent. If root did, a command can name another user; and with --acls a command that names
-none runs as its framework's user, who must exist on this machine.
+A task runs as the user who started the agent. If root did, a command can name another user; and with --switch-user or --acls a
+command that names none runs as its framework's user, who must exist on this machine.
 
 `
 
@@ -56,7 +56,8 @@ func agentFlags(f *cli.Flags) (check, run cli.Action) {
 	f.StringVar(&cfg.Resources, "resources", "", "`RESOURCES` of the agent, such as cpus:4;mem:1024. Missing ones are detected")
 	f.StringVar(&cfg.Attributes, "attributes", "", "`ATTRIBUTES` of the agent, such as rack:abc;level:10")
 	server := serverFlags(f, &cfg.Server, "127.0.0.1:5051", "`HOST:PORT` of the agent's API, which also serves the files of tasks")
-	sandboxes := sandboxFlags(f, &cfg.Worker)
+	worker := workerFlags(f, &cfg.Worker)
+	f.Alias("credential", alias{f, "master-credentials"})
 	limits := f.Bool("limits", true, "limit tasks to their own cpus and mem, if this system can do it")
 	return func(c *cli.Call) error {
 		if cfg.WorkDir == "" {
@@ -69,26 +70,35 @@ func agentFlags(f *cli.Flags) (check, run cli.Action) {
 			}
 			cfg.Masters = append(cfg.Masters, u.Host)
 		}
-		if err := errors.Join(err, sandboxes(), server(c)); err != nil {
+		if err := errors.Join(err, worker(), server.check(c)); err != nil {
 			return err
 		}
 		cfg.MasterTLS, cfg.NoLimits = secure, !*limits
-		known := cfg.Access.Credentials
-		if *credentials != "" {
-			if known, err = mesosv1.ReadCredentials(*credentials); err != nil {
-				return fmt.Errorf("--master-credentials: %w", err)
-			}
-		}
+		known, err := masterCredentials(*credentials, cfg.Access.Credentials)
 		if len(known) > 0 {
 			cfg.Credential = known[0]
 		}
-		return nil
-	}, func(c *cli.Call) error { return runAgent(c, cfg) }
+		return err
+	}, func(c *cli.Call) error { return runAgent(c, cfg, server, *credentials) }
 }
 
-func runAgent(c *cli.Call, cfg daemon.AgentConfig) error {
+// masterCredentials returns the credentials of a file, or without a file those of the agent's users.
+func masterCredentials(file string, users []mesosv1.Credential) ([]mesosv1.Credential, error) {
+	if file == "" {
+		return users, nil
+	}
+	known, err := mesosv1.ReadCredentials(file)
+	if err != nil {
+		return nil, fmt.Errorf("--master-credentials: %w", err)
+	}
+	return known, nil
+}
+
+func runAgent(c *cli.Call, cfg daemon.AgentConfig, server *serverOptions, credentials string) error {
 	defer endAtUpgrade(c)()
-	passHangups()
+	s := server.begin(c, true)
+	defer s.end()
+	s.principal, s.masterCredentials = cfg.Credential.Principal, credentials
 	var joined sync.Once
 	cfg.Notify = func(s daemon.Status) {
 		if ready(cfg.Log, s.State); s.State == daemon.Joined { // the master may be down for a long time before
@@ -99,9 +109,9 @@ func runAgent(c *cli.Call, cfg daemon.AgentConfig) error {
 	if err == nil {
 		cfg.Log.Info("started", "version", buildVersion(), "listen", cfg.Listen, "work_dir", cfg.WorkDir, "masters", cfg.Masters)
 		defer cfg.Log.Info("stopped")
-		if os.Geteuid() == 0 && cfg.Authorize == nil {
-			cfg.Log.Warn(asRoot)
+		if warning := userWarning(cfg.Worker, cfg.Server); warning != "" {
+			cfg.Log.Warn(warning)
 		}
 	}
-	return serve(c, d, err)
+	return s.serve(d, err)
 }

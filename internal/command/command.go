@@ -16,7 +16,7 @@ import (
 // commands lists all commands, in the order of the help.
 var commands = slices.Concat([]cli.Command{runCommand}, operatorCommands,
 	[]cli.Command{localCommand, masterCommand, agentCommand, executorCommand, detectCommand, resourcesCommand, salvageCommand},
-	offline.Commands, []cli.Command{versionCommand})
+	offline.Commands, cli.Completion, []cli.Command{versionCommand})
 
 // Main runs the command that the program's arguments name, and returns the exit status. proffer master can use registries of these kinds,
 // beside directories.

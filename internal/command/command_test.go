@@ -51,7 +51,7 @@ func TestUsage(t *testing.T) {
 		require.Equal(t, told.String(), out.String())
 	}
 	for _, c := range commands {
-		require.Equal(t, c.Name != "executor", strings.Contains(out.String(), "\n  "+c.Name+" "), c.Name)
+		require.Equal(t, c.Name != "executor" && c.Name != "__complete", strings.Contains(out.String(), "\n  "+c.Name+" "), c.Name)
 	}
 	require.Equal(t, cli.ExitFail, run([]string{"help"}, nil, full{}, io.Discard))
 	told.Reset()

@@ -3,10 +3,14 @@ package command
 import (
 	"cmp"
 	"errors"
+	"flag"
 	"fmt"
 	"log/slog"
 	"math"
+	"os"
+	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/proffer-go/proffer/internal/cli"
@@ -17,56 +21,102 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
-// serverFlags adds the flags for a daemon's address and its access control. check completes cfg.
-func serverFlags(f *cli.Flags, cfg *daemon.Server, address, usage string) (check cli.Action) {
+// serverOptions has the flags that all daemons have.
+type serverOptions struct {
+	*daemon.Server
+	flags             *cli.Flags
+	credentials, acls string
+	mesos             mesosFlags
+}
+
+// serverFlags adds the flags for a daemon's address and its access control. The result's check completes cfg.
+func serverFlags(f *cli.Flags, cfg *daemon.Server, address, usage string) *serverOptions {
+	s := &serverOptions{Server: cfg, flags: f}
 	f.StringVar(&cfg.Listen, "listen", address, usage)
-	credentials := f.String("credentials", "", "`FILE` with the users of the cluster and their passwords: "+`{"credentials":[{"principal":"NAME","secret":"SECRET"}]}`)
-	acls := f.String("acls", "", "`FILE` with access control lists in the format of Mesos: what each principal of --credentials may do and read (default: everything)")
+	f.StringVar(&cfg.Advertise, "advertise", "", "`HOST:PORT` at which other machines reach --listen, such as behind NAT (default: the address of --listen)")
+	f.StringVar(&cfg.Hostname, "hostname", "", "`NAME` of this machine in offers and URLs (default: the name in --advertise, or the system's)")
+	f.StringVar(&s.credentials, "credentials", "", "`FILE` with the users of the cluster and their passwords: NAME SECRET on each line, or "+`{"credentials":[{"principal":"NAME","secret":"SECRET"}]}`+". SIGHUP reads it again")
+	f.StringVar(&s.acls, "acls", "", "`FILE` with access control lists in the format of Mesos, or their JSON: what each principal of --credentials may do and read (default: everything). SIGHUP reads it again")
 	f.StringVar(&cfg.CertFile, "tls-cert", "", "PEM `FILE` with a certificate and its intermediate certificates. It turns on HTTPS, and is read again when it changes")
 	f.StringVar(&cfg.KeyFile, "tls-key", "", "PEM `FILE` with the private key of --tls-cert (default: the key is in the --tls-cert file)")
 	f.BoolVar(&cfg.Access.Insecure, "insecure", false, "allow everybody who can reach --listen to use the cluster, also other machines and web pages")
-	return func(c *cli.Call) (err error) {
-		cfg.Log = slog.New(slog.NewTextHandler(c.Stderr, nil))
-		switch {
-		case cfg.Listen == "":
-			return errors.New("--listen is empty; want HOST:PORT, such as 127.0.0.1:5050")
-		case cfg.KeyFile != "" && cfg.CertFile == "":
-			return errors.New("--tls-key needs --tls-cert")
-		case *acls != "" && *credentials == "":
-			return errors.New("--acls needs --credentials: without authentication a client could claim to be any principal")
-		}
-		if *credentials != "" {
-			if cfg.Access.Credentials, err = mesosv1.ReadCredentials(*credentials); err != nil {
-				return fmt.Errorf("--credentials: %w", err)
-			}
-		}
-		if *acls != "" {
-			if cfg.Authorize, err = readACLs(*acls); err != nil {
-				return fmt.Errorf("--acls: %w", err)
-			}
-		}
-		return inFlags(cfg.Check())
-	}
+	s.mesos.declare(f)
+	return s
 }
 
-// readACLs reads a file of access control lists.
-func readACLs(file string) (func(master.Request) error, error) {
-	text, err := cli.ReadFile(file)
-	if err != nil {
-		return nil, err
+func (s *serverOptions) check(c *cli.Call) (err error) {
+	s.Log = slog.New(slog.NewTextHandler(c.Stderr, nil))
+	switch {
+	case s.Listen == "":
+		return errors.New("--listen is empty; want HOST:PORT, such as 127.0.0.1:5050")
+	case s.KeyFile != "" && s.CertFile == "":
+		return errors.New("--tls-key needs --tls-cert")
+	case s.acls != "" && s.credentials == "":
+		return errors.New("--acls needs --credentials: without authentication a client could claim to be any principal")
+	}
+	if s.Access.Credentials, s.Authorize, err = s.readAccess(); err != nil {
+		return err
+	}
+	s.mesos.apply(c, s.flags, s.Server)
+	return inFlags(s.Check())
+}
+
+// readAccess reads the files of --credentials and --acls.
+func (s *serverOptions) readAccess() (credentials []mesosv1.Credential, authorize func(master.Request) error, err error) {
+	if s.credentials != "" {
+		if credentials, err = mesosv1.ReadCredentials(s.credentials); err != nil {
+			return nil, nil, fmt.Errorf("--credentials: %w", err)
+		}
+	}
+	if s.acls == "" {
+		return credentials, nil, nil
+	}
+	text, source := []byte(s.acls), "--acls"
+	if !strings.HasPrefix(strings.TrimSpace(s.acls), "{") {
+		if text, err = cli.ReadFile(s.acls); err != nil {
+			return nil, nil, fmt.Errorf("--acls: %w", err)
+		}
+		source += ": " + s.acls
 	}
 	rules, err := acl.Parse(text)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
+		return nil, nil, fmt.Errorf("%s: %w", source, err)
 	}
-	return rules.Authorize, nil
+	return credentials, rules.Authorize, nil
 }
 
-// sandboxFlags adds the flags that limit the files of tasks. check completes cfg.
-func sandboxFlags(f *cli.Flags, cfg *daemon.Worker) (check func() error) {
+// warnOfOpenFiles warns of files with secrets that all users of this machine can read or change.
+func (s *serverOptions) warnOfOpenFiles() {
+	s.flags.Visit(func(g *flag.Flag) {
+		secret := strings.HasSuffix(g.Name, "credentials") || strings.HasSuffix(g.Name, "-key") || g.Name == "tls-cert" && s.KeyFile == ""
+		if !secret || runtime.GOOS == "windows" { // it has no such modes
+			return
+		}
+		if info, err := os.Stat(g.Value.String()); err == nil && info.Mode()&0o006 != 0 {
+			s.Log.Warn("other users can read this file of secrets", "file", g.Value.String(), "mode", info.Mode(), "cure", "chmod 600")
+		}
+	})
+}
+
+// workerFlags adds the flags for what agents detect, and how they run tasks. check completes cfg.
+func workerFlags(f *cli.Flags, cfg *daemon.Worker) (check func() error) {
+	detected := f.String("detect", "", "`LIST` of what to detect, beside cpus, mem and disk. gpus: offer the gpus. attributes: add those of proffer detect. cgroup: stay within the limits of this process's control group")
+	f.BoolVar(&cfg.SwitchUser, "switch-user", false, "run a task as its framework's user, unless its command names another one. It needs root; --acls turns it on, too")
+	f.Alias("switch_user", switchAlias{alias{f, "switch-user"}})
+	f.Alias("work_dir", alias{f, "work-dir"})
 	mib := f.Int64("max-output", 100, "largest size in `MIB` of a task's files stdout and stderr. A full file is renamed to stdout.1 or stderr.1, which replaces the previous one. 0: no limit")
 	keep := f.String("keep-sandboxes", "168h", "`TIME` after which the files of an ended task are removed, such as 30m or 24h. Volumes stay")
 	return func() (err error) {
+		kinds := map[string]*bool{"gpus": &cfg.Detect.GPUs, "attributes": &cfg.Detect.Attributes, "cgroup": &cfg.Detect.Cgroup}
+		for _, name := range strings.Fields(strings.ReplaceAll(*detected, ",", " ")) {
+			if kinds[name] == nil {
+				return fmt.Errorf("--detect %q: want gpus, attributes or cgroup, separated by commas", name)
+			}
+			*kinds[name] = true
+		}
+		if f.Has("switch-user") && !cfg.SwitchUser && f.Lookup("acls").Value.String() != "" {
+			return errors.New("--switch-user=false does not work with --acls: their rules are about the users of tasks")
+		}
 		if *mib < 0 || *mib > math.MaxInt64>>20 {
 			return fmt.Errorf("--max-output %d: want a number of MiB, or 0 for no limit", *mib)
 		}
@@ -78,14 +128,24 @@ func sandboxFlags(f *cli.Flags, cfg *daemon.Worker) (check func() error) {
 	}
 }
 
-// rulesFlag adds the flag that selects the rules of the allocator. check completes cfg.
-func rulesFlag(f *cli.Flags, cfg *offer.Config, byDefault string) (check func() error) {
+// offerFlags adds the flags that say who gets offers. check completes cfg.
+func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault string) (check func() error) {
+	f.IntVar(subscriptions, "max-subscriptions", 1000, "largest `NUMBER` of frameworks that are subscribed at a time; each proffer run is one")
+	keep := f.String("keep-room", "1h", "longest `TIME` for which an agent's free resources are kept for a large task that waits, so that small ones cannot starve it; 0: never. It needs --offer-rules v1")
 	name := f.String("offer-rules", byDefault, "`RULES` for offers. v1: free resources are offered at once, an unanswered offer ends after a minute, and sub-roles can have quota. mesos: exactly the decisions of Mesos")
 	return func() error {
-		switch *name {
-		case "v1":
+		room, err := time.ParseDuration(*keep)
+		switch {
+		case *subscriptions < 1:
+			return fmt.Errorf("--max-subscriptions %d: want at least 1", *subscriptions)
+		case err != nil || room < 0:
+			return fmt.Errorf("--keep-room %q: want minutes or hours, such as 30m, or 0", *keep)
+		case *name == "v1":
 			cfg.Rules = offer.DefaultRules(offer.V1)
-		case "mesos":
+			cfg.Rules.KeepWhole = room
+		case *name == "mesos" && f.Has("keep-room") && room > 0:
+			return errors.New("--keep-room needs --offer-rules v1")
+		case *name == "mesos":
 			cfg.Rules = offer.StrictDRF()
 		default:
 			return fmt.Errorf("--offer-rules %q: want v1 or mesos", *name)
@@ -95,7 +155,7 @@ func rulesFlag(f *cli.Flags, cfg *offer.Config, byDefault string) (check func() 
 }
 
 // flagOf names the flags that set the fields of a daemon's configuration.
-var flagOf = map[string]string{"Listen": "--listen", "Advertise": "--advertise", "CertFile": "--tls-cert, --tls-key", "WorkDir": "--work-dir",
+var flagOf = map[string]string{"Listen": "--listen", "Advertise": "--advertise", "Hostname": "--hostname", "CertFile": "--tls-cert, --tls-key", "WorkDir": "--work-dir",
 	"Resources": "--resources", "Attributes": "--attributes", "RegistryDir": "--registry", "Registry": "--registry", "Agents": "--agents"}
 
 // inFlags makes an error of package daemon name a flag instead of a field.

@@ -18,16 +18,26 @@ Linux this includes processes that have left their task's process group; on othe
 
 Without --credentials every user of this machine can run commands on the cluster, as the user who started it. Web pages cannot.
 
-A task runs as the user who started the cluster. If root did, a command can name another user; and with --acls a command that
-names none runs as its framework's user, who must exist on this machine.
+A task runs as the user who started the cluster. If root did, a command can name another user; and with --switch-user or --acls a
+command that names none runs as its framework's user, who must exist on this machine.
 
 `
 
 var localCommand = cli.Command{Name: "local", Summary: "run a cluster on this machine that serves the HTTP API of Mesos", Usage: localUsage, Settings: true, Interrupts: 2, Flags: localFlags}
 
-// asRoot warns root. Without access control lists tasks do not run as the user of their framework, because that user may exist only
-// on the machine of the framework.
-const asRoot = "tasks run as root unless their commands name another user; with --acls they run as their framework's user"
+// asRoot warns root. By default tasks do not run as the user of their framework, because that user may exist only on its machine.
+const asRoot = "tasks run as root unless their commands name another user; with --switch-user they run as their framework's user"
+
+// userWarning returns a warning if tasks will run as another user than the operator may expect.
+func userWarning(w daemon.Worker, s daemon.Server) string {
+	switch root := os.Geteuid() == 0; {
+	case root && !w.SwitchUser && s.Authorize == nil:
+		return asRoot
+	case !root && w.SwitchUser:
+		return "--switch-user needs root; all tasks run as the user who started this program"
+	}
+	return ""
+}
 
 func localFlags(f *cli.Flags) (check, run cli.Action) {
 	var cfg daemon.LocalConfig
@@ -36,21 +46,23 @@ func localFlags(f *cli.Flags) (check, run cli.Action) {
 	f.StringVar(&cfg.Attributes, "attributes", "", "`ATTRIBUTES` of each agent, such as rack:abc;level:10")
 	f.StringVar(&cfg.WorkDir, "work-dir", "", "`DIR` for sandboxes, volumes and the cluster's state. With it, ids, reservations and volumes survive a restart (default: a temporary directory)")
 	server := serverFlags(f, &cfg.Server, defaultMaster, "`HOST:PORT` of the master; agents take the ports after it, or free ones")
-	sandboxes := sandboxFlags(f, &cfg.Worker)
-	rules := rulesFlag(f, &cfg.Allocator, "mesos") // with these rules an offer stays valid while a user types
+	worker := workerFlags(f, &cfg.Worker)
+	rules := offerFlags(f, &cfg.Allocator, &cfg.MaxSubscriptions, "mesos") // with these rules an offer stays valid while a user types
 	return func(c *cli.Call) error {
 			if cfg.Agents == 0 {
 				return errors.New("--agents 0: want 1 to 1000")
 			}
-			return errors.Join(sandboxes(), rules(), server(c))
+			return errors.Join(worker(), rules(), server.check(c))
 		}, func(c *cli.Call) error {
+			s := server.begin(c, server.credentials != "") // without files to read again, SIGHUP ends it
+			defer s.end()
 			d, err := daemon.StartLocal(c.Ctx, cfg)
 			if err == nil {
-				if os.Geteuid() == 0 && cfg.Authorize == nil {
-					c.Tell(asRoot)
+				if warning := userWarning(cfg.Worker, cfg.Server); warning != "" {
+					c.Tell(warning)
 				}
 				printStatus(c, d.Status())
 			}
-			return serve(c, d, err)
+			return s.serve(d, err)
 		}
 }

@@ -24,7 +24,8 @@ github.com/proffer-go/proffer/offer/registry/etcdstore. One master leads. The ot
 
 With --acls an agent may join if a rule of register_agents allows it for its principal, or if the file is permissive.
 
-An interrupt or SIGTERM ends the master. Tasks go on, and agents join the next master with the same registry.
+SIGHUP reads --credentials and --acls again. An interrupt or SIGTERM ends the master. Tasks go on, and agents join the next
+master with the same registry.
 
 `
 
@@ -33,24 +34,29 @@ var masterCommand = cli.Command{Name: "master", Summary: "run the master of a cl
 func masterFlags(f *cli.Flags) (check, run cli.Action) {
 	var cfg daemon.MasterConfig
 	f.StringVar(&cfg.RegistryDir, "registry", "", "`REGISTRY` for the state of the masters: a directory, which is created if it is missing"+registryForms())
-	f.StringVar(&cfg.Advertise, "advertise", "", "`HOST:PORT` at which agents, frameworks and other masters reach this master (default: the address of --listen)")
 	server := serverFlags(f, &cfg.Server, defaultMaster, "`HOST:PORT` for agents, frameworks and operators")
-	rules := rulesFlag(f, &cfg.Allocator, "v1")
+	rules := offerFlags(f, &cfg.Allocator, &cfg.MaxSubscriptions, "v1")
 	choose := registryFlags(f)
+	workDir := new(mesosValue)
+	f.Alias("work_dir", workDir)
 	var open func(context.Context, bool, *slog.Logger) (SharedRegistry, error)
 	return func(c *cli.Call) (err error) {
-			if cfg.RegistryDir == "" {
+			if mesosRegistry(&cfg, string(*workDir)); cfg.RegistryDir == "" && cfg.Registry == nil {
 				return errors.New("name a directory with --registry DIR; the master remembers its agents there")
 			}
 			open, err = choose(cfg.RegistryDir)
-			return errors.Join(rules(), server(c), err)
+			return errors.Join(rules(), server.check(c), err)
 		}, func(c *cli.Call) (err error) {
-			passHangups()
+			s := server.begin(c, true)
+			defer s.end()
 			cfg.Log.Info("started", "version", buildVersion(), "listen", cfg.Listen)
+			if cfg.Registry != nil {
+				cfg.Log.Warn("the registry is in memory: a restart loses weights, quota and the list of agents")
+			}
 			if open != nil {
 				shared, failed := open(c.Ctx, cfg.Access.Insecure, cfg.Log)
 				if failed != nil {
-					return serve(c, nil, fmt.Errorf("--registry: %w", failed))
+					return s.serve(nil, fmt.Errorf("--registry: %w", failed))
 				}
 				defer func() { err = errors.Join(err, shared.Close()) }()
 				cfg.Registry, cfg.RegistryDir = shared, ""
@@ -61,7 +67,7 @@ func masterFlags(f *cli.Flags) (check, run cli.Action) {
 				}
 			}
 			d, err := daemon.StartMaster(c.Ctx, cfg)
-			if err = serve(c, d, err); err == nil {
+			if err = s.serve(d, err); err == nil {
 				cfg.Log.Info("stopped")
 			}
 			return err

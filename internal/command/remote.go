@@ -80,6 +80,9 @@ func readMasters(text, authorities string) (all []*url.URL, secure *tls.Config, 
 		if one = strings.TrimSpace(one); !strings.Contains(one, "://") {
 			one = "http://" + one
 		}
+		if strings.HasPrefix(one, "zk://") {
+			return nil, nil, errors.New("--master: Proffer uses no ZooKeeper; name the masters themselves: HOST:PORT,HOST:PORT")
+		}
 		u, err := url.Parse(strings.TrimSuffix(one, "/"))
 		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil || u.RawQuery+u.Fragment != "" {
 			return nil, nil, errors.New("--master: want http://HOST:PORT or https://HOST:PORT, without a password") // the text may contain one, so the error does not show it

@@ -8,27 +8,121 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"runtime/debug"
+	"slices"
 	"syscall"
+	"time"
 
 	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/transport/daemon"
+	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
-// serve waits for the end of a daemon, and ends it when c.Ctx ends. Only an interrupt ends its tasks, too. err is that of its start.
-func serve(c *cli.Call, d *daemon.Daemon, err error) error {
+// service is a command that runs a daemon.
+type service struct {
+	*serverOptions
+	call    *cli.Call
+	hangups chan struct{} // requests to read the files again
+	end     func()
+
+	principal, masterCredentials string // how an agent logs in at its master, and the file with its secret
+}
+
+// begin prepares this process for a daemon. If reloads is set, SIGHUP ends it only if its terminal was closed.
+func (s *serverOptions) begin(c *cli.Call, reloads bool) *service {
+	debug.SetTraceback("crash") // else a crash has the status of wrong flags, after which systemd does not restart a service
+	s.warnOfOpenFiles()
+	v := &service{serverOptions: s, call: c, hangups: make(chan struct{}, 1), end: func() {}}
+	if !reloads {
+		return v
+	}
+	attached := hasTerminal() && !signal.Ignored(syscall.SIGHUP) // nohup ignores it
+	signals := make(chan os.Signal, 1)
+	signal.Reset(syscall.SIGHUP)
+	signal.Notify(signals, syscall.SIGHUP) // to the end of the process: one that comes during the shutdown must not cut it short
+	ctx, end := context.WithCancelCause(c.Ctx)
+	c.Ctx, v.end = ctx, func() { end(nil) }
+	go func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-signals:
+			}
+			if attached {
+				if time.Sleep(terminalDelay); !hasTerminal() {
+					end(cli.ErrInterrupted)
+				}
+			}
+			if len(v.hangups) == 0 {
+				v.hangups <- struct{}{}
+			}
+		}
+	}()
+	return v
+}
+
+// terminalDelay is the time that a shell needs to end, after it has sent SIGHUP to its jobs.
+const terminalDelay = 200 * time.Millisecond
+
+func hasTerminal() bool {
+	terminal, err := os.Open("/dev/tty")
+	if err == nil {
+		terminal.Close()
+	}
+	return err == nil
+}
+
+// serve waits for the end of a daemon, and ends it when the call's Ctx ends. Only an interrupt ends its tasks, too. err is that of its
+// start.
+func (s *service) serve(d *daemon.Daemon, err error) error {
+	c := s.call
 	switch {
 	case err != nil && c.Ctx.Err() != nil:
 		return nil
 	case err != nil:
 		return inFlags(err)
 	}
-	defer context.AfterFunc(c.Ctx, func() {
-		if errors.Is(context.Cause(c.Ctx), cli.ErrInterrupted) {
-			_ = d.Stop(c.AtOnce) // Wait returns the error
+	ended := make(chan error, 1)
+	go func() { ended <- d.Wait() }()
+	for {
+		select {
+		case err := <-ended:
+			return inFlags(err)
+		case <-c.Ctx.Done():
+			if errors.Is(context.Cause(c.Ctx), cli.ErrInterrupted) {
+				return inFlags(d.Stop(c.AtOnce))
+			}
+			return inFlags(d.Leave(c.AtOnce))
+		case <-s.hangups:
+			if err := s.reload(d); err != nil {
+				s.Log.Error("cannot read the credentials and access lists again; the old ones stay in use", "cause", err)
+			}
 		}
-		_ = d.Leave(c.AtOnce)
-	})()
-	return inFlags(d.Wait())
+	}
+}
+
+// reload reads the credentials and access lists again. It uses all files or none.
+func (s *service) reload(d *daemon.Daemon) error {
+	credentials, authorize, err := s.readAccess()
+	if err != nil {
+		return err
+	}
+	known, err := masterCredentials(s.masterCredentials, credentials)
+	if err != nil {
+		return err
+	}
+	if err := d.SetAccess(credentials, authorize); err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(known, func(c mesosv1.Credential) bool { return c.Principal == s.principal }); i >= 0 {
+		d.SetSecret(known[i].Secret)
+	} else if s.principal != "" {
+		s.Log.Warn("the agent's own credential is no longer listed; it uses the old one until it is restarted", "principal", s.principal)
+	}
+	s.warnOfOpenFiles()
+	s.Log.Info("read the credentials and access lists again", "principals", len(credentials))
+	return nil
 }
 
 // printStatus prints the addresses of a daemon that is ready.
@@ -55,15 +149,4 @@ func ready(log *slog.Logger, status daemon.State) {
 	if err != nil {
 		log.Error("cannot tell systemd that this service is ready; systemd may end it", "cause", err)
 	}
-}
-
-// passHangups prevents SIGHUP from ending a service. The signal comes from a closed terminal, or from users who want a service to read its
-// files again. This program reads changed files by itself.
-func passHangups() {
-	if terminal, err := os.Open("/dev/tty"); err == nil {
-		terminal.Close()
-		return
-	}
-	signal.Reset(syscall.SIGHUP)
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP) // caught, not ignored: tasks would inherit an ignored signal
 }

@@ -468,5 +468,5 @@ func requireStable(t *testing.T, content string, b []byte) {
 // docs/http.md §5: UPDATE_FRAMEWORK removes what is absent, so a misspelt field is an error.
 func TestMisspeltUpdateOfAFramework(t *testing.T) {
 	_, err := DecodeCall(JSON, []byte(`{"type":"UPDATE_FRAMEWORK","update_framework":{"framework_info":{"user":"u","name":"n","failover_timeouts":60}}}`))
-	require.ErrorContains(t, err, `"failover_timeout"`)
+	require.ErrorContains(t, err, "write failover_timeout")
 }

@@ -97,6 +97,7 @@ var table = map[string]rule{
 	"internal/command/offline":    {own: slices.Concat(upToHost, []string{"internal/cli", "offer/scenario", "offer/queue", "offer/queue/workload", "transport/inproc", "transport/inproc/simulate", "detect"}), why: "the commands that need no real cluster"},
 	"internal/cli":                {own: []string{"internal/usertext"}, why: "flags, help, signals and exit statuses; knows no cluster"},
 	"internal/output":             {why: "the files of a task's output over rotations, for their writer and their reader"},
+	"internal/runner":             {own: slices.Concat(upToHost, []string{"offer/queue", "offer/queue/batch", "transport/mesosv1", "internal/usertext"}), why: "the scheduler of proffer run; reads no flags"},
 	"internal/pace":               {why: "lets virtual time wait for real clients, for both harnesses"},
 	"internal/sandbox":            {own: []string{"offer/msg"}, why: "who may enter the directories of an agent"},
 	"internal/shrink":             {why: "finds the smallest list that fails, for the simulation and the harness"},

@@ -1,10 +1,6 @@
 package offer
 
-import (
-	"slices"
-
-	"github.com/proffer-go/proffer/offer/internal/amount"
-)
+import "github.com/proffer-go/proffer/offer/internal/amount"
 
 // ByUnits returns a Policy that offers one hinted unit at a time: the first client in the order gets room for one unit of its Hint,
 // until no unit fits. So shares are exact to one unit instead of one agent. The order follows Config.Share and Config.NewOrderer. A
@@ -45,14 +41,8 @@ func (c *Cycle) grantNext(g Agent, hadTurn bool, done *amount.Set) bool {
 		want := Want{Whole: true}
 		if cl.c.hint != nil && r.a.rules.Hints {
 			want = Want{Scalars: cl.c.hint.Unit, Members: -1}
-			// The hint limits its offers, and the order decides. The cap stops only a client that leaves offers unanswered.
-			if r.a.order.IsWorking(cl.c.index) || !slices.ContainsFunc(cl.c.offers, func(o *offer) bool { return o.run != r.number }) {
-				r.uncapped = cl.c
-			}
 		}
-		got := c.Grant(g, cl, want)
-		r.uncapped = nil
-		if got.Gate == 0 {
+		if c.Grant(g, cl, want).Gate == 0 {
 			if want.Whole {
 				done.Add(cl.c.index)
 			}
@@ -62,7 +52,7 @@ func (c *Cycle) grantNext(g Agent, hadTurn bool, done *amount.Set) bool {
 	return false
 }
 
-// hintedFirst is ByUnits of revision 1. It obeys the cap instead of the order, and serves clients without a hint last.
+// hintedFirst is ByUnits of revision 1. It ignores turns, and serves clients without a hint last.
 func (c *Cycle) hintedFirst() {
 	grantUnit := func(g Agent) bool {
 		for cl := range c.Clients(g) {

@@ -36,6 +36,7 @@ type kept struct {
 func (a *Allocator) setHint(c *client, h *Hint) {
 	old := c.hint
 	c.hint = h
+	a.order.SetHinted(c.index, h != nil && a.rules.Hints && !a.uncorrected())
 	switch {
 	case a.rules.KeepWhole <= 0:
 	case old == nil && h != nil:

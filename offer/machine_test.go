@@ -852,8 +852,10 @@ func (m *machine) poll(t *rapid.T) {
 			m.p.offers = slices.Delete(m.p.offers, i, i+1)
 		}
 		if r.Reason == offer.RescindTimeout {
-			m.p.refusedNow(key{r.Framework, r.Role}, r.Agent)
-			delete(m.p.working, key{r.Framework, r.Role})
+			k := key{r.Framework, r.Role}
+			m.p.refusedNow(k, r.Agent)
+			delete(m.p.working, k)
+			m.p.lapsed[k] = m.p.born[k]
 		}
 	}
 	if x := &m.p.reference; m.rules.OfferWhileHeld && x.needed > 0 && x.until <= m.now {

@@ -35,6 +35,7 @@ type plain struct {
 	turn         map[offer.AgentID]*plainTurn
 	filling      map[offer.AgentID]*plainFilling
 	working      map[key]uint64 // clients that used an offer and let none expire since; the value is born
+	lapsed       map[key]uint64 // the opposite: they let an offer expire, and used none since
 	uncapped     key
 	streaks      map[offer.AgentID]map[key]*plainStreak
 	born         map[key]uint64
@@ -101,7 +102,8 @@ func newPlain(rules offer.Rules) *plain {
 		turns: turns{node: make(map[string]uint64), virtual: make(map[string]uint64)},
 		inner: make(map[role.Name]map[string]uint64),
 		turn:  make(map[offer.AgentID]*plainTurn), streaks: make(map[offer.AgentID]map[key]*plainStreak),
-		filling: make(map[offer.AgentID]*plainFilling), working: make(map[key]uint64), vain: make(map[key]offer.AgentID),
+		filling: make(map[offer.AgentID]*plainFilling), working: make(map[key]uint64), lapsed: make(map[key]uint64),
+		vain: make(map[key]offer.AgentID),
 		born: make(map[key]uint64), hints: make(map[key]*offer.Hint), keepNot: make(map[key]offer.Time),
 		reference: newPlainReference(rules),
 	}
@@ -705,6 +707,9 @@ func (p *plain) overCap(k key, r resource.Resources, made []offer.Offer) bool {
 	}
 	for _, id := range p.agentIDs() {
 		held = held.Add(p.held(id, func(o key) bool { return o == k }).ScalarQuantities())
+	}
+	if born, lapsed := p.lapsed[k]; p.hints[k] != nil && !(lapsed && born == p.born[k]) {
+		return false
 	}
 	if !p.rules.CapOffers || k == p.uncapped || !slices.ContainsFunc(p.offers, func(o offer.Offer) bool { return o.Framework == k.f && o.Role == k.r }) {
 		return false

@@ -17,6 +17,7 @@ type plainFilling struct {
 // took notes that k accepted used.
 func (p *plain) took(k key, id offer.AgentID, used resource.Resources) {
 	p.working[k] = p.born[k]
+	delete(p.lapsed, k)
 	delete(p.turn, id)
 	free := p.free(p.agents[id])
 	left, f := free.ScalarQuantities(), p.filling[id]

@@ -110,7 +110,8 @@ type Rules struct {
 	// SplitRevocable applies refusals to the regular and the revocable part of an agent separately.
 	SplitRevocable bool
 	// CapOffers allows a client more than one open offer only while it is below its fair share. A client that uses its offers keeps
-	// its place in the order: it still gets the resources that would go to a client behind it (docs/allocator.md §6).
+	// its place in the order: it still gets the resources that would go to a client behind it. A client with a hint has no cap,
+	// unless it lets an offer expire (docs/allocator.md §6).
 	CapOffers bool
 	// Hints lets frameworks describe their waiting tasks (Allocator.SetHint).
 	Hints bool

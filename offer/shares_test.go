@@ -229,6 +229,25 @@ func TestTheCapDoesNotOverrideWeights(t *testing.T) {
 	}
 }
 
+// A framework with a hint can collect the offers for all its tasks. It loses this right if it lets them expire.
+//
+// docs/allocator.md §6
+func TestAHintLiftsTheCap(t *testing.T) {
+	s := ours(t, func(r *offer.Rules) { r.Interval = 0 })
+	s.together(func() {
+		for _, g := range []offer.AgentID{"A1", "A2", "A3", "A4"} {
+			s.agent(g, "cpus:1")
+		}
+		s.framework("F", "f")
+		s.framework("G", "g")
+		s.hint("F", "f", 4, "cpus:1")
+		s.hint("G", "g", 1, "cpus:2")
+	})
+	s.expect("A1 -> F/f: cpus:1", "A2 -> F/f: cpus:1", "A3 -> F/f: cpus:1", "A4 -> F/f: cpus:1")
+	s.play(time.Minute + time.Second)
+	require.Equal(t, 2, s.a.Stats().Outstanding)
+}
+
 // keepingWorld keeps agents as `proffer master` does.
 func keepingWorld(t *testing.T, seed uint64) *world {
 	rules := offer.DefaultRules(offer.V1)

@@ -12,7 +12,7 @@ import (
 // IsSated reports whether the cap allows client c only guaranteed resources.
 func (o *Order) IsSated(c int32) bool {
 	x := &o.clients[c]
-	if !o.rules.Cap || x.out == 0 {
+	if !o.rules.Cap || x.out == 0 || x.hinted && !x.lapsed {
 		return false
 	}
 	fair := o.fairShare(c)
@@ -24,9 +24,13 @@ func (o *Order) IsSated(c int32) bool {
 	return o.pool.Share(&offered, 1) >= fair-o.pool.Share(&used, 1)
 }
 
-// SetWorking records whether client c works: it has used an offer, and has let no offer expire since.
+// SetHinted records whether a hint limits the offers of client c. Then it has no cap, unless it lets offers expire: tasks that must
+// start together need all their offers at once.
+func (o *Order) SetHinted(c int32, on bool) { o.clients[c].hinted = on }
+
+// SetWorking records that client c has used an offer, or with false that it has let one expire. It works until it does so.
 func (o *Order) SetWorking(c int32, on bool) {
-	if on {
+	if o.clients[c].lapsed = !on; on {
 		o.working.Add(c)
 	} else {
 		o.working.Drop(c)

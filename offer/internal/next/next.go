@@ -69,6 +69,8 @@ type client struct {
 	id       string // of the framework
 	role     int32
 	out      int32 // number of outstanding offers
+	hinted   bool  // see SetHinted
+	lapsed   bool  // an offer has expired since it last used one
 	services uint64
 	held     amount.Slim // offered or used, a shared volume once per agent
 	offered  amount.Slim // the part of it that is offered, a shared volume once per offer

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/offertest"
 	"github.com/proffer-go/proffer/resource"
@@ -51,7 +52,12 @@ func each(plan planner) func() offer.Policy { return func() offer.Policy { retur
 
 // failuresOf checks a bad policy, always with the same scripts.
 func failuresOf(t *testing.T, newPolicy func() offer.Policy, except ...offertest.Property) *recorder {
-	for name, value := range map[string]string{"rapid.seed": "1", "rapid.checks": "100"} {
+	return recordCheck(t, fmt.Sprint(long.Or(t, 100, 20)), func(r *recorder) { offertest.CheckPolicy(r, newPolicy, except...) })
+}
+
+// recordCheck runs a check with a fixed list of random scripts.
+func recordCheck(t *testing.T, scripts string, check func(*recorder)) *recorder {
+	for name, value := range map[string]string{"rapid.seed": "1", "rapid.checks": scripts} {
 		old := flag.Lookup(name).Value.String()
 		require.NoError(t, flag.Set(name, value))
 		defer func() { require.NoError(t, flag.Set(name, old)) }()
@@ -60,7 +66,7 @@ func failuresOf(t *testing.T, newPolicy func() offer.Policy, except ...offertest
 	done := make(chan struct{})
 	go func() { // Fatalf ends the goroutine
 		defer close(done)
-		offertest.CheckPolicy(r, newPolicy, except...)
+		check(r)
 	}()
 	<-done
 	t.Log(strings.Join(r.reports, "\n\n"))
@@ -88,7 +94,7 @@ func TestUnfairPolicyIsReported(t *testing.T) {
 	require.Equal(t, []offertest.Property{offertest.Turns, offertest.Fair}, r.failures())
 	require.Contains(t, r.reports[0], "under DefaultRules(V1): P10 turn: 2 clients that refuse one agent: f2 has not seen it")
 	require.Equal(t, 1, r.said(offertest.Turns), "StrictDRF has no turn rule")
-	require.Equal(t, 1, r.said(offertest.Fair), "our own rules limit the open offers of the favourite")
+	require.Equal(t, 2, r.said(offertest.Fair), "once for each set of rules")
 	require.Contains(t, strings.Join(r.reports, "\n"), "under StrictDRF: bounded unfairness: 4 clients that keep every offer for two seconds: f")
 	require.Empty(t, failuresOf(t, each(favourite), offertest.Turns, offertest.Fair).reports, "it breaks no other property")
 }
@@ -190,7 +196,7 @@ var lots = func() resource.Quantities {
 // docs/policies.md §1
 func TestUnsafePolicyIsStopped(t *testing.T) {
 	outcomes := make(map[offer.Gate]int)
-	r := failuresOf(t, func() offer.Policy { return &grabber{outcomes: outcomes} })
+	r := recordCheck(t, "100", func(r *recorder) { offertest.CheckPolicy(r, func() offer.Policy { return &grabber{outcomes: outcomes} }) })
 	t.Log(outcomes)
 	for _, p := range []offertest.Property{
 		offertest.Conservation, offertest.Limits, offertest.Reservations, offertest.Shape, offertest.Headroom,

@@ -76,6 +76,9 @@
 // as possible. ReplayPolicy runs such a script again. Both run on the caller's goroutine, in the time of the script. To
 // test a policy with frameworks, use New and WithPolicy.
 //
+// CheckFairness checks the properties of the DRF paper, such as SharingIncentive. Fairness returns the same verdicts as a
+// table, to compare policies.
+//
 // Agents, Frameworks, Roles, Resources, Quotas and Calls are generators for pgregory.net/rapid over a tiny cluster: up
 // to 6 agents, 6 roles of depth 3 and 6 frameworks, whole quantities, and names that collide. A Call is a value: you
 // can print it, read it back with ParseScript, and run it on any allocator.

@@ -38,7 +38,6 @@ func ExampleReplayPolicy() {
 	// The calls, for ReplayPolicy:
 	// add-framework framework=f1 roles=a
 	// add-agent agent=a1 resources=cpus:4;mem:64
-	// advance for=1s
 	// under StrictDRF: call 3, advance for=1s: P8 work conservation: f1/a was not offered cpus:4; mem:64 of agent a1, although no gate refuses it
 	// The calls, for ReplayPolicy:
 	// add-framework framework=f1 roles=a

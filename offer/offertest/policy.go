@@ -12,7 +12,11 @@ import (
 
 // CheckPolicy tests a policy against every Property that is not listed in except. It runs random and
 // fixed scripts, first with the rules DefaultRules(V1) without delay, then with StrictDRF and quota over the tree of
-// roles, which policies need. It reports every broken property once, with the shortest script that it found.
+// roles, which policies need. It reports every broken property once, with the shortest script that it found. The script
+// ends at the failing call.
+//
+// Under the default rules it also lets frameworks with different habits compete for some minutes. If one of them starves,
+// it reports Fair.
 //
 // newPolicy is called for every allocator, and must return policies with the same behaviour. If it returns nil,
 // CheckPolicy tests the allocator's own policy, and then StrictDRF is used without changes.
@@ -24,7 +28,7 @@ func CheckPolicy(t TB, newPolicy func() offer.Policy, except ...Property) {
 }
 
 // CheckConfig is like CheckPolicy for a whole configuration. So it can also test your own order
-// (offer.Config.NewOrderer). It ignores the Rules of the configuration.
+// (offer.Config.NewOrderer). It ignores the Rules of the configuration. ReplayConfig runs its scripts.
 func CheckConfig(t TB, newConfig func() offer.Config, except ...Property) {
 	t.Helper()
 	for _, s := range suites(newConfig, except) {
@@ -35,12 +39,18 @@ func CheckConfig(t TB, newConfig func() offer.Config, except ...Property) {
 // ReplayPolicy runs a script that CheckPolicy has printed. It fails in the same way.
 func ReplayPolicy(t TB, newPolicy func() offer.Policy, script string, except ...Property) {
 	t.Helper()
+	ReplayConfig(t, func() offer.Config { return offer.Config{Policy: newPolicy()} }, script, except...)
+}
+
+// ReplayConfig runs a script that CheckConfig has printed. It fails in the same way.
+func ReplayConfig(t TB, newConfig func() offer.Config, script string, except ...Property) {
+	t.Helper()
 	parsed, err := ParseScript(script)
 	if err != nil {
 		t.Fatalf("%v", err)
 		return
 	}
-	for _, s := range suites(func() offer.Config { return offer.Config{Policy: newPolicy()} }, except) {
+	for _, s := range suites(newConfig, except) {
 		if err := s.run(parsed); err != nil {
 			s.report(t, err, parsed, "")
 		}
@@ -93,13 +103,14 @@ func (s *suite) checkAll(t TB) {
 		}
 		s.excepted[v.property] = true
 	}
-	for _, check := range []func() error{s.guarantees, s.turns, s.fairWhenTaking, s.fairWhenRefusing} {
-		var v *violation
-		if err := check(); err != nil && (!errors.As(err, &v) || !s.excepted[v.property]) {
-			s.report(t, err, nil, "")
-			if v != nil {
-				s.excepted[v.property] = true
+	for _, script := range scenes() {
+		if _, err := s.play(script); err != nil {
+			s.report(t, err, script, "")
+			var v *violation
+			if !errors.As(err, &v) {
+				return
 			}
+			s.excepted[v.property] = true
 		}
 	}
 }
@@ -148,21 +159,21 @@ func (s *suite) run(script Script) error {
 	}
 	again, err := s.play(script)
 	if err != nil {
-		again = append(again, err.Error())
+		again = append(again, traced{callOf(err), err.Error()})
 	}
 	for i := range max(len(once), len(again)) {
-		if x, y := line(once, i), line(again, i); x != y {
-			return s.except(breaks(Deterministic, "the same calls gave first %q and then %q", x, y))
+		if x, y := line(once, i, script), line(again, i, script); x.text != y.text {
+			return s.except(&atCall{min(x.call, y.call), breaks(Deterministic, "the same calls gave first %q and then %q", x.text, y.text)})
 		}
 	}
 	return nil
 }
 
-func line(trace []string, i int) string {
+func line(trace []traced, i int, script Script) traced {
 	if i < len(trace) {
 		return trace[i]
 	}
-	return "nothing"
+	return traced{len(script), "nothing"}
 }
 
 // report fails the test with a finding.
@@ -170,7 +181,7 @@ func (s *suite) report(t TB, err error, script Script, repeat string) {
 	t.Helper()
 	var b strings.Builder
 	fmt.Fprintf(&b, "under %s: %v", s.name, err)
-	if len(script) > 0 {
+	if script = script[:callOf(err)]; len(script) > 0 {
 		fmt.Fprintf(&b, "\nThe calls, for ReplayPolicy:\n%s", script)
 	}
 	if repeat != "" {

@@ -31,7 +31,7 @@ func TestCheckPolicyDRF(t *testing.T) {
 //
 // docs/policies.md §1
 func TestCheckPolicyShipped(t *testing.T) {
-	for name, p := range map[string]offer.Policy{"pack": offer.Pack(), "spread": offer.Spread()} {
+	for name, p := range map[string]offer.Policy{"pack": offer.Pack(), "spread": offer.Spread(), "by units": offer.ByUnits()} {
 		t.Run(name, func(t *testing.T) {
 			offertest.CheckPolicy(t, func() offer.Policy { return p })
 		})

@@ -3,6 +3,7 @@ package offertest
 import (
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"time"
 
@@ -26,11 +27,11 @@ const (
 	Turns         Property = "P10 turn"             // under the turn rule a client waits for at most N-1 refusals by others
 	Deterministic Property = "P12 determinism"      // equal seeds and calls give equal offers
 	Inverse       Property = "P13 inverse"          // after a withdrawn offer the books are the same as before it
-	Fair          Property = "bounded unfairness"   // each of several equal clients gets at least a quarter of its equal part
+	Fair          Property = "bounded unfairness"   // no client starves: each gets at least a quarter of its part
 	Settled       Property = "rest"                 // the allocator does not run for ever at the same moment
 )
 
-// Properties returns all properties, in the order of the specification.
+// Properties returns the properties of CheckPolicy, in the order of the specification.
 func Properties() []Property {
 	return []Property{
 		Conservation, Limits, Reservations, Shape, Headroom, Hierarchy, Guarantees, Conserving, Turns, Deterministic, Inverse,
@@ -56,8 +57,32 @@ type run struct {
 	a     *offer.Allocator
 	b     *books
 	batch offer.Batch
-	trace []string   // offers and rescinds
+	calls int // that have begun
+	trace []traced
+	scene *scene     // nil until a call of a scene
 	tick  offer.Time // time of the next run of the timer
+}
+
+// traced is an offer or a rescind, with the number of the call that caused it.
+type traced struct {
+	call int
+	text string
+}
+
+// atCall is an error with the number of the call that caused it, counted from 1.
+type atCall struct {
+	call int
+	error
+}
+
+func (e *atCall) Unwrap() error { return e.error }
+
+// callOf returns the number of the call that caused err, and 0 if no call did.
+func callOf(err error) int {
+	if at := (*atCall)(nil); errors.As(err, &at) {
+		return at.call
+	}
+	return 0
 }
 
 func (s *suite) start() (*run, error) {
@@ -71,14 +96,25 @@ func (s *suite) start() (*run, error) {
 }
 
 // play runs a script. It returns the first violation, or an error if the configuration gives no allocator.
-func (s *suite) play(script Script) (trace []string, err error) {
+func (s *suite) play(script Script) (trace []traced, err error) {
 	r, err := s.start()
 	if err != nil {
 		return nil, err
 	}
-	for i, c := range script {
-		if err := r.do(c); err != nil {
-			return r.trace, fmt.Errorf("call %d, %s: %w", i+1, c, err)
+	defer func() {
+		if p := recover(); p != nil {
+			err = &atCall{r.calls, fmt.Errorf("call %d: panic: %v\n%s", r.calls, p, debug.Stack())}
+		}
+	}()
+	for _, c := range script {
+		r.calls++
+		if act := sceneCalls[c.Do]; act != nil {
+			err = s.except(act(r.enterScene(), c))
+		} else if err = r.do(c); err != nil {
+			err = fmt.Errorf("call %d, %s: %w", r.calls, c, err)
+		}
+		if err != nil {
+			return r.trace, &atCall{r.calls, err}
 		}
 	}
 	return r.trace, nil
@@ -88,6 +124,9 @@ func (s *suite) play(script Script) (trace []string, err error) {
 func (r *run) do(c Call) error {
 	if !slices.Contains(calls, c.Do) {
 		return fmt.Errorf("unknown verb %q: %w", c.Do, ErrScript)
+	}
+	if r.scene != nil {
+		return fmt.Errorf("it must come before work, compete and the checks: %w", ErrScript)
 	}
 	if c.Do == "advance" {
 		if err := r.advance(c.For); err != nil {
@@ -165,10 +204,10 @@ func (r *run) poll() error {
 	}
 	for _, x := range r.batch.Rescinded {
 		r.b.take(x.Offer)
-		r.trace = append(r.trace, fmt.Sprintf("rescinded %d", x.Offer))
+		r.trace = append(r.trace, traced{r.calls, fmt.Sprintf("rescinded %d", x.Offer)})
 	}
 	for _, o := range r.batch.Offers {
-		r.trace = append(r.trace, show(o))
+		r.trace = append(r.trace, traced{r.calls, show(o)})
 	}
 	if err := r.suite.except(r.judge(r.batch.Offers)); err != nil {
 		return err

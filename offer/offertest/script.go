@@ -3,6 +3,7 @@ package offertest
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -40,6 +41,14 @@ var ErrScript = errors.New("offertest: invalid script: write one call on each li
 //	operate           agent role mask? op? (an operator's; none: reserve)
 //	pause, resume
 //	advance           for
+//
+// A script may end with a scene. Its first call resumes the allocator, and then the frameworks answer by themselves:
+//
+//	work              framework unit? n? for? (it starts up to n such tasks on an offer, and refuses the rest for this long;
+//	                  no n: all that fit; no unit: it declines every offer)
+//	compete           for
+//	check-shares      for (like compete; no framework with work may starve)
+//	check-guarantees, check-turns, check-takers, check-refusers
 //
 // A call that the allocator refuses, such as one about an agent that is not there, changes nothing.
 type Call struct {
@@ -248,9 +257,10 @@ func ParseScript(s string) (Script, error) {
 func parseCall(line string) (c Call, err error) {
 	words := strings.Fields(line)
 	c.Do = words[0]
-	if !slices.Contains(calls, c.Do) {
+	if !slices.Contains(calls, c.Do) && sceneCalls[c.Do] == nil {
 		known := slices.Compact(slices.Sorted(slices.Values(calls)))
-		return c, fmt.Errorf("unknown verb %q, use one of %s: %w", c.Do, strings.Join(known, ", "), ErrScript)
+		return c, fmt.Errorf("unknown verb %q, use one of %s: in a scene, use one of %s: %w",
+			c.Do, strings.Join(known, ", "), strings.Join(slices.Sorted(maps.Keys(sceneCalls)), ", "), ErrScript)
 	}
 	for _, w := range words[1:] {
 		name, v, _ := strings.Cut(w, "=")

@@ -1,0 +1,183 @@
+package offertest
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+// This file checks shares over time. Frameworks with endless work and different habits compete for a small cluster.
+
+// contests returns the scripts that end with check-shares.
+func contests() []Script {
+	const task = "cpus:1;mem:128"
+	one := func(f offer.FrameworkID) Call { return Call{Do: "work", Framework: f, Unit: task, N: 1} }
+	all := func(f offer.FrameworkID) Call { return Call{Do: "work", Framework: f, Unit: task} }
+	idle := func(f offer.FrameworkID) Call { return Call{Do: "work", Framework: f} }
+	patient := func(c Call) Call { c.For = 5 * time.Second; return c }
+	weight := func(r role.Name, n int) Call { return Call{Do: "weight", Role: r, N: n} }
+	hint := func(f offer.FrameworkID, r role.Name) Call {
+		return Call{Do: "hint", Framework: f, Role: r, Unit: task, N: 1000}
+	}
+	list := []Script{
+		append(stage(1, "cpus:4;mem:512", "a", "b"), one("f1"), one("f2")),
+		append(stage(1, "cpus:6.5;mem:1024", "a", "b"), weight("b", 2), all("f1"), one("f2")),
+		append(stage(2, "cpus:4;mem:512", "a", "a", "a"), one("f1"), all("f2"), patient(one("f3"))),
+		append(stage(2, "cpus:3;mem:384", "a", "b", "c", "d", "e"), idle("f1"), patient(idle("f2")), idle("f3"), one("f4"), all("f5")),
+		append(stage(4, "cpus:1;mem:128", "a", "b"), idle("f1"), all("f2"), Call{Do: "compete", For: time.Minute}, all("f1")),
+		append(stage(2, "cpus:4;mem:512", "a/b", "a/c", "x"), hint("f1", "a/b"), hint("f2", "a/c"), hint("f3", "x"), one("f1"), all("f2"), one("f3")),
+	}
+	for i := range list { // a back-off lasts up to a minute
+		list[i] = append(list[i], Call{Do: "compete", For: time.Minute}, Call{Do: "check-shares", For: 8 * time.Minute})
+	}
+	return list
+}
+
+// contest is the state of competing frameworks.
+type contest struct {
+	habits  map[offer.FrameworkID]habit
+	running []runningTask                       // sorted by their ends
+	held    map[offer.FrameworkID]time.Duration // sum over its tasks
+	lengths *rand.Rand
+}
+
+func newContest() contest {
+	return contest{
+		habits: make(map[offer.FrameworkID]habit), held: make(map[offer.FrameworkID]time.Duration), lengths: rand.New(rand.NewPCG(1, 2)),
+	}
+}
+
+// habit says how a framework answers. The zero value declines every offer.
+type habit struct {
+	task   resource.Resources
+	most   int // tasks on one offer; 0: all that fit
+	refuse time.Duration
+}
+
+// mostTasks limits the tasks on one offer, whatever a script says.
+const mostTasks = 1000
+
+// reply returns the answer to o, and the number of tasks that it starts.
+func (h habit) reply(o offer.Offer) (r offer.Reply, tasks int) {
+	r.RefuseFor = cmp.Or(h.refuse, offer.NoRefusal)
+	for ; !h.task.IsEmpty() && tasks < min(cmp.Or(h.most, mostTasks), mostTasks); tasks++ {
+		more := r.Used.Add(h.task)
+		if !o.Resources.Contains(more) {
+			break
+		}
+		r.Used = more
+	}
+	return r, tasks
+}
+
+func (h habit) String() string {
+	if h.most == 0 {
+		return "starts all tasks that fit into an offer"
+	}
+	return fmt.Sprintf("starts at most %d of its tasks on an offer", h.most)
+}
+
+type runningTask struct {
+	offer.Allocation
+	res resource.Resources
+	end offer.Time
+}
+
+// work sets the habit of a framework.
+func (x *scene) work(c Call) error {
+	task, err := resource.Parse(c.Unit)
+	if err != nil || x.b.frameworks[c.Framework] == nil || c.N < 0 {
+		return fmt.Errorf("%s: it needs a known framework, a valid unit and an n that is not negative: %w", c, ErrScript)
+	}
+	x.habits[c.Framework] = habit{task, c.N, c.For}
+	return nil
+}
+
+// compete lets time pass. The frameworks answer within a millisecond, and their tasks run for 5 to 25 seconds.
+func (x *scene) compete(c Call) error {
+	if !x.b.rules.TurnRule { // nothing will be checked
+		return nil
+	}
+	var batch offer.Batch
+	for end := x.now.Add(c.For); x.now < end; {
+		for len(x.running) > 0 && x.running[0].end <= x.now {
+			if err := x.a.Release(x.now, x.running[0].Allocation, x.running[0].res); err != nil {
+				return err
+			}
+			x.running = x.running[1:]
+		}
+		batch.Reset()
+		x.a.Poll(x.now, &batch)
+		for _, o := range batch.Offers {
+			if err := x.answer(o); err != nil {
+				return err
+			}
+		}
+		next := end
+		if due, ok := x.a.NextDeadline(); ok {
+			next = min(next, due)
+		}
+		if len(x.running) > 0 {
+			next = min(next, x.running[0].end)
+		}
+		next = max(next, x.now.Add(time.Millisecond))
+		for _, t := range x.running {
+			x.held[t.Framework] += next.Sub(x.now)
+		}
+		x.now = next
+	}
+	return nil
+}
+
+// answer answers o by the habit of its framework.
+func (x *scene) answer(o offer.Offer) error {
+	h := x.habits[o.Framework]
+	reply, tasks := h.reply(o)
+	al, err := x.a.Answer(x.now, reply, o.ID)
+	if err != nil {
+		return err
+	}
+	for range tasks {
+		end := x.now.Add(time.Duration(5000+x.lengths.Uint64()%20_000) * time.Millisecond)
+		at, _ := slices.BinarySearchFunc(x.running, end, func(t runningTask, end offer.Time) int { return cmp.Compare(t.end, end) })
+		x.running = slices.Insert(x.running, at, runningTask{al, h.task, end})
+	}
+	return nil
+}
+
+// checkShares checks that each framework with work runs at least a quarter of its part of all tasks. Its part is the equal
+// one or the weighted one, whichever is smaller: a policy may ignore weights. Mesos's rules are known to fail this check.
+func (x *scene) checkShares(c Call) error {
+	if !x.b.rules.TurnRule {
+		return nil
+	}
+	clear(x.held)
+	if err := x.compete(c); err != nil {
+		return err
+	}
+	weights := make(map[offer.FrameworkID]float64)
+	var allWeights, allHeld float64
+	for _, row := range x.a.Roles() {
+		for _, f := range row.Frameworks {
+			if !x.habits[f].task.IsEmpty() && weights[f] == 0 {
+				weights[f] = row.Weight
+				allWeights, allHeld = allWeights+row.Weight, allHeld+x.held[f].Seconds()
+			}
+		}
+	}
+	for _, f := range slices.Sorted(maps.Keys(weights)) {
+		part := allHeld * min(weights[f]/allWeights, 1/float64(len(weights)))
+		if held, long := x.held[f].Seconds(), c.For.Seconds(); 4*held < part {
+			return breaks(Fair, "%s starves: it has endless work and %s. For %s it ran %.1f tasks on average; its part is at least %.1f of %.1f",
+				f, x.habits[f], c.For, held/long, part/long, allHeld/long)
+		}
+	}
+	return nil
+}

@@ -70,3 +70,16 @@ func TestGPUProbeFailureIsAnError(t *testing.T) {
 		require.True(t, res.Resources.IsEmpty())
 	}
 }
+
+// An agent keeps to the devices that its own CUDA_VISIBLE_DEVICES allows.
+func TestDevices(t *testing.T) {
+	for visible, want := range map[string][]string{"": {"0", "1"}, "3, GPU-ab,5": {"3", "GPU-ab"}, "3": nil, "3,3": nil, "1,-1,2": nil, "none": nil} {
+		got, err := Devices(2, visible)
+		require.Equal(t, want, got, visible)
+		if want == nil {
+			require.ErrorIs(t, err, ErrDevices)
+		}
+	}
+	_, err := Devices(1<<30, "")
+	require.ErrorIs(t, err, ErrTooManyGPUs)
+}

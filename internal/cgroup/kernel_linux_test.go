@@ -79,3 +79,23 @@ func TestKernelLimits(t *testing.T) {
 	require.Less(t, c.ProcessState.UserTime()+c.ProcessState.SystemTime(), took/5, "it may use a tenth of a processor")
 	require.Zero(t, g.MemExceeded("busy"))
 }
+
+// Without the kernel's help, a process still begins in its group, and this program returns to its own.
+func TestWithin(t *testing.T) {
+	was, err := memberOf("/")
+	if err != nil {
+		t.Skip("this host has no control groups of version 2: ", err)
+	}
+	dir := filepath.Join(was[0], "proffer-within-"+strconv.Itoa(os.Getpid()))
+	if err := mkdir(dir); err != nil {
+		t.Skip("this program may make no control groups here: ", err)
+	}
+	defer func() { require.NoError(t, os.Remove(dir)) }()
+	var member []byte
+	require.NoError(t, Within(dir, func() { member, err = exec.Command("cat", "/proc/self/cgroup").Output() }))
+	require.NoError(t, err)
+	require.Contains(t, string(member), filepath.Base(dir))
+	now, err := memberOf("/")
+	require.NoError(t, err)
+	require.Equal(t, was, now)
+}

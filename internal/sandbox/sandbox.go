@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 
@@ -48,10 +49,14 @@ func MakePrivate(dir string) error {
 	if err := makeDir(dir, Private); err != nil {
 		return err
 	}
+	closeDir(dir)
+	return nil
+}
+
+func closeDir(dir string) {
 	if info, err := os.Stat(dir); err == nil && info.Mode()&0o077 != 0 {
 		_ = os.Chmod(dir, info.Mode()&^0o077) // an error: it is not ours, such as a mounted disk
 	}
-	return nil
 }
 
 func makeDir(dir string, mode fs.FileMode) error {
@@ -98,6 +103,25 @@ func Close(dir string, info fs.FileInfo) {
 		_ = box.Chmod(Tasks, Passage)
 	}
 	_ = box.Chmod(".", mode) // an error: the next sweep tries again
+}
+
+// CloseRest closes what else an older release left open in a work directory: its volumes, and the lists of frameworks, tasks and roles.
+func CloseRest(work string) {
+	each := func(pattern string, do func(dir string, info fs.FileInfo)) {
+		names, _ := fs.Glob(os.DirFS(work), pattern)
+		for _, name := range names {
+			dir := filepath.Join(work, filepath.FromSlash(name))
+			if info, err := os.Lstat(dir); err == nil && info.IsDir() && info.Mode()&0o066 != 0 {
+				do(dir, info)
+			}
+		}
+	}
+	each("volumes/roles/*/*", func(dir string, _ fs.FileInfo) { closeVolume(dir) })
+	for _, pattern := range []string{"frameworks/*/executors/*/runs", "volumes/roles/*"} {
+		for ; pattern != "."; pattern = path.Dir(pattern) {
+			each(pattern, func(dir string, info fs.FileInfo) { _ = os.Chmod(dir, info.Mode()&^0o066) })
+		}
+	}
 }
 
 // ofGroups reports whether a sandbox belongs to the executor of task groups. That one runs no command, so it has no output.

@@ -36,10 +36,17 @@ func GiveVolume(dir string, uid, gid int, shared bool) error {
 	return nil
 }
 
-// MakeVolume is MakePrivate for a volume. It keeps the access of the users who share it.
+// MakeVolume makes the directory of a volume, or closes an existing one to users who do not share it.
 func MakeVolume(dir string) error {
-	if len(guests(dir)) > 0 {
-		return nil
+	if err := makeDir(dir, Private); err != nil {
+		return err
 	}
-	return MakePrivate(dir)
+	closeVolume(dir)
+	return nil
+}
+
+func closeVolume(dir string) {
+	if users := guests(dir); len(users) == 0 || !setGuests(dir, users) {
+		closeDir(dir)
+	}
 }

@@ -110,7 +110,9 @@ func (m *Machine) bookExecutor(f *framework, r role.Name, i msg.ExecutorInfo, co
 func (m *Machine) start(e *executor) {
 	e.asked = true
 	m.keepExecutor(e)
-	e.visible = e.allGPUs()
+	if len(m.cfg.GPUs) > 0 {
+		e.visible = e.allGPUs()
+	}
 	m.out.Starts = append(m.out.Starts, m.startOf(e))
 	e.resized = false
 	if !e.fetching() {

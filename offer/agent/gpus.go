@@ -72,7 +72,7 @@ func (m *Machine) takeGPUs(l *launch) bool {
 // executors see.
 func (m *Machine) freeFor(e *executor) []string {
 	rank := map[string]int{}
-	for _, other := range m.containers {
+	for _, other := range m.allExecutors() {
 		for _, name := range other.visible {
 			rank[name] = 1
 		}
@@ -126,8 +126,8 @@ func (m *Machine) firstHasGPUs(e *executor) bool {
 // allGPUs returns the devices of e and its tasks.
 func (e *executor) allGPUs() []string {
 	all := slices.Clone(e.devices)
-	for _, t := range e.live {
-		all = append(all, t.devices...)
+	for _, id := range sortedKeys(e.live) {
+		all = append(all, e.live[id].devices...)
 	}
 	slices.Sort(all)
 	return all

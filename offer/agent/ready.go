@@ -5,6 +5,7 @@ import (
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/role"
 )
 
 // Ready has the effects that a Machine asks for. The host owns it and passes the same one again: its slices are emptied and reused.
@@ -123,6 +124,8 @@ type Start struct {
 	// Directory is the sandbox. The host makes it, with its parents, before the executor runs. It may already exist because of
 	// linked volumes.
 	Directory string
+	// Role is the role that the resources of the executor and its tasks are allocated to.
+	Role role.Name `digest:"-"`
 	// AgentID is the id that a master assigned to the agent.
 	AgentID offer.AgentID
 	// Allowance is what the container may use at the start: for the executor and the tasks that wait for it, including a command

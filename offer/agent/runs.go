@@ -15,6 +15,7 @@ func (m *Machine) startOf(e *executor) Start {
 		Command:       e.command,
 		Agent:         m.cfg.Node,
 		Directory:     e.directory,
+		Role:          e.role,
 		AgentID:       m.id,
 		Allowance:     e.allowance(),
 		ShutdownGrace: m.grace(e),

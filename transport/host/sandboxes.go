@@ -19,7 +19,7 @@ const (
 	firstSweep    = time.Minute        // after the node's start; also the shortest interval
 	sweepInterval = time.Hour
 	diskInterval  = 5 * time.Second  // between two looks at the free space
-	readingTime   = 30 * time.Second // that clients have for the output of an ended run, even on a full disk
+	readingTime   = 10 * time.Second // that clients have for the output of an ended run, even on a full disk
 )
 
 // crowded is a variable for tests.
@@ -70,6 +70,7 @@ func (n *AgentNode) sweepSandboxes() {
 // interval is a small part of the age.
 func (s *sandboxes) watch() {
 	s.each(sandbox.Close)
+	sandbox.CloseRest(s.root)
 	for due := time.Now().Add(firstSweep); s.age > 0; {
 		if now := time.Now(); !now.Before(due) {
 			s.sweep(now)

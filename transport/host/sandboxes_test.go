@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -86,4 +87,44 @@ func TestOldSandboxesAreRemoved(t *testing.T) {
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil
+}
+
+// On a crowded disk the oldest sandboxes go, with their notes, until there is room. Clients still get time for the latest output, and
+// running executors keep their sandboxes.
+func TestSandboxesMakeRoom(t *testing.T) {
+	root := t.TempDir()
+	left := func() (executors []string) {
+		runs, _ := filepath.Glob(filepath.Join(root, "frameworks/*/executors/*/runs/*"))
+		for _, run := range runs {
+			executors = append(executors, filepath.Base(filepath.Dir(filepath.Dir(run))))
+		}
+		return executors
+	}
+	var room atomic.Int64 // for so many sandboxes
+	room.Store(3)
+	host.SetCrowded(t, func(string) bool { return int64(len(left())) > room.Load() })
+	synctest.Test(t, func(t *testing.T) {
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		for executor, age := range map[string]time.Duration{"a": 2 * time.Hour, "b": 3 * time.Hour, "c": -5 * time.Second} {
+			leftBehind(t, root, executor, age)
+			require.NoError(t, os.WriteFile(filepath.Join(root, "frameworks/F/executors", executor, "0b7e.user"), nil, 0o600))
+		}
+		cell := newCell(t, ctx, false)
+		cfg := agentConfig("agent-1")
+		cfg.WorkDir = root
+		a, err := host.OpenAgent(ctx, cell.nw, cfg, host.Executors{"patient": func(host.StartInfo) framework.Executor { return &patient{} }})
+		require.NoError(t, err)
+		cell.servers.run(func() error { return a.Run(ctx) })
+		time.Sleep(7 * time.Second)
+		require.ElementsMatch(t, []string{"a", "c", "patient"}, left())
+		room.Store(0)
+		time.Sleep(5 * time.Second)
+		require.ElementsMatch(t, []string{"c", "patient"}, left())
+		time.Sleep(5 * time.Minute)
+		require.Equal(t, []string{"patient"}, left())
+		require.NoDirExists(t, filepath.Join(root, "frameworks/F"))
+		stop()
+		cell.servers.wg.Wait()
+	})
 }

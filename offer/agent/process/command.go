@@ -39,7 +39,7 @@ func (x *executor) launch(t *task) (*reaper.Process, error) {
 		return nil, err
 	}
 	volumes := t.info.Resources.Add(x.start.Executor.Resources)
-	if err := errors.Join(ownVolumes(x.dir, volumes, c.User), x.furnish(t)); err != nil {
+	if err := errors.Join(ownVolumes(x.dir, volumes, c.User, !x.start.Command), x.furnish(t)); err != nil {
 		return nil, fmt.Errorf("%w: its sandbox: %w", ErrCommand, err)
 	}
 	openPath(x.dir, c.User)
@@ -168,19 +168,13 @@ func (x *executor) command(t *task, i msg.CommandInfo) (reaper.Command, error) {
 	i.User = cmp.Or(i.User, t.info.Command.User)
 	i.Env = slices.Concat(t.info.Command.Env, i.Env)
 	env := append(slices.Clone(x.env), msg.EnvVar{Name: "MESOS_TASK_ID", Value: string(t.info.ID)}, msg.EnvVar{Name: "MESOS_DIRECTORY", Value: t.dir})
-	for r := range t.info.Resources.All() {
-		if r.AllocationRole != "" {
-			env = append(env, msg.EnvVar{Name: "MESOS_ALLOCATION_ROLE", Value: string(r.AllocationRole)})
-			break
-		}
-	}
 	return x.l.command(x.start, string(t.info.ID), t.dir, i, env)
 }
 
 // taskEnv returns the variables that tasks inherit from their executor, as in Mesos. They do not get its token: with it they could speak
 // for other tasks.
 func (l *Launcher) taskEnv(s agent.Start) []msg.EnvVar {
-	env := []msg.EnvVar{{Name: "MESOS_SLAVE_ID", Value: string(s.AgentID)}}
+	env := []msg.EnvVar{{Name: "MESOS_SLAVE_ID", Value: string(s.AgentID)}, {Name: "MESOS_ALLOCATION_ROLE", Value: string(s.Role)}}
 	if l.opts.ExecutorEnv == nil {
 		return env
 	}

@@ -85,21 +85,24 @@ func sameServer(from, to *url.URL) bool {
 // withoutSecrets returns a URI for a status, which other people may read. It hides the login, and the query, which may have a signature.
 // It works on the text, because a password with special characters makes a URL invalid.
 func withoutSecrets(uri string) string {
-	scheme, rest, remote := strings.Cut(uri, "://")
-	if !remote || strings.EqualFold(scheme, "file") {
+	scheme, rest, found := strings.Cut(uri, "://")
+	if strings.HasPrefix(uri, "/") || strings.EqualFold(scheme, "file") {
 		return uri
+	}
+	if scheme += "://"; !found { // a mistyped URL
+		scheme, rest = "", uri
 	}
 	login := ""
 	if at := strings.LastIndexByte(rest, '@'); at >= 0 {
 		if strings.ContainsAny(rest[:at], "?#") { // the @ ends the login or is in the query
-			return scheme + "://xxxxx"
+			return scheme + "xxxxx"
 		}
 		login, rest = "xxxxx@", rest[at+1:]
 	}
 	if query := strings.IndexAny(rest, "?#"); query >= 0 {
 		rest = rest[:query+1] + "xxxxx"
 	}
-	return scheme + "://" + login + rest
+	return scheme + login + rest
 }
 
 // withoutURL returns the cause of an HTTP client's error, without the URL in it.

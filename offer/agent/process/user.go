@@ -81,8 +81,8 @@ func own(box *os.Root, u *reaper.User) error {
 }
 
 // ownVolumes makes a user the owner of the persistent volumes in an executor's sandbox. Files in the volumes keep their owner. It skips
-// links that another user can replace: those below other links, and those in the sandboxes of tasks.
-func ownVolumes(dir string, r resource.Resources, u *reaper.User) error {
+// links that another user can replace: those below other links, and with groups those in the sandboxes of tasks.
+func ownVolumes(dir string, r resource.Resources, u *reaper.User, groups bool) error {
 	if u == nil {
 		return nil
 	}
@@ -102,7 +102,7 @@ func ownVolumes(dir string, r resource.Resources, u *reaper.User) error {
 		if err != nil {
 			return err
 		}
-		if parent != filepath.Dir(path) || strings.HasPrefix(path, filepath.Join(dir, sandbox.Tasks)+string(filepath.Separator)) {
+		if parent != filepath.Dir(path) || groups && strings.HasPrefix(path, filepath.Join(dir, sandbox.Tasks)+string(filepath.Separator)) {
 			continue
 		}
 		if err := sandbox.GiveVolume(path, int(u.UID), int(u.GID), v.Shared); err != nil {
@@ -121,7 +121,7 @@ func ownProgramVolumes(s agent.Start, c reaper.Command) error {
 	openPath(c.Dir, c.User)
 	err := sandbox.WriteNote(sandbox.Note(c.Dir, "", sandbox.OwnerNote), fmt.Sprint(c.User.UID, c.User.GID))
 	if err == nil {
-		err = ownVolumes(c.Dir, s.Allowance.Resources.Add(s.Executor.Resources), c.User)
+		err = ownVolumes(c.Dir, s.Allowance.Resources.Add(s.Executor.Resources), c.User, false)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: its volumes: %w", ErrCommand, err)

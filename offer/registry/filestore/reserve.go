@@ -19,22 +19,30 @@ func (s *Store) survives(err error) bool {
 	return s.reserve > 0 && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT))
 }
 
-// claimRoom claims room for the log to grow by more bytes, and for the next snapshot. It returns false if the log's room is missing.
+// claimRoom claims room for the next snapshot, and for the log to grow by more bytes. It returns false if it got only a part.
 func (s *Store) claimRoom(more int64) bool {
 	if s.reserve == 0 || s.logSize+more+s.reserve/2 <= s.claimed {
 		return true
 	}
+	s.claimMost(reserveName, 0, s.dataSize()+s.reserve/2+claimStep) // the data grow at most as fast as the log
 	want := s.logSize + more + s.reserve
-	if s.survives(claim(s.path(logName), want)) {
-		return false
-	}
-	s.claimed = want
-	_ = claim(s.path(reserveName), s.dataSize()+2*slack) // after an error the next call tries again
-	return true
+	s.claimed = s.claimMost(logName, max(s.claimed, s.logSize), want)
+	return s.claimed == want
 }
 
-// slack is more than the blocks of an empty log or an empty snapshot.
-const slack = 64 << 10
+// claimStep is the unit in which a nearly full disk is claimed. It is more than the blocks of an empty log and an empty snapshot.
+const claimStep = 32 << 10
+
+// claimMost claims a file up to want, or as far as the disk allows, and returns that size. The room up to have is claimed already.
+func (s *Store) claimMost(name string, have, want int64) int64 {
+	if !s.survives(claim(s.path(name), want)) {
+		return want // after another error, such as a file system without claims, more attempts are useless
+	}
+	for have+claimStep < want && claim(s.path(name), have+claimStep) == nil {
+		have += claimStep
+	}
+	return have
+}
 
 // dataSize returns an upper bound for the size of a snapshot.
 func (s *Store) dataSize() (n int64) {
@@ -47,7 +55,7 @@ func (s *Store) dataSize() (n int64) {
 
 // makeRoom runs before a commit of more bytes. On a full disk it trades the reserve for a snapshot, which frees the room of the log.
 func (s *Store) makeRoom(more int64) error {
-	if s.claimRoom(more) || s.logSize < s.reserve/4 { // a short log is not worth a snapshot
+	if s.claimRoom(more) || s.logSize < max(s.claimed/2, claimStep) { // a short log is not worth a snapshot
 		return nil
 	}
 	_ = os.Remove(s.path(reserveName))

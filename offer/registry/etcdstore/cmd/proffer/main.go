@@ -86,6 +86,16 @@ type embedded struct {
 	member *member
 }
 
+// Health also notices that the member has stopped.
+func (e embedded) Health(ctx context.Context) error {
+	select {
+	case <-e.member.server.Server.StopNotify():
+		return fmt.Errorf("this master's member of etcd has stopped, because it was removed or its disk failed; see %s, and replace the member", e.member.log)
+	default:
+		return e.Store.Health(ctx)
+	}
+}
+
 func (e embedded) Close() error { return errors.Join(e.Store.Close(), e.member.close()) }
 
 // connect waits until an existing etcd answers.

@@ -21,12 +21,16 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3client"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+
+	"github.com/proffer-go/proffer/internal/sandbox"
 )
 
 // member is a member of etcd in this process.
 type member struct {
 	server *embed.Etcd
 	client *clientv3.Client
+	log    string // its file
 }
 
 // rotation bounds the log of a member: two files of 20 MB.
@@ -38,11 +42,14 @@ func (o *options) startMember(ctx context.Context, dir string, insecure bool, lo
 	if err != nil {
 		return nil, err
 	}
+	if err := logFatalErrors(cfg, log); err != nil {
+		return nil, fmt.Errorf("start a member of etcd: %w", err)
+	}
 	server, err := embed.StartEtcd(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("start a member of etcd: %w; its log is %s", err, cfg.LogOutputs[0])
 	}
-	m := &member{server, v3client.New(server.Server)}
+	m := &member{server, v3client.New(server.Server), cfg.LogOutputs[0]}
 	for {
 		select {
 		case <-server.Server.ReadyNotify():
@@ -58,6 +65,21 @@ func (o *options) startMember(ctx context.Context, dir string, insecure bool, lo
 		}
 		return nil, errors.Join(fmt.Errorf("member of etcd: %w; its log is %s", err, cfg.LogOutputs[0]), m.close())
 	}
+}
+
+// logFatalErrors copies the errors with which etcd ends this process to the master's log. Its own log may be on the disk that failed.
+func logFatalErrors(cfg *embed.Config, log *slog.Logger) error {
+	if err := cfg.Validate(); err != nil { // it opens etcd's log
+		return err
+	}
+	cfg.EnableLogRotation = false // it is set up already
+	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(cfg.GetLogger().WithOptions(zap.Hooks(func(e zapcore.Entry) error {
+		if e.Level >= zapcore.PanicLevel {
+			log.Error("this master's member of etcd has failed; is its disk full?", "cause", e.Message, "log", cfg.LogOutputs[0])
+		}
+		return nil
+	})))
+	return nil
 }
 
 func (m *member) close() error {
@@ -80,7 +102,7 @@ func (o *options) memberConfig(dir string, insecure bool) (*embed.Config, error)
 	if err != nil {
 		return nil, err
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := sandbox.MakePrivate(dir); err != nil {
 		return nil, err
 	}
 	all, err := types.NewURLsMap(o.cluster)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/x509"
 	"fmt"
+	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -76,7 +77,7 @@ func TestLostDisk(t *testing.T) {
 
 	c := m.client(t, other)
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	members, err := c.MemberList(ctx)
 	require.NoError(t, err)
@@ -95,4 +96,22 @@ func TestLostDisk(t *testing.T) {
 	}
 	m.start(t, lost)
 	require.Equal(t, leader, m.leader(t, lost))
+
+	// A master whose member is removed while it runs says so, in its log and to probes.
+	health := func(i int) int {
+		answer, err := http.Get("http://" + m.addresses[i] + "/health")
+		require.NoError(t, err)
+		defer answer.Body.Close()
+		return answer.StatusCode
+	}
+	require.Eventually(t, func() bool { return health(lost) == http.StatusOK }, time.Minute, 100*time.Millisecond)
+	members, err = c.MemberList(ctx)
+	require.NoError(t, err)
+	for _, member := range members.Members {
+		if member.Name == fmt.Sprint("m", lost) {
+			require.Eventually(t, func() bool { _, err = c.MemberRemove(ctx, member.ID); return err == nil }, time.Minute, 100*time.Millisecond)
+		}
+	}
+	m.programs[lost].await(t, "member of etcd has stopped")
+	require.Eventually(t, func() bool { return health(lost) == http.StatusServiceUnavailable }, time.Minute, 100*time.Millisecond)
 }

@@ -48,6 +48,7 @@ func (s *server) finish(t *testing.T) string {
 
 // A master and two agents, each a process. Tasks run on both agents; the task of an agent that dies is lost, and the other goes on.
 func TestDaemons(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	credentials := filepath.Join(dir, "credentials")
 	require.NoError(t, os.WriteFile(credentials, []byte("ann a\n"), 0o600))
@@ -94,6 +95,7 @@ func TestDaemons(t *testing.T) {
 //
 // docs/failures.md §6
 func TestAgentKeepsItsId(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	master, words := startDaemon(t, "master", "--registry", filepath.Join(dir, "registry"))
 	url := words[1]
@@ -149,6 +151,7 @@ func lineWith(t *testing.T, log *bufio.Scanner, text string) string {
 
 // With --acls agents need a rule. The logs of both tell who was refused, and why.
 func TestMasterRefusesAgents(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	credentials, acls := filepath.Join(dir, "credentials"), filepath.Join(dir, "acls")
 	require.NoError(t, os.WriteFile(credentials, []byte("ann a\n"), 0o600))
@@ -167,6 +170,7 @@ func TestMasterRefusesAgents(t *testing.T) {
 
 // An agent in a process of its own joins proffer local. Unlike the agents of that process, it needs a rule.
 func TestAgentJoinsLocal(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
@@ -214,6 +218,7 @@ func TestOfferRules(t *testing.T) {
 
 // A master whose registry another one has waits, and leads when the other has ended.
 func TestStandby(t *testing.T) {
+	t.Parallel()
 	registry := filepath.Join(t.TempDir(), "registry")
 	first, err := filestore.Open(registry)
 	require.NoError(t, err)

@@ -521,6 +521,7 @@ func TestLocalServesOperators(t *testing.T) {
 //
 // docs/failures.md §6
 func TestLocalComesBack(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "new", "work")
 	s := startLocal(t, "--work-dir", dir, "--agents", "2")
 	l := subscribe(t, s.master)

@@ -14,6 +14,19 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// filesOfManual returns the files in /etc/proffer that the manual shows, by their names.
+func filesOfManual(t *testing.T) map[string]string {
+	files := map[string]string{}
+	for _, name := range []string{"operating", "security"} {
+		page, err := os.ReadFile("../../docs/" + name + ".md")
+		require.NoError(t, err)
+		for _, f := range regexp.MustCompile("(?s)`/etc/proffer/([a-z.]+)`[^\n]*\n\n```\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
+			files[f[1]] = f[2]
+		}
+	}
+	return files
+}
+
 // A cluster starts with the files of the manual as they stand there, and the calls that take a machine out work on it.
 func TestManualOfOperators(t *testing.T) {
 	page, err := os.ReadFile("../../docs/operating.md")
@@ -25,12 +38,12 @@ func TestManualOfOperators(t *testing.T) {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		return file
 	}
-	files := regexp.MustCompile("(?s)`/etc/proffer/([a-z.]+)`[^\n]*\n\n```\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+	files := filesOfManual(t)
 	require.Len(t, files, 3)
-	for _, f := range files {
-		write(f[1], here(f[2]))
+	for name, text := range files {
+		write(name, here(text))
 	}
-	write("credentials", regexp.MustCompile(`\{"credentials".*`).FindString(string(page)))
+	write("credentials", regexp.MustCompile(`(?m)(^\w+ SECRET\n)+`).FindString(string(page))+"ops SECRET\n")
 	for _, name := range []string{"cert.pem", "key.pem"} {
 		require.NoError(t, os.Symlink(ca.server(t, "127.0.0.1"), filepath.Join(dir, name)))
 	}
@@ -51,7 +64,7 @@ func TestManualOfOperators(t *testing.T) {
 			r, err := http.NewRequest(http.MethodPost, url+"/api/v1", strings.NewReader(fill(call[1], map[string]string{"AGENT": id})))
 			require.NoError(t, err)
 			r.Header.Set("Content-Type", "application/json")
-			r.SetBasicAuth("ann", "…")
+			r.SetBasicAuth("ops", "SECRET")
 			answer, err := ca.client().Do(r)
 			require.NoError(t, err)
 			defer answer.Body.Close()

@@ -86,6 +86,7 @@ func (a *authority) client() *http.Client {
 
 // Master, agent and run speak HTTPS with each other. The certificate of the agent has only its host's name, by which nobody dials it.
 func TestDaemonsSpeakHTTPS(t *testing.T) {
+	t.Parallel()
 	dir, ca := t.TempDir(), newAuthority(t)
 	hostname, err := os.Hostname()
 	require.NoError(t, err)

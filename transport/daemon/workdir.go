@@ -22,7 +22,7 @@ type endpoint struct {
 // listenAgain listens for an agent, and returns the key of its first run. For port 0 it uses the port of its last run, if that is free.
 func (c *nodes) listenAgain(dir string) (l net.Listener, key []byte, err error) {
 	file, e := filepath.Join(dir, "endpoint"), endpoint{Key: []byte(rand.Text())}
-	text, err := os.ReadFile(file)
+	text, err := readPrivate(file)
 	if err == nil {
 		err = json.Unmarshal(text, &e)
 	}
@@ -52,13 +52,18 @@ func (c *nodes) listenAgain(dir string) (l net.Listener, key []byte, err error) 
 // the master assigns an id. It must be unique: if two agents register with one name, the master removes the first.
 func nodeName(dir, hostname string) (string, error) {
 	file := filepath.Join(dir, "node")
-	text, err := os.ReadFile(file)
+	text, err := readPrivate(file)
 	if name := strings.TrimSpace(string(text)); name != "" || err != nil && !errors.Is(err, fs.ErrNotExist) {
-		_ = os.Chmod(file, 0o600) // an older release let others read it; it is no secret that is worth a failed start
 		return name, err
 	}
 	name := hostname + "-" + strings.ToLower(rand.Text()[:10])
 	return name, replaceFile(file, []byte(name+"\n"))
+}
+
+// readPrivate reads a file, and closes it to other users: an older release or a restored backup may have left it open.
+func readPrivate(name string) ([]byte, error) {
+	_ = os.Chmod(name, 0o600) // a missing file shows in the read; another owner's file is that owner's matter
+	return os.ReadFile(name)
 }
 
 // replaceFile writes a private file. Readers see its old or its new text, never a part.

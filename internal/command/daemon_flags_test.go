@@ -1,0 +1,32 @@
+package command
+
+import (
+	"errors"
+	"flag"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/transport/daemon"
+)
+
+// By default a master keeps room for a large task, unless it has the rules of Mesos. --detect turns on just what it lists.
+func TestFlagsOfOffersAndAgents(t *testing.T) {
+	read := func(args string) (cfg daemon.LocalConfig) {
+		f := &cli.Flags{FlagSet: flag.NewFlagSet("", flag.ContinueOnError)}
+		offers, worker := offerFlags(f, &cfg.Allocator, &cfg.MaxSubscriptions, "v1"), workerFlags(f, &cfg.Worker)
+		require.NoError(t, f.Parse(strings.Fields(args)))
+		require.NoError(t, errors.Join(offers(), worker()))
+		return cfg
+	}
+	require.Equal(t, time.Hour, read("").Allocator.Rules.KeepWhole)
+	require.Equal(t, offer.DefaultRules(offer.V1), read("--keep-room 0").Allocator.Rules)
+	require.Equal(t, offer.StrictDRF(), read("--offer-rules mesos").Allocator.Rules)
+	require.Zero(t, read("").Detect)
+	require.Equal(t, daemon.Detect{GPUs: true, Cgroup: true}, read("--detect cgroup,gpus").Detect)
+	require.Equal(t, daemon.Detect{Attributes: true}, read("--detect attributes").Detect)
+}

@@ -21,11 +21,14 @@ type SchedulerConfig struct {
 	// returns.
 	ExplicitAck bool
 	// SubscribeBackoff limits the random time between the first attempts to subscribe. The limit doubles with each
-	// attempt, up to SubscribeBackoffCap, but never exceeds a tenth of the failover timeout. 0: 2 seconds and 1 minute
-	// (docs/design.md §4).
+	// attempt, up to SubscribeBackoffCap, but never exceeds a tenth of the failover timeout, or 3 seconds for a
+	// framework that has an id and no failover timeout. 0: 2 seconds and 1 minute (docs/design.md §4).
 	SubscribeBackoff, SubscribeBackoffCap time.Duration
 	// MissedHeartbeats is how many missed heartbeats in a row end a connection. 0: 5.
 	MissedHeartbeats int
+	// Revision brings back the faults of an earlier revision of this library, so that its recordings replay
+	// (docs/design.md §7). Package replay sets it. Leave it at 0, which has all corrections.
+	Revision int
 }
 
 // ExecutorConfig has the settings of an ExecutorSession. Copy Agent, Framework, Executor, Container and Checkpoint from

@@ -61,11 +61,16 @@ func (s *SchedulerSession) down(l msg.LinkDown) {
 	s.retry.set(s.now.Add(s.wait(s.backoff())))
 }
 
+// leastFailover is how long a new master waits for a framework that has no failover timeout.
+const leastFailover = 30 * time.Second
+
 // backoff returns the limit for the next wait (docs/frameworks.md §3).
 func (s *SchedulerSession) backoff() time.Duration {
 	limit := s.cfg.SubscribeBackoffCap
 	if f := s.cfg.Framework.FailoverTimeout / 10; f > 0 {
 		limit = min(limit, f)
+	} else if s.cfg.Framework.ID != "" && s.cfg.Revision != 1 {
+		limit = min(limit, leastFailover/10)
 	}
 	return s.bound(s.cfg.SubscribeBackoff, limit)
 }

@@ -59,7 +59,7 @@ func runSpec(c *cli.Call, to remote, spec runner.Spec) (err error) {
 	defer abort(nil)
 	var own *daemon.Daemon
 	if cfg.Temporary {
-		if own, err = startTemporary(c, &to); c.Ctx.Err() != nil && err != nil {
+		if own, err = startTemporary(c, &to, spec); c.Ctx.Err() != nil && err != nil {
 			return cli.Exit(cli.ExitInterrupted, nil)
 		} else if err != nil {
 			return inFlags(err)
@@ -77,11 +77,16 @@ func runSpec(c *cli.Call, to remote, spec runner.Spec) (err error) {
 }
 
 // startTemporary starts a cluster that only this run can use, and points to at it.
-func startTemporary(c *cli.Call, to *remote) (*daemon.Daemon, error) {
+func startTemporary(c *cli.Call, to *remote, spec runner.Spec) (*daemon.Daemon, error) {
 	to.credential = mesosv1.Credential{Principal: "run", Secret: rand.Text()}
+	worker := daemon.Worker{MaxOutput: 1 << 60} // never reached; with a limit the agent counts the output that a full disk drops
+	worker.Detect = daemon.Detect{GPUs: spec.Needs.Quantity("gpus") > 0, Attributes: len(spec.On) > 0}
+	if !worker.Detect.GPUs {
+		worker.Resources = "gpus:0" // so that it does not warn of gpus that it does not offer
+	}
 	d, err := daemon.StartLocal(c.Ctx, daemon.LocalConfig{
 		Allocator: offer.Config{Rules: offer.DefaultRules(offer.V1)},
-		Worker:    daemon.Worker{MaxOutput: 1 << 60}, // never reached; with a limit the agent counts the output that a full disk drops
+		Worker:    worker,
 		Server:    daemon.Server{Access: mesosv1.Access{Credentials: []mesosv1.Credential{to.credential}}, Log: slog.New(slog.NewTextHandler(c.Stderr, nil))}})
 	if err == nil {
 		to.masters = []string{d.Status().URL}

@@ -105,7 +105,7 @@ func TestRunGivesWhatItsFlagsSay(t *testing.T) {
 		status    int
 		out, told string
 	}{
-		{"--gpus 2 --ports 2 --resources disk:5", []string{"sh", "-c", "echo $PORT0 $PORT1 $PORT2"}, 0, "21000 21001\n", ""},
+		{"--gpus 2 --ports 2 --resources disk:5", []string{"sh", "-c", "echo $CUDA_VISIBLE_DEVICES $PORT0 $PORT1 $PORT2"}, 0, "0,1 21000 21001\n", ""},
 		{"--on rack=a --on level=10 --env A=b=c --env PASSED", []string{"sh", "-c", "echo $A $PASSED"}, 0, "b=c on\n", ""},
 		{"--role dev --volume data", []string{"sh", "-c", "echo made >data/file"}, 0, "", ""},
 		{"--role dev --volume data", []string{"cat", "data/file"}, 0, "made\n", ""},

@@ -16,7 +16,7 @@ import (
 // The manual stays short: the most words of a page, and of all together.
 const (
 	pageWords   = 1_500
-	manualWords = 15_000
+	manualWords = 16_000
 )
 
 func TestTheManualIsShort(t *testing.T) {

@@ -29,7 +29,7 @@ func fill(text string, ids map[string]string) string {
 
 // The calls of operators that the manual shows do what they say.
 func TestManualOperatorCalls(t *testing.T) {
-	s := startLocal(t, "--resources", "cpus:64;mem:1024")
+	s := startLocal(t, "--resources", "cpus:64;mem:1024;disk:100")
 	count := 0
 	for _, page := range []string{"roles", "reservations"} {
 		text, err := os.ReadFile("../../docs/" + page + ".md")
@@ -45,7 +45,7 @@ func TestManualOperatorCalls(t *testing.T) {
 			require.Contains(t, []int{200, 202}, answer.StatusCode, "%s\n%s", call, why)
 		}
 	}
-	require.Equal(t, 3, count)
+	require.Equal(t, 4, count)
 	s.end(t, syscall.SIGTERM)
 }
 

@@ -1,6 +1,165 @@
 package command
 
-import "github.com/proffer-go/proffer/internal/cli"
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/usertext"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/transport/mesosv1"
+)
 
 // operatorCommands look at a cluster, or change it.
-var operatorCommands []cli.Command
+var operatorCommands = []cli.Command{psCommand, logsCommand, killCommand, whyCommand, agentsCommand, rolesCommand, drainCommand, undrainCommand,
+	weightCommand, quotaCommand, reserveCommand, unreserveCommand, volumeCommand}
+
+// operator is one run of such a command.
+type operator struct {
+	*cli.Call
+	remote remote
+	master *mesosv1.Client
+	json   bool
+}
+
+// operatorCommand describes a command that talks to a master.
+type operatorCommand struct {
+	name    string // with the command above it, such as "volume list"
+	args    string // their names, such as "AGENT ROLE"; all are required
+	summary string
+	help    string
+	prints  bool // it prints a table, so it has --json
+	// flags declares the command's own flags, and returns what it does.
+	flags func(f *cli.Flags) func(*operator) error
+}
+
+// noFlags is operatorCommand.flags for a command without flags of its own.
+func noFlags(run func(*operator) error) func(*cli.Flags) func(*operator) error {
+	return func(*cli.Flags) func(*operator) error { return run }
+}
+
+func (c operatorCommand) command() cli.Command {
+	form := strings.TrimSpace("proffer " + c.name + " [flags] " + c.args)
+	return cli.Command{Name: c.name[strings.LastIndexByte(c.name, ' ')+1:], Summary: c.summary, Usage: "usage: " + form + "\n\n" + c.help + "\n\n",
+		Args: cli.ArgsAnywhere, Flags: func(f *cli.Flags) (check, run cli.Action) {
+			var o operator
+			do, reach := c.flags(f), o.remote.flags(f, "")
+			if c.prints {
+				f.BoolVar(&o.json, "json", false, "print a list of objects in JSON, for programs")
+			}
+			check = func(call *cli.Call) error {
+				if want := len(strings.Fields(c.args)); len(call.Args) != want {
+					return fmt.Errorf("want %d arguments, not %d: %s", want, len(call.Args), form)
+				}
+				return reach()
+			}
+			return check, func(call *cli.Call) error {
+				o.Call, o.master = call, o.remote.client()
+				if err := do(&o); err != nil {
+					return printableError{err}
+				}
+				return nil
+			}
+		}}
+}
+
+// printableError is an error whose text may have names that other users chose.
+type printableError struct{ error }
+
+func (e printableError) Error() string { return printable(e.error.Error()) }
+
+func (e printableError) Unwrap() error { return e.error }
+
+// wrongArgument returns the error for an argument that cannot be read.
+func wrongArgument(name string, err error) error {
+	return cli.Exit(cli.ExitUsage, fmt.Errorf("%s: %w", name, err))
+}
+
+// roleArgument reads ROLE. See typedRole.
+func roleArgument(text string) (role.Name, error) {
+	n, err := role.Parse(text)
+	if at, length := usertext.Pasted(text); err == nil && at >= 0 {
+		err = fmt.Errorf("%q: remove the %s", text, text[at:at+length])
+	}
+	if err != nil {
+		return "", wrongArgument("ROLE", err)
+	}
+	return n, nil
+}
+
+// busyPatience is how long a command repeats a call that the master cannot take yet, because it stores another change or is new.
+const busyPatience = 10 * time.Second
+
+// askMaster makes a call, and returns its result. R is master.Result for a call that changes something.
+func askMaster[R master.Result](o *operator, call msg.OperatorCall) (R, error) {
+	_, drains := call.(msg.DrainAgent)
+	for began, wait := time.Now(), 10*time.Millisecond; ; wait = min(2*wait, time.Second) {
+		result, err := o.master.Ask(o.Ctx, call)
+		status := statusOf(err)
+		busy := status == http.StatusServiceUnavailable || drains && status == http.StatusConflict
+		switch {
+		case busy && time.Since(began) < busyPatience && o.sleep(wait) == nil:
+			continue
+		case status == http.StatusUnauthorized:
+			err = &mesosv1.StatusError{Code: status, Text: "name a file with a valid credential by --credentials or PROFFER_CREDENTIALS"}
+		case status != 0:
+			refused, _ := errors.AsType[*mesosv1.StatusError](err)
+			err = fmt.Errorf("the master answers %w", refused)
+		case errors.Is(err, syscall.ECONNREFUSED):
+			err = fmt.Errorf("%w; name a running master by --master or PROFFER_MASTER, or start one with proffer local", err)
+		}
+		r, _ := result.(R)
+		return r, err
+	}
+}
+
+// statusOf returns the HTTP status of a refusal, and 0 for other errors.
+func statusOf(err error) int {
+	if refused, ok := errors.AsType[*mesosv1.StatusError](err); ok {
+		return refused.Code
+	}
+	return 0
+}
+
+// change makes a call that changes something. It returns when the change is stored.
+func (o *operator) change(call msg.OperatorCall) error {
+	_, err := askMaster[master.Result](o, call)
+	return err
+}
+
+// sleep waits for d, or returns the reason why the command has to end.
+func (o *operator) sleep(d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-o.Ctx.Done():
+		return o.Ctx.Err()
+	}
+}
+
+// watch reads the cluster's state until done returns true or an error. It outlasts a failover of the master.
+func (o *operator) watch(done func(master.StateResult) (bool, error)) error {
+	for wait, failed := 50*time.Millisecond, false; ; wait = min(2*wait, time.Second) {
+		state, err := askMaster[master.StateResult](o, msg.GetState{})
+		switch status := statusOf(err); {
+		case err == nil:
+			if is, err := done(state); is || err != nil {
+				return err
+			}
+		case o.Ctx.Err() != nil || status/100 == 4:
+			return err
+		case !failed:
+			o.Tell(printable("no answer of the master; trying again: " + err.Error()))
+		}
+		failed = err != nil
+		if err := o.sleep(wait); err != nil {
+			return err
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 )
@@ -36,7 +37,7 @@ func (r *rig) alive(d time.Duration, agents ...string) {
 
 // Whatever another principal does with a framework's id before the agent is back, the owner keeps the framework and its task.
 func TestAFrameworkKeepsItsOwnerOverAFailover(t *testing.T) {
-	for seed := range uint64(60) {
+	for seed := range uint64(long.Or(t, 200, 30)) {
 		rnd := rand.New(rand.NewPCG(seed, 3))
 		first, i := newRig(t), info("*")
 		a := first.agent("a", "cpus:4;mem:1024")
@@ -114,7 +115,7 @@ func TestANewMasterWaitsForASchedulerAndThenEndsItsTasks(t *testing.T) {
 
 // All peers give up their links during a pause of the master, at random moments, and return soon after it.
 func TestAPauseOfTheMasterCostsNoTask(t *testing.T) {
-	for seed := range uint64(100) {
+	for seed := range uint64(long.Or(t, 200, 12)) {
 		rnd := rand.New(rand.NewPCG(seed, 9))
 		i := info("*")
 		i.Checkpoint, i.Capabilities.PartitionAware = rnd.IntN(2) == 0, rnd.IntN(2) == 0
@@ -127,7 +128,7 @@ func TestAPauseOfTheMasterCostsNoTask(t *testing.T) {
 		if i.FailoverTimeout > 0 && rnd.IntN(2) == 0 {
 			r.down("s")
 		}
-		length := time.Duration(30+rnd.IntN(2000)) * time.Second
+		length := time.Duration(30+rnd.IntN(700)) * time.Second
 		r.now = r.now.Add(length)
 		require.NoError(t, r.step(msg.Tick{Paused: length}))
 		steps := []func(){

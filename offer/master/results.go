@@ -127,7 +127,7 @@ type (
 		Framework offer.FrameworkID
 		Role      role.Name           // "": the framework has no roles
 		Unit      resource.Quantities // what one task needs; empty: unknown
-		Count     int                 // tasks that wait, by its hint; 0: none, or unknown
+		Count     int                 // tasks that wait, by its last hint; 0: none, or unknown
 		Reason    string              // one sentence for people
 		Never     bool                // it cannot start unless agents, limits or the framework itself change
 	}

@@ -167,7 +167,9 @@ func TestTeardownOfAnIdleFrameworkIsCheap(t *testing.T) {
 		for n := range tasks {
 			list = append(list, task(msg.TaskID(fmt.Sprint(n)), a, "cpus:0.001"))
 		}
-		r.launch("s", o, list...)
+		require.NoError(t, r.m.Step(r.now, msg.Envelope{Link: r.links["s"], Body: accept([]msg.Operation{msg.Launch(list...)}, o)}))
+		r.m.Ready(&r.rd) // the rig would need long to follow so many events
+		r.follow = r.m.Snapshot()
 		require.Len(t, r.m.Tasks(), tasks)
 		r.scheduler("idle", info("web"))
 		var before, after runtime.MemStats

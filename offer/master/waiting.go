@@ -24,6 +24,9 @@ func (m *Machine) readWaiting(c msg.GetWaiting) (Result, error) {
 		}
 		for _, r := range f.info.Roles {
 			h := *cmp.Or(f.hints[r], &offer.Hint{})
+			if client, _ := m.alloc.ClientMetrics(f.info.ID, r); client.Suppressed { // then its last hint is out of date
+				h.Count = 0
+			}
 			if named || c.Framework == "" && h.Count > 0 {
 				rows = append(rows, WaitingRow{Framework: f.info.ID, Role: r, Unit: *cmp.Or(c.Unit, &h.Unit), Count: h.Count})
 			}

@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -28,7 +30,7 @@ func limitOf(t *testing.T, n int) resource.Limits {
 
 // Each situation has one obstacle. The reason must name it, and the framework must get its offer when the obstacle is gone.
 func TestTheReasonForWaitingIsTheTrueOne(t *testing.T) {
-	for seed := range uint64(140) {
+	for seed := range uint64(long.Or(t, 350, 35)) {
 		rnd := rand.New(rand.NewPCG(seed, 29))
 		size := 4 + rnd.IntN(8)
 		need := 2 + rnd.IntN(size-2)
@@ -87,6 +89,8 @@ func TestTheReasonForWaitingIsTheTrueOne(t *testing.T) {
 		undo()
 		require.Len(t, r.offers(f), 1, "seed %d", seed)
 		require.Contains(t, read[master.WaitingResult](r, msg.GetWaiting{Framework: f}).Frameworks[0].Reason, "it has an offer")
+		r.say("s", msg.Suppress{})
+		require.Empty(t, read[master.WaitingResult](r, msg.GetWaiting{}).Frameworks)
 	}
 }
 
@@ -109,7 +113,7 @@ func TestAnOperatorCanWaitUntilTheAgentHasStoredAChange(t *testing.T) {
 		"failed":       {func(r *rig, u msg.UUID) { r.say("a", msg.OperationUpdate{UUID: u, Error: "disk full"}) }, master.ErrUnconfirmed},
 		"link ends":    {func(r *rig, _ msg.UUID) { r.down("a") }, master.ErrUnconfirmed},
 		"new link":     {func(r *rig, _ msg.UUID) { r.up("a"); r.say("a", r.report(r.m.Agents()[0].Info.ID)) }, master.ErrUnconfirmed},
-		"agent silent": {func(r *rig, _ msg.UUID) { r.advance(2 * 60e9) }, master.ErrUnconfirmed},
+		"agent silent": {func(r *rig, _ msg.UUID) { r.advance(2 * time.Minute) }, master.ErrUnconfirmed},
 		"deposed":      {func(r *rig, _ msg.UUID) { _ = r.step(msg.Deposed{}) }, master.ErrResigned},
 	} {
 		r := newRig(t)

@@ -114,6 +114,7 @@ func TestOperatorClientWrites(t *testing.T) {
 		for _, call := range []msg.OperatorCall{
 			msg.UpdateWeights{Weights: []role.Weight{{Role: "web", Weight: 2.5}}},
 			msg.UpdateQuota{Configs: []quota.Config{{Role: "web", Guarantees: resource.MustParse("cpus:1").Quantities()}}, Force: true},
+			msg.UpdateQuota{Configs: []quota.Config{{Role: "web"}}, Present: new(false)},
 			msg.TeardownFramework{Framework: "f"},
 			msg.UpdateMaintenance{Windows: []msg.MaintenanceWindow{{Machines: one, Window: offer.Window{Start: 1, Duration: time.Hour}}}},
 			msg.UpdateMaintenance{},

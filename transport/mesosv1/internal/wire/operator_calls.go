@@ -222,6 +222,12 @@ func weight(o *Object, w *role.Weight) {
 func updateQuota(o *Object, c *msg.UpdateQuota) {
 	Flag(o, "force", &c.Force)
 	List(o, "quota_configs", &c.Configs, QuotaConfig)
+	if o.reading && o.Get("present", May) != nil {
+		c.Present = new(bool)
+	}
+	if c.Present != nil {
+		Flag(o, "present", c.Present)
+	}
 }
 
 func QuotaConfig(o *Object, c *quota.Config) {

@@ -1,0 +1,109 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/role"
+)
+
+var agentsCommand = operatorCommand{name: "agents", summary: "list the machines of the cluster", prints: true,
+	help: `Lists the agents with their used and total resources (mem and disk in MiB), and what is reserved for which role. An agent is active,
+draining, drained, disconnected, unreachable, or awaited by a new master.`,
+	flags: noFlags(func(o *operator) error { return o.printAgents("") })}.command()
+
+// agentRow is an agent in any state but gone.
+type agentRow struct {
+	Host       string                      `json:"host"`
+	ID         offer.AgentID               `json:"id"`
+	State      string                      `json:"state"`
+	Used       amountsByName               `json:"used"`
+	Total      amountsByName               `json:"total"`
+	Reserved   map[role.Name]amountsByName `json:"reserved"`
+	Attributes string                      `json:"attributes"`
+
+	short string
+	books master.AgentRow
+}
+
+// The states of agents.
+const (
+	agentActive       = "active"
+	agentDraining     = "draining"
+	agentDrained      = "drained"
+	agentDisconnected = "disconnected"
+	agentUnreachable  = "unreachable"
+	agentAwaited      = "awaited"
+)
+
+const agentHeader = "HOST ID STATE CPUS MEM DISK GPUS RESERVED ATTRIBUTES"
+
+func (a agentRow) cells() []string {
+	cells := []string{a.Host, a.short, a.State}
+	for _, name := range []string{"cpus", "mem", "disk", "gpus"} {
+		if cells = append(cells, ""); a.Total[name] > 0 {
+			cells[len(cells)-1] = decimal(a.Used[name]) + "/" + decimal(a.Total[name])
+		}
+	}
+	var reserved []string
+	for _, r := range slices.Sorted(maps.Keys(a.Reserved)) {
+		reserved = append(reserved, fmt.Sprintf("%s=%s", r, a.Reserved[r]))
+	}
+	return append(cells, strings.Join(reserved, ","), a.Attributes)
+}
+
+// printAgents prints one agent, or all if id is "".
+func (o *operator) printAgents(id offer.AgentID) error {
+	all, err := askMaster[master.AgentsResult](o, msg.GetAgents{})
+	if err != nil {
+		return err
+	}
+	return printRows(o, agentHeader, slices.DeleteFunc(agentRows(all), func(a agentRow) bool { return id != "" && a.ID != id }))
+}
+
+// agentRows returns the rows, sorted by host name.
+func agentRows(all master.AgentsResult) (rows []agentRow) {
+	var ids []offer.AgentID
+	add := func(a master.AgentRow, state string) {
+		row := agentRow{Host: a.Info.Hostname, ID: a.Info.ID, State: state, Used: amountsIn(a.Allocated.Quantities().All()),
+			Total: amountsIn(a.Total.Quantities().All()), Reserved: map[role.Name]amountsByName{}, Attributes: a.Info.Attributes.String(), books: a}
+		for r, reserved := range a.Total.Reservations() {
+			row.Reserved[r] = amountsIn(reserved.Quantities().All())
+		}
+		rows, ids = append(rows, row), append(ids, row.ID)
+	}
+	for _, a := range all.Agents {
+		add(a, agentState(a))
+	}
+	for _, a := range all.Recovered {
+		add(master.AgentRow{AgentReport: master.AgentReport{Info: a.Info}}, agentAwaited)
+	}
+	for _, a := range all.Unreachable {
+		add(master.AgentRow{AgentReport: master.AgentReport{Info: msg.AgentInfo{ID: a.ID}}}, agentUnreachable)
+	}
+	short := shortIDs(ids)
+	for i := range rows {
+		rows[i].short = short[rows[i].ID]
+	}
+	slices.SortFunc(rows, func(a, b agentRow) int { return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.ID, b.ID)) })
+	return rows
+}
+
+// agentState returns the state of a registered agent. proffer drain --wait only deactivates an agent, which then drains by itself.
+func agentState(a master.AgentRow) string {
+	switch {
+	case a.Deactivated && a.Allocated.IsEmpty():
+		return agentDrained
+	case a.Deactivated:
+		return agentDraining
+	case !a.Connected:
+		return agentDisconnected
+	}
+	return agentActive
+}

@@ -1,0 +1,70 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+var drainCommand = operatorCommand{name: "drain", args: "AGENT", summary: "take a machine out of use", prints: true,
+	help: `Gives an agent no new tasks, and kills the tasks that it runs. AGENT is a host name or an id that proffer agents shows. The agent stays
+drained over restarts, until proffer undrain.`,
+	flags: func(f *cli.Flags) func(*operator) error {
+		wait := f.Bool("wait", false, "kill no task, and return when all have finished; after an interrupt the agent still gets no new tasks")
+		return func(o *operator) error {
+			a, err := o.findAgent(o.Args[0])
+			switch {
+			case err != nil:
+			case *wait:
+				err = o.drainGently(a)
+			default:
+				err = o.change(msg.DrainAgent{Agent: a.ID})
+			}
+			if err != nil {
+				return err
+			}
+			return o.printAgents(a.ID)
+		}
+	}}.command()
+
+var undrainCommand = operatorCommand{name: "undrain", args: "AGENT", summary: "put a drained machine back into use", prints: true,
+	help: `Gives an agent tasks again after proffer drain. AGENT is a host name or an id that proffer agents shows.`,
+	flags: noFlags(func(o *operator) error {
+		a, err := o.findAgent(o.Args[0])
+		if err == nil {
+			err = o.change(msg.ReactivateAgent{Agent: a.ID})
+		}
+		if err != nil {
+			return err
+		}
+		return o.printAgents(a.ID)
+	})}.command()
+
+// drainGently stops offers of an agent, and waits until it is empty. It never asks the master to drain: that would kill the tasks which
+// the access lists hide from the caller.
+func (o *operator) drainGently(a agentRow) error {
+	if err := o.change(msg.DeactivateAgent{Agent: a.ID}); err != nil {
+		return err
+	}
+	told := false
+	return o.watch(func(state master.StateResult) (bool, error) {
+		now := preferred(agentRows(state.Agents), func(x agentRow) bool { return x.ID == a.ID })
+		runs := slices.ContainsFunc(state.Tasks.Tasks, func(t master.TaskReport) bool { return t.Agent == a.ID && !t.State.Terminal() })
+		switch {
+		case len(now) == 0 || now[0].State == agentUnreachable:
+			return false, fmt.Errorf("the master has lost agent %s, so it is unknown whether its tasks have finished", a.short)
+		case now[0].State == agentActive || now[0].State == agentDisconnected:
+			return false, fmt.Errorf("somebody has put agent %s back into use", a.short)
+		case now[0].State == agentDrained && !runs:
+			return true, nil
+		case !told:
+			told = true
+			o.Tell(printable(fmt.Sprintf("%s gets no new tasks; waiting until its tasks have finished", cmp.Or(a.Host, a.short))))
+		}
+		return false, nil
+	})
+}

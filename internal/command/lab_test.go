@@ -1,0 +1,67 @@
+//go:build unix
+
+package command
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// The session of docs/lab.md works as it stands there. … in its output stands for any text.
+func TestManualOfTheLab(t *testing.T) {
+	page, err := os.ReadFile("../../docs/lab.md")
+	require.NoError(t, err)
+	require.Contains(t, string(page), "proffer local --resources '"+articleAgent+"'")
+	require.NotContains(t, string(page), "curl")
+	s, bin := startLocal(t, "--resources", articleAgent), t.TempDir()
+	self, err := os.Executable()
+	require.NoError(t, err)
+	require.NoError(t, os.Symlink(self, filepath.Join(bin, "proffer")))
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	env := append(os.Environ(), asProffer+"=1", "PATH="+bin+":"+os.Getenv("PATH"))
+	shell := func(line string) (*exec.Cmd, *sharedBuffer) {
+		c, told := exec.CommandContext(ctx, "sh", "-c", "exec "+line), &sharedBuffer{}
+		c.Env, c.Stderr = env, told
+		return c, told
+	}
+	var ends []func() string
+	steps := regexp.MustCompile("(?m)^\\$ (.*)\n((?:[^$`].*\n)*)").FindAllStringSubmatch(string(page), -1)
+	require.Greater(t, len(steps), 10)
+	for _, step := range steps {
+		line, want := step[1], strings.ReplaceAll(regexp.QuoteMeta(step[2]), "…", ".*")
+		if setting, ok := strings.CutPrefix(line, "export "); ok {
+			env = append(env, strings.Replace(setting, defaultMaster, s.master, 1))
+			continue
+		}
+		line, inBackground := strings.CutSuffix(line, " &")
+		c, told := shell(line)
+		switch {
+		case inBackground:
+			require.NoError(t, c.Start())
+			ends = append(ends, func() string { return fmt.Sprint(c.Wait(), "\n", told) })
+		case want == "":
+			require.NoError(t, c.Run(), "%s\n%s", line, told)
+		default: // a reader is slower than this test
+			require.EventuallyWithT(t, func(t *assert.CollectT) {
+				c, told := shell(line)
+				out, _ := c.Output()
+				assert.Regexp(t, "^"+want+"$", string(out), "%s\n%s", line, told)
+			}, 30*time.Second, 50*time.Millisecond)
+		}
+	}
+	require.Len(t, ends, 3)
+	require.Regexp(t, "(?s)^exit status .*operator", ends[0]())
+	require.Regexp(t, "(?s)^exit status .*operator", ends[1]())
+	require.Regexp(t, "^<nil>", ends[2]())
+}

@@ -1,0 +1,128 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"sync"
+
+	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/transport/mesosv1"
+)
+
+var logsCommand = operatorCommand{name: "logs", args: "NAME", summary: "print the output of a task",
+	help: `Prints what a task has written: its standard output on standard output, and its standard error on standard error. NAME is a name or an
+id that proffer ps --all shows. The files come from the task's agent, which keeps them for a week by default.`,
+	flags: func(f *cli.Flags) func(*operator) error {
+		follow := f.Bool("follow", false, "wait for the task to start, and print its output until it ends")
+		f.BoolVar(follow, "f", false, "short for --follow")
+		return func(o *operator) error { return o.logs(o.Args[0], *follow) }
+	}}.command()
+
+func (o *operator) logs(name string, follow bool) error {
+	rows, err := o.tasks()
+	if err != nil {
+		return err
+	}
+	found := findTasks(rows, name)
+	if len(found) == 1 && found[0].ID == "" { // a framework without a task that runs
+		id := string(found[0].Framework)
+		if found[0].State == stateWaiting && follow {
+			err = o.watch(func(state master.StateResult) (bool, error) {
+				rows = taskRows(state, master.WaitingResult{})
+				return !slices.ContainsFunc(findTasks(rows, id), func(t taskRow) bool { return t.State == stateWaiting }), nil
+			})
+		}
+		found = findTasks(slices.DeleteFunc(rows, func(t taskRow) bool { return t.ID == "" }), id)
+		if err == nil && len(found) == 0 {
+			err = fmt.Errorf("%q has started no task; proffer why says why", name)
+		}
+	}
+	switch {
+	case err != nil:
+		return err
+	case len(found) == 0:
+		return noSuchTask(name)
+	case len(found) > 1:
+		return ambiguous(o, name, taskHeader, found)
+	}
+	return o.copyOutput(found[0], follow && !found[0].Ended)
+}
+
+// copyOutput copies the two files of a task. Unless follow is set, it ends with what they have now.
+func (o *operator) copyOutput(t taskRow, follow bool) error {
+	if t.agent.ID == "" {
+		return fmt.Errorf("the output of %s is on agent %s, which is not registered now", t.ID, t.Agent)
+	}
+	agent, err := o.remote.agentClient(t.agent.Hostname, t.agent.IP, t.agent.Port, t.agent.TLS)
+	if err != nil {
+		return err
+	}
+	ctx, stop := context.WithCancel(o.Ctx)
+	defer stop()
+	dir, ended := outputDirectory(ctx, agent, t.report), make(chan struct{})
+	var failed [3]error
+	copyFile := func(n int, name string, to io.Writer) {
+		err := agent.Copy(ctx, to, path.Join(dir, name), ended)
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		if failed[n] = fmt.Errorf("%s of %s: %w", name, t.ID, err); !errors.As(err, new(*mesosv1.MissingError)) {
+			stop() // the other file would fail in the same way
+		}
+	}
+	if !follow {
+		close(ended)
+		copyFile(0, "stdout", o.Stdout)
+		copyFile(1, "stderr", o.Stderr)
+		return cmp.Or(failed[0], failed[1], o.Ctx.Err())
+	}
+	watcher, call := *o, *o.Call
+	watcher.Call, call.Ctx, call.Stderr = &call, ctx, &lockedWriter{w: o.Stderr}
+	var copying sync.WaitGroup
+	copying.Go(func() { copyFile(0, "stdout", o.Stdout) })
+	copying.Go(func() { copyFile(1, "stderr", call.Stderr) })
+	failed[2] = watcher.watch(func(state master.StateResult) (bool, error) { return hasEnded(state, t.report), nil })
+	close(ended)
+	copying.Wait()
+	return cmp.Or(failed[:]...)
+}
+
+// hasEnded reports whether a task has ended. A new master does not know it before its agent is back.
+func hasEnded(state master.StateResult, t master.TaskReport) bool {
+	away := slices.ContainsFunc(state.Agents.Recovered, func(a master.RecoveredRow) bool { return a.Info.ID == t.Agent })
+	return !away && !slices.ContainsFunc(slices.Concat(state.Tasks.Tasks, state.Tasks.Unreachable), func(x master.TaskReport) bool {
+		return x.Framework == t.Framework && x.ID == t.ID && !x.State.Terminal()
+	})
+}
+
+// outputDirectory returns where a task's output is. A task of a group has a directory in the sandbox of its executor. Other tasks of
+// an executor share its files.
+func outputDirectory(ctx context.Context, agent *mesosv1.AgentClient, t master.TaskReport) string {
+	sandbox := path.Join("/frameworks", string(t.Framework), "executors", cmp.Or(string(t.Executor), string(t.ID)), "runs",
+		cmp.Or(string(t.Forwarded.Container), "latest"))
+	own := path.Join(sandbox, "tasks", string(t.ID))
+	if t.Executor != "" {
+		if _, _, err := agent.ReadFile(ctx, path.Join(own, "stdout"), 0); err == nil {
+			return own
+		}
+	}
+	return sandbox
+}
+
+// lockedWriter is a writer for several goroutines.
+type lockedWriter struct {
+	mu sync.Mutex
+	w  io.Writer
+}
+
+func (l *lockedWriter) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.w.Write(p)
+}

@@ -1,0 +1,93 @@
+package command
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"iter"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"unicode"
+	"unicode/utf16"
+
+	"github.com/proffer-go/proffer/resource"
+)
+
+// A tableRow is a row of a table, and also an object for --json.
+type tableRow interface{ cells() []string }
+
+// printRows prints a table with the columns of header, or JSON.
+func printRows[R tableRow](o *operator, header string, rows []R) error {
+	if !o.json {
+		return writeTable(o.Stdout, header, rows)
+	}
+	text, err := json.MarshalIndent(append([]R{}, rows...), "", "  ")
+	if err != nil {
+		return err
+	}
+	var b bytes.Buffer
+	for _, r := range string(text) { // package json leaves some control characters as they are
+		if r == '\n' || unicode.IsPrint(r) {
+			b.WriteRune(r)
+			continue
+		}
+		for _, unit := range utf16.AppendRune(nil, r) {
+			fmt.Fprintf(&b, `\u%04x`, unit)
+		}
+	}
+	_, err = fmt.Fprintln(o.Stdout, &b)
+	return err
+}
+
+func writeTable[R tableRow](to io.Writer, header string, rows []R) error {
+	w := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, strings.ReplaceAll(header, " ", "\t"))
+	for _, r := range rows {
+		cells := r.cells()
+		for i, c := range cells {
+			cells[i] = cmp.Or(printable(c), "-")
+		}
+		fmt.Fprintln(w, strings.Join(cells, "\t"))
+	}
+	return w.Flush()
+}
+
+// printable writes control characters and invisible ones as Go does, so that a name cannot steer a terminal or forge a line.
+func printable(text string) string {
+	var b strings.Builder
+	for _, r := range text {
+		if unicode.IsPrint(r) {
+			b.WriteRune(r)
+		} else {
+			b.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
+		}
+	}
+	return b.String()
+}
+
+// amountsByName are quantities for printing. mem and disk are in MiB, and ports are counted.
+type amountsByName map[string]float64
+
+func amountsIn(all iter.Seq2[string, resource.Scalar]) amountsByName {
+	a := amountsByName{}
+	for name, amount := range all {
+		a[name] = amount.Float()
+	}
+	return a
+}
+
+// String returns the form that flags accept.
+func (a amountsByName) String() string {
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(a)) {
+		parts = append(parts, name+":"+decimal(a[name]))
+	}
+	return strings.Join(parts, ";")
+}
+
+func decimal(n float64) string { return strconv.FormatFloat(n, 'f', -1, 64) }

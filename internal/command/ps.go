@@ -1,0 +1,148 @@
+package command
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/role"
+)
+
+var psCommand = operatorCommand{name: "ps", summary: "list the tasks that run or wait", prints: true,
+	help: `Lists the tasks that run, and the runs and frameworks that wait for resources, oldest first. You see a command only if you may read its
+output. proffer logs, why and kill take the ID, the NAME or the FRAMEWORK of a row.`,
+	flags: func(f *cli.Flags) func(*operator) error {
+		all := f.Bool("all", false, "also list the tasks that have ended: at least the last 1,000 since the master started")
+		return func(o *operator) error {
+			rows, err := o.tasks()
+			if err != nil {
+				return err
+			}
+			return printRows(o, taskHeader, slices.DeleteFunc(rows, func(t taskRow) bool { return t.State == stateIdle || t.Ended && !*all }))
+		}
+	}}.command()
+
+// taskRow is a task. Without an ID it stands for a framework: for its tasks that wait, or for none.
+type taskRow struct {
+	ID            msg.TaskID        `json:"id,omitempty"`
+	Name          string            `json:"name"`
+	State         string            `json:"state"`
+	Ended         bool              `json:"ended"`
+	Message       string            `json:"message,omitempty"` // of the last status, or the reason for waiting
+	User          string            `json:"user"`
+	Role          role.Name         `json:"role,omitempty"`
+	Agent         offer.AgentID     `json:"agent,omitempty"`
+	Host          string            `json:"host,omitempty"`
+	Resources     amountsByName     `json:"resources"`
+	Since         time.Time         `json:"since,omitzero"`
+	Framework     offer.FrameworkID `json:"framework"`
+	FrameworkName string            `json:"framework_name"`
+	Run           string            `json:"run,omitempty"` // the name, if proffer run started it
+	Command       string            `json:"command,omitempty"`
+
+	short  string // of Framework
+	report master.TaskReport
+	agent  msg.AgentInfo // zero: it is not registered
+}
+
+// The states of rows without an ID.
+const (
+	stateWaiting = "waiting"
+	stateIdle    = "idle"
+)
+
+const taskHeader = "ID NAME STATE USER ROLE AGENT RESOURCES SINCE FRAMEWORK COMMAND"
+
+func (t taskRow) cells() []string {
+	since, command := "", msg.CutText(t.Command, 80)
+	if !t.Since.IsZero() {
+		since = t.Since.Local().Format("01-02T15:04:05")
+	}
+	if command != t.Command {
+		command += "…"
+	}
+	return []string{string(t.ID), t.Name, t.State, t.User, string(t.Role), cmp.Or(t.Host, string(t.Agent)), t.Resources.String(), since, t.short, command}
+}
+
+// tasks reads the rows of all tasks and frameworks.
+func (o *operator) tasks() ([]taskRow, error) {
+	state, err := askMaster[master.StateResult](o, msg.GetState{})
+	if err != nil {
+		return nil, err
+	}
+	waiting, err := askMaster[master.WaitingResult](o, msg.GetWaiting{})
+	if err != nil && statusOf(err) != http.StatusBadRequest { // an older master does not know the call
+		return nil, err
+	}
+	return taskRows(state, waiting), nil
+}
+
+// taskRows returns the rows, oldest first. Every framework that has not ended has a row that has not ended.
+func taskRows(state master.StateResult, waiting master.WaitingResult) (rows []taskRow) {
+	agents := map[offer.AgentID]msg.AgentInfo{}
+	for _, a := range state.Agents.Agents {
+		agents[a.Info.ID] = a.Info
+	}
+	frameworks := frameworkRows(state.Frameworks)
+	launched, busy := map[offer.FrameworkID]bool{}, map[offer.FrameworkID]bool{}
+	for i, list := range [][]master.TaskReport{state.Tasks.Completed, state.Tasks.Tasks, state.Tasks.Unreachable} {
+		for _, t := range list {
+			row := frameworks[t.Framework]
+			row.ID, row.Name, row.Role, row.Command, row.Message = t.ID, t.Name, t.Role, t.Command, t.Forwarded.Message
+			row.State, row.Ended = strings.ToLower(strings.TrimPrefix(t.State.String(), "TASK_")), i == 0 || i == 1 && t.State.Terminal()
+			row.User, row.Resources, row.Since = cmp.Or(t.User, row.User), amountsIn(t.Resources.Quantities().All()), timeOf(t.Launched)
+			row.Agent, row.Host, row.agent, row.report = t.Agent, agents[t.Agent].Hostname, agents[t.Agent], t
+			launched[t.Framework], busy[t.Framework] = true, busy[t.Framework] || !row.Ended
+			rows = append(rows, row)
+		}
+	}
+	for _, w := range waiting.Frameworks {
+		if row, known := frameworks[w.Framework]; known {
+			row.State, row.Role, row.Resources, row.Message = stateWaiting, w.Role, amountsIn(w.Unit.All()), w.Reason
+			busy[w.Framework] = true
+			rows = append(rows, row)
+		}
+	}
+	for _, f := range state.Frameworks.Frameworks {
+		if row := frameworks[f.Info.ID]; !busy[f.Info.ID] {
+			if row.State = stateIdle; row.Run != "" && !launched[f.Info.ID] { // it has sent no hint yet
+				row.State = stateWaiting
+			}
+			rows = append(rows, row)
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b taskRow) int { return a.Since.Compare(b.Since) })
+	return rows
+}
+
+// frameworkRows returns what the rows of each framework have in common.
+func frameworkRows(r master.FrameworksResult) map[offer.FrameworkID]taskRow {
+	all := slices.Clone(r.Completed)
+	for _, f := range r.Frameworks {
+		all = append(all, f.FrameworkReport)
+	}
+	var ids []offer.FrameworkID
+	for _, f := range all {
+		ids = append(ids, f.Info.ID)
+	}
+	rows, short := map[offer.FrameworkID]taskRow{}, shortIDs(ids)
+	for _, f := range all {
+		run := runName(f.Info)
+		rows[f.Info.ID] = taskRow{Name: cmp.Or(run, f.Info.Name), User: f.Info.User, Resources: amountsByName{}, Since: timeOf(f.Registered),
+			Framework: f.Info.ID, FrameworkName: f.Info.Name, Run: run, short: short[f.Info.ID]}
+	}
+	return rows
+}
+
+func timeOf(t offer.Time) time.Time {
+	if t == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, int64(t)).UTC()
+}

@@ -1,0 +1,48 @@
+package command
+
+import (
+	"fmt"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/role"
+)
+
+var rolesCommand = operatorCommand{name: "roles", summary: "list the teams with their weights, quota and use", prints: true,
+	help: `Lists the roles. A role exists while a framework, a weight, a quota or a reservation names it. SHARE is the largest part of any resource
+that the role has. The numbers of a role include the roles below it; mem and disk are in MiB.`,
+	flags: noFlags(func(o *operator) error { return o.printRoles(offer.RoleReport{}) })}.command()
+
+type roleRow struct {
+	Role      role.Name     `json:"role"`
+	Weight    float64       `json:"weight"`
+	Share     float64       `json:"share"`
+	Used      amountsByName `json:"used"`
+	Guarantee amountsByName `json:"guarantee"`
+	Limit     amountsByName `json:"limit"`
+	Reserved  amountsByName `json:"reserved"`
+}
+
+const roleHeader = "ROLE WEIGHT SHARE USED GUARANTEE LIMIT RESERVED"
+
+func (r roleRow) cells() []string {
+	return []string{string(r.Role), decimal(r.Weight), fmt.Sprintf("%.0f%%", 100*r.Share), r.Used.String(), r.Guarantee.String(), r.Limit.String(), r.Reserved.String()}
+}
+
+// printRoles prints all roles, or only the one that changed names. The master does not list a role that has only defaults, or that the
+// caller may not see. Then changed itself is printed.
+func (o *operator) printRoles(changed offer.RoleReport) error {
+	all, err := askMaster[master.RolesResult](o, msg.GetRoles{})
+	if err != nil {
+		return err
+	}
+	if changed.Role != "" {
+		all.Roles = append(preferred(all.Roles, func(r offer.RoleReport) bool { return r.Role == changed.Role }), changed)[:1]
+	}
+	var rows []roleRow
+	for _, r := range all.Roles {
+		rows = append(rows, roleRow{r.Role, r.Weight, r.Share, amountsIn(r.Allocated.All()), amountsIn(r.Guarantee.All()), amountsIn(r.Limit.All()), amountsIn(r.Reserved.All())})
+	}
+	return printRows(o, roleHeader, rows)
+}

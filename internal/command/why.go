@@ -1,0 +1,62 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+var whyCommand = operatorCommand{name: "why", args: "NAME", summary: "say why a run waits, or why a task ended",
+	help: `Prints the master's reason why a run or a framework cannot start a task, and says if it can never start. For a task it prints the state,
+and how the task ended. NAME is a name or an id that proffer ps --all shows.`,
+	flags: noFlags((*operator).why)}.command()
+
+func (o *operator) why() error {
+	rows, err := o.tasks()
+	if err != nil {
+		return err
+	}
+	name := o.Args[0]
+	found := findTasks(rows, name)
+	switch {
+	case len(found) == 0:
+		return noSuchTask(name)
+	case len(frameworksOf(found)) > 1:
+		return ambiguous(o, name, taskHeader, frameworksOf(found))
+	}
+	var lines []string
+	for _, t := range found[max(0, len(found)-maxCandidates):] {
+		if t.ID != "" {
+			lines = append(lines, strings.TrimSuffix(fmt.Sprintf("%s is %s on %s: %s", t.ID, t.State, cmp.Or(t.Host, string(t.Agent)), t.Message), ": "))
+		}
+	}
+	// A framework that sends no hints may wait although it has tasks.
+	t := found[0]
+	if slices.ContainsFunc(found, func(t taskRow) bool { return t.ID == "" }) || t.Run == "" && !t.Ended && name != t.Name && name != string(t.ID) {
+		waiting, err := askMaster[master.WaitingResult](o, msg.GetWaiting{Framework: t.Framework})
+		if err != nil {
+			return err
+		}
+		for _, w := range waiting.Frameworks {
+			lines = append(lines, waitingLine(cmp.Or(t.Run, t.FrameworkName), w))
+		}
+	}
+	for _, line := range lines {
+		fmt.Fprintln(o.Stdout, printable(line))
+	}
+	return nil
+}
+
+func waitingLine(name string, w master.WaitingRow) string {
+	switch {
+	case w.Never:
+		return fmt.Sprintf("%s cannot start in this cluster: %s", name, w.Reason)
+	case w.Count > 0:
+		return fmt.Sprintf("%s waits: %s", name, w.Reason)
+	}
+	return fmt.Sprintf("%s in role %s: %s", name, w.Role, w.Reason)
+}

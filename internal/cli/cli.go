@@ -29,8 +29,8 @@ type Command struct {
 	Args       Args
 	Settings   bool // variables and a --config file can set its flags, too
 	Interrupts int  // how many interrupts it handles, up to 2: see Call. The next one ends the process
-	// Flags declares the flags, and does nothing else. After they are parsed, check and run are called. An error of check has the
-	// status ExitUsage, and one of run ExitFail, unless it comes from Exit. check may be nil.
+	// Flags declares the flags, and does nothing else. After they are parsed, check and run are called. check may be nil.
+	// If check fails, the status is ExitUsage. If run fails, it is ExitFail. Exit sets another status.
 	Flags    func(f *Flags) (check, run Action)
 	Commands []Command
 }

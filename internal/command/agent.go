@@ -82,7 +82,7 @@ func agentFlags(f *cli.Flags) (check, run cli.Action) {
 	}, func(c *cli.Call) error { return runAgent(c, cfg, server, *credentials) }
 }
 
-// masterCredentials returns the credentials of a file, or without a file those of the agent's users.
+// masterCredentials reads a file of credentials. Without a file it returns users.
 func masterCredentials(file string, users []mesosv1.Credential) ([]mesosv1.Credential, error) {
 	if file == "" {
 		return users, nil

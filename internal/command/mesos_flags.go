@@ -106,8 +106,8 @@ var mesosCures = func() map[string]string {
 	return cures
 }()
 
-// readFileURL reads a value of the form file:///path. A flag that wants a file gets the path, and so does one that wants a directory,
-// unless a file is there. Other flags get the text of the file.
+// readFileURL reads a value of the form file:///path. A flag for a file gets the path. A flag for a directory gets the path, too, unless
+// it names a file. Other flags get the text of the file.
 func readFileURL(g *flag.Flag, value string) (string, error) {
 	path, ok := strings.CutPrefix(value, "file://")
 	wants, _ := flag.UnquoteUsage(g)

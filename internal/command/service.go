@@ -73,8 +73,8 @@ func hasTerminal() bool {
 	return err == nil
 }
 
-// serve waits for the end of a daemon, and ends it when the call's Ctx ends. Only an interrupt ends its tasks, too. err is that of its
-// start.
+// serve waits for the end of a daemon, and ends it when the call's Ctx ends. Only an interrupt ends its tasks, too. d and err are the
+// results of a Start function.
 func (s *service) serve(d *daemon.Daemon, err error) error {
 	c := s.call
 	switch {

@@ -89,9 +89,11 @@ func TestRemovedPrincipalIsThrownOut(t *testing.T) {
 	require.NoError(t, d.SetAccess([]mesosv1.Credential{{Principal: "ann", Secret: "a"}}, nil))
 	require.NoError(t, s.Call(t.Context(), msg.Revive{}))
 	require.NoError(t, d.SetAccess([]mesosv1.Credential{{Principal: "bob", Secret: "b"}}, nil))
+	late := time.AfterFunc(time.Minute, func() { _ = s.Close() })
 	for err := error(nil); err == nil; {
 		_, err = s.Next()
 	}
+	require.True(t, late.Stop(), "the subscription stayed")
 }
 
 // Offers and URLs have the names that an agent is given, and its tasks still run.

@@ -182,6 +182,7 @@ func (a *Allocator) QuotaMetrics(r role.Name, name string) (QuotaRow, bool) {
 type ClientMetrics struct {
 	Listed      bool // may get offers: active, subscribed, not suppressed
 	Suppressed  bool
+	Hinted      bool   // has a Hint
 	Outstanding int    // offers out
 	Filters     int    // refusals in force
 	Offers      uint64 // made so far
@@ -209,6 +210,7 @@ func (a *Allocator) clientMetrics(c *client) ClientMetrics {
 	m := ClientMetrics{
 		Listed: c.listed(), Suppressed: c.suppressed, Outstanding: len(c.offers), Filters: a.refusals.InForce(c.index), Offers: w.offers,
 		LastOffer: w.offered, AtLimit: a.atLimit(c, nil), Share: a.order.Share(c.index), WhyNot: why.first(), Withheld: why.later(),
+		Hinted: c.hint != nil,
 	}
 	if m.Listed {
 		m.Since = w.since

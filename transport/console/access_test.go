@@ -23,6 +23,12 @@ import (
 
 // startCluster starts a master with its page.
 func startCluster(t *testing.T, cfg master.Config) *Console {
+	c, _ := startClusterWith(t, cfg, Options{})
+	return c
+}
+
+// startClusterWith also returns the master's network.
+func startClusterWith(t *testing.T, cfg master.Config, o Options) (*Console, *inproc.Network) {
 	ctx, cancel := context.WithCancel(context.Background())
 	network := inproc.NewLive(inproc.Config{})
 	api := mesosv1.Wrap(network, mesosv1.Options{})
@@ -30,7 +36,7 @@ func startCluster(t *testing.T, cfg master.Config) *Console {
 	require.NoError(t, err)
 	var running sync.WaitGroup
 	running.Go(func() { _ = node.Run(ctx) })
-	c := New(node, api, Options{})
+	c := New(node, api, o)
 	t.Cleanup(func() {
 		require.NoError(t, c.Close())
 		cancel()
@@ -38,7 +44,7 @@ func startCluster(t *testing.T, cfg master.Config) *Console {
 		require.NoError(t, network.Close())
 	})
 	require.Eventually(t, node.Leading, 20*time.Second, time.Millisecond)
-	return c
+	return c, network
 }
 
 func as(principal string, r *http.Request) *http.Request {

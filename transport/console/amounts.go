@@ -1,6 +1,11 @@
 package console
 
-import "github.com/proffer-go/proffer/resource"
+import (
+	"fmt"
+	"strings"
+
+	"github.com/proffer-go/proffer/resource"
+)
 
 // amounts maps names to scalars, in thousandths. In JSON they are plain numbers.
 type amounts map[string]resource.Scalar
@@ -51,6 +56,29 @@ func quantities(q resource.Quantities) map[string]float64 {
 		out[name] = n.Float()
 	}
 	return out
+}
+
+// maxSetText limits the bytes of a set or a list of ranges on the page.
+const maxSetText = 200
+
+// setsOf returns the ranges and sets of r as texts, such as "ports [80-90]".
+func setsOf(r resource.Resources) (texts []string) {
+	for x := range r.Items() {
+		var text string
+		switch x.Kind() {
+		case resource.KindRanges:
+			text = fmt.Sprint(x.Name(), " ", x.Resource().Ranges)
+		case resource.KindSet:
+			text = fmt.Sprint(x.Name(), " ", x.Resource().Set)
+		default:
+			continue
+		}
+		if len(text) > maxSetText {
+			text = strings.ToValidUTF8(text[:maxSetText], "") + "…"
+		}
+		texts = append(texts, text)
+	}
+	return texts
 }
 
 func limits(l resource.Limits) map[string]float64 {

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/transport/host"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
@@ -23,8 +24,11 @@ var errClosed = errors.New("console: closed")
 
 // Options configures a Console. The zero value is valid.
 type Options struct {
-	// MayRead returns an error if a principal may not read the output of a framework's tasks, like mesosv1.AgentAPI.MayRead. nil: all
-	// viewers of a task may read its output.
+	// Authorize returns an error if a principal may not read the output of a task, or see its command. It is asked about
+	// master.AccessSandbox for the user that the task runs as, so master.Config.Authorize fits. It must be safe for concurrent use.
+	// If it and MayRead are nil, all viewers of a task may read both.
+	Authorize func(master.Request) error
+	// MayRead is like Authorize, for all tasks of a framework. If both are set, both must agree.
 	MayRead func(ctx context.Context, principal string, f offer.FrameworkID) error
 }
 

@@ -44,6 +44,18 @@ type fill struct {
 
 // document returns the document for q, and the version of the books. ready is false if the books have not been read yet.
 func (c *Console) document(ctx context.Context, f *feed, q query) (d document, version uint64, ready bool) {
+	d, version, ready = c.withoutCommands(ctx, f, q)
+	switch view := d.View.(type) { // the user's functions run without the lock of the feed
+	case overview:
+		c.addCommands(ctx, f.principal, view.Failed.Rows)
+	case list[taskRow]:
+		c.addCommands(ctx, f.principal, view.Rows)
+	}
+	return d, version, ready
+}
+
+// withoutCommands is document without the commands of tasks.
+func (c *Console) withoutCommands(ctx context.Context, f *feed, q query) (d document, version uint64, ready bool) {
 	err := f.refresh(ctx)
 	var asked any // result of the views that ask the allocator
 	if err == nil {

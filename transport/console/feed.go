@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -50,6 +51,7 @@ type rolesRead struct {
 	cost    time.Duration
 	rows    []offer.RoleReport
 	clients map[clientKey]offer.ClientMetrics
+	waiting map[clientKey]master.WaitingRow
 }
 
 type clientKey struct {
@@ -151,7 +153,7 @@ func (f *feed) refresh(ctx context.Context) error {
 		return nil
 	}
 	age := time.Since(last.at)
-	if age < 20*last.cost || age < 5*time.Second && last.version == version {
+	if age < 20*last.cost || age < 2*time.Second && last.version == version {
 		return nil
 	}
 	began := time.Now()
@@ -170,6 +172,9 @@ func (f *feed) refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if read.waiting, err = f.askWhy(ctx, read.clients); err != nil {
+		return err
+	}
 	read.at = time.Now()
 	read.cost = read.at.Sub(began)
 	f.mu.Lock()
@@ -178,16 +183,37 @@ func (f *feed) refresh(ctx context.Context) error {
 	return nil
 }
 
-// clientsOf returns the frameworks of a role, sorted by id.
-func (r *rolesRead) clientsOf(name role.Name) []clientKey {
-	var list []clientKey
-	for k := range r.clients {
-		if k.role == name {
-			list = append(list, k)
+// maxUnhinted limits how many frameworks without a hint one refresh asks about, because each needs a call of its own.
+const maxUnhinted = 20
+
+// askWhy asks the master why frameworks wait: all with a hint, and the others that have waited longest.
+func (f *feed) askWhy(ctx context.Context, clients map[clientKey]offer.ClientMetrics) (map[clientKey]master.WaitingRow, error) {
+	var unhinted []clientKey
+	for k, c := range clients {
+		if c.Listed && !c.Hinted && c.Outstanding == 0 && (c.AtLimit || c.Filters == 0) {
+			unhinted = append(unhinted, k)
 		}
 	}
-	slices.SortFunc(list, func(a, b clientKey) int { return cmpText(a.framework, b.framework) })
-	return list
+	calls := []msg.GetWaiting{{}}
+	for _, k := range first(unhinted, maxUnhinted, func(x, y clientKey) int {
+		return cmp.Or(cmp.Compare(clients[x].Since, clients[y].Since), cmpText(x.framework, y.framework))
+	}) {
+		calls = append(calls, msg.GetWaiting{Framework: k.framework})
+	}
+	rows := map[clientKey]master.WaitingRow{}
+	for _, call := range slices.Compact(calls) {
+		r, err := f.node.Ask(ctx, f.principal, call)
+		if errors.Is(err, master.ErrUnauthorized) { // the page works without the reasons
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		for _, row := range r.(master.WaitingResult).Frameworks {
+			rows[clientKey{row.Framework, row.Role}] = row
+		}
+	}
+	return rows, nil
 }
 
 // watch returns the feed of a principal.

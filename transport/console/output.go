@@ -48,11 +48,9 @@ func (c *Console) output(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "This task is not known any more.", http.StatusNotFound)
 		return
 	}
-	if c.o.MayRead != nil {
-		if err := c.o.MayRead(r.Context(), principal, k.framework); err != nil {
-			http.Error(w, "You may not read its output: "+err.Error(), http.StatusForbidden)
-			return
-		}
+	if err := c.mayRead(r.Context(), sandboxOf(t, principal)); err != nil {
+		http.Error(w, "You may not read its output: "+err.Error(), http.StatusForbidden)
+		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), outputTimeout)
 	defer cancel()
@@ -63,6 +61,38 @@ func (c *Console) output(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	answer(w, outputDoc{d.Offset, d.Size, string(d.Data)}, http.StatusBadGateway, err)
+}
+
+// sandboxOf returns the request of a principal to read the output of t.
+func sandboxOf(t *master.TaskReport, principal string) master.Request {
+	return master.Request{Action: master.AccessSandbox, Principal: principal, Framework: t.Framework, User: t.User}
+}
+
+// mayRead returns an error if the options refuse a request of sandboxOf.
+func (c *Console) mayRead(ctx context.Context, r master.Request) error {
+	if c.o.Authorize != nil {
+		if err := c.o.Authorize(r); err != nil {
+			return err
+		}
+	}
+	if c.o.MayRead != nil {
+		return c.o.MayRead(ctx, r.Principal, r.Framework)
+	}
+	return nil
+}
+
+// addCommands adds the commands to the rows of the tasks whose output the principal may read. A command can have secrets, like output.
+func (c *Console) addCommands(ctx context.Context, principal string, rows []taskRow) {
+	allowed := map[master.Request]bool{}
+	for i, row := range rows {
+		r := sandboxOf(row.task, principal)
+		if _, asked := allowed[r]; !asked {
+			allowed[r] = c.mayRead(ctx, r) == nil
+		}
+		if allowed[r] {
+			rows[i].Command = row.task.Command
+		}
+	}
 }
 
 // find returns a task that the viewer may see, and the node of its agent.

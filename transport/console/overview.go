@@ -17,18 +17,18 @@ type overview struct {
 
 // roleRow is a role together with all roles below it. Shares are dominant shares, from 0 to 1.
 type roleRow struct {
-	Role      string             `json:"role"`
-	Depth     int                `json:"depth"`
-	Weight    float64            `json:"weight"`
-	Share     float64            `json:"share"`   // used
-	Offered   float64            `json:"offered"` // used and offered
-	Fair      float64            `json:"fair"`    // 0: it asks for nothing
-	Allocated map[string]float64 `json:"allocated"`
-	Reserved  map[string]float64 `json:"reserved"`
-	Guarantee map[string]float64 `json:"guarantee"`
-	Limit     map[string]float64 `json:"limit"`
-	Clients   []clientRow        `json:"clients"`
-	More      int                `json:"more"` // number of clients that are not listed
+	Role       string             `json:"role"`
+	Depth      int                `json:"depth"`
+	Weight     float64            `json:"weight"`
+	Share      float64            `json:"share"`   // used
+	Offered    float64            `json:"offered"` // used and offered
+	Fair       float64            `json:"fair"`    // 0: it asks for nothing
+	Allocated  map[string]float64 `json:"allocated"`
+	Reserved   map[string]float64 `json:"reserved"`
+	Guarantee  map[string]float64 `json:"guarantee"`
+	Limit      map[string]float64 `json:"limit"`
+	Frameworks int                `json:"frameworks"`
+	Waiting    list[clientRow]    `json:"waiting"` // the longest wait first
 }
 
 const (
@@ -46,16 +46,18 @@ func (f *feed) overview(sample int64) overview {
 	}
 	rows := slices.Clone(f.roles.rows)
 	fair := fairShares(rows)
+	waiting := map[role.Name][]clientRow{}
+	for k := range f.roles.clients {
+		if c := f.client(k); c.waits() {
+			waiting[k.role] = append(waiting[k.role], c)
+		}
+	}
 	o := overview{Sample: sample}
 	o.Roles = cut(rows, maxRoles, func(x, y offer.RoleReport) int { return compareInTree(x.Role, y.Role) }, func(r offer.RoleReport) roleRow {
 		row := roleRow{Role: string(r.Role), Depth: strings.Count(string(r.Role), "/"), Weight: r.Weight, Share: dominant(r.Allocated, total),
 			Offered: dominant(r.Allocated.Add(r.Offered), total), Fair: fair[r.Role], Allocated: quantities(r.Allocated),
-			Reserved: quantities(r.Reserved), Guarantee: quantities(r.Guarantee), Limit: limits(r.Limit), Clients: []clientRow{}}
-		all := f.roles.clientsOf(r.Role)
-		for _, k := range all[:min(maxClients, len(all))] {
-			row.Clients = append(row.Clients, f.client(k))
-		}
-		row.More = len(all) - len(row.Clients)
+			Reserved: quantities(r.Reserved), Guarantee: quantities(r.Guarantee), Limit: limits(r.Limit), Frameworks: len(r.Frameworks)}
+		row.Waiting = cut(waiting[r.Role], maxClients, compareClients, func(c clientRow) clientRow { return c })
 		return row
 	})
 	o.Failed = f.books.taskRows(query{state: taskFailed, limit: maxFailed})

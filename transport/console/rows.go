@@ -2,10 +2,14 @@ package console
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
 )
 
 type agentRow struct {
@@ -17,6 +21,7 @@ type agentRow struct {
 	Offered    map[string]float64 `json:"offered"`
 	Reserved   map[string]float64 `json:"reserved"`
 	Idle       map[string]float64 `json:"idle"`
+	ForRoles   []reservedRow      `json:"forRoles,omitempty"`
 	Tasks      int                `json:"tasks"`
 	Attributes string             `json:"attributes,omitempty"`
 	Since      int64              `json:"since,omitempty"`
@@ -46,8 +51,28 @@ func (b *books) agentRows(q query) list[agentRow] {
 		a, s := b.agents[id], b.sums(id)
 		return agentRow{ID: e.id, Host: e.host, State: agentState(a), Total: s.total.all.numbers(), Used: s.used.all.numbers(),
 			Offered: s.offered.all.numbers(), Reserved: s.total.reserved.numbers(), Idle: s.idle.numbers(), Tasks: b.running[id],
-			Attributes: a.Info.Attributes.String(), Since: millis(a.Registered)}
+			ForRoles: reservedRows(a.Total), Attributes: a.Info.Attributes.String(), Since: millis(a.Registered)}
 	})
+}
+
+// reservedRow has the reservations of one role on an agent.
+type reservedRow struct {
+	Role    string             `json:"role"`
+	Amounts map[string]float64 `json:"amounts"`
+	Sets    []string           `json:"sets,omitempty"`
+}
+
+func reservedRows(total resource.Resources) (rows []reservedRow) {
+	byRole := map[role.Name]resource.Resources{}
+	for x := range total.Items() {
+		if x.IsReserved() {
+			byRole[x.Owner()] = byRole[x.Owner()].Add(x.Resources())
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(byRole)) {
+		rows = append(rows, reservedRow{string(name), scalarsOf(byRole[name]), setsOf(byRole[name])})
+	}
+	return rows
 }
 
 func agentState(a master.AgentReport) string {
@@ -72,6 +97,8 @@ type taskRow struct {
 	Name      string             `json:"name"`
 	Framework string             `json:"framework"`
 	By        string             `json:"by"` // the framework's name
+	User      string             `json:"user"`
+	Command   string             `json:"command,omitempty"` // only addCommands sets it
 	Role      string             `json:"role"`
 	Agent     string             `json:"agent"`
 	Host      string             `json:"host"`
@@ -81,8 +108,11 @@ type taskRow struct {
 	Message   string             `json:"message,omitempty"`
 	Healthy   *bool              `json:"healthy,omitempty"`
 	Resources map[string]float64 `json:"resources"`
+	Sets      []string           `json:"sets,omitempty"`
 	Launched  int64              `json:"launched"`
 	Changed   int64              `json:"changed"`
+
+	task *master.TaskReport
 }
 
 // taskRows returns tasks, the latest change first.
@@ -93,7 +123,7 @@ func (b *books) taskRows(q query) list[taskRow] {
 			q.agent != "" && string(t.Agent) != q.agent || q.role != "" && string(t.Role) != q.role || q.task != "" && string(t.ID) != q.task {
 			continue
 		}
-		if q.text == "" || q.finds(string(t.ID), t.Name, string(t.Role), b.frameworks[t.Framework].Info.Name, b.agents[t.Agent].Info.Hostname) {
+		if q.text == "" || q.finds(string(t.ID), t.Name, t.User, string(t.Role), b.frameworks[t.Framework].Info.Name, b.agents[t.Agent].Info.Hostname) {
 			found = append(found, t)
 		}
 	}
@@ -114,7 +144,7 @@ func changed(t *master.TaskReport) offer.Time {
 func (b *books) taskRow(t *master.TaskReport) taskRow {
 	r := taskRow{ID: string(t.ID), Name: t.Name, Framework: string(t.Framework), By: b.frameworks[t.Framework].Info.Name, Role: string(t.Role),
 		Agent: string(t.Agent), Host: b.agents[t.Agent].Info.Hostname, State: t.State.String(), Group: groupOf(t), Resources: scalarsOf(t.Resources),
-		Launched: millis(t.Launched), Changed: millis(changed(t))}
+		Launched: millis(t.Launched), Changed: millis(changed(t)), User: t.User, Sets: setsOf(t.Resources), task: t}
 	if t.Forwarded.Task != "" {
 		r.Reason, r.Message, r.Healthy = string(t.Forwarded.Reason), t.Forwarded.Message, t.Forwarded.Healthy
 	}
@@ -140,7 +170,10 @@ type clientRow struct {
 	Role      string `json:"role"`
 	State     string `json:"state"` // one of the states below
 	Offers    int    `json:"offers"`
-	Since     int64  `json:"since"` // of waiting
+	Since     int64  `json:"since"`            // of waiting
+	Tasks     int    `json:"tasks,omitempty"`  // that wait, by its hint
+	Reason    string `json:"reason,omitempty"` // why it waits
+	Never     bool   `json:"never,omitempty"`  // waiting does not help
 }
 
 // The states of a framework in a role.
@@ -156,20 +189,27 @@ const (
 func (f *feed) client(k clientKey) clientRow {
 	c, fw := f.roles.clients[k], f.books.frameworks[k.framework]
 	r := clientRow{Framework: string(k.framework), Name: fw.Info.Name, Role: string(k.role), State: clientWaits, Offers: c.Outstanding, Since: millis(c.Since)}
+	why := f.roles.waiting[k]
 	switch {
 	case fw.State != master.FrameworkConnected:
 		r.State = clientAway
-	case c.Suppressed:
+	case c.Suppressed, c.Hinted && why.Count == 0:
 		r.State = clientContent
-	case c.Outstanding > 0:
+	case c.Hinted && !c.AtLimit: // its tasks wait, whatever it does with offers
+	case c.Outstanding > 0 && !c.Hinted:
 		r.State = clientDecides
 	case c.AtLimit:
 		r.State = clientLimit
 	case c.Filters > 0:
 		r.State = clientDeclined
 	}
+	if r.waits() {
+		r.Tasks, r.Reason, r.Never = why.Count, why.Reason, why.Never
+	}
 	return r
 }
+
+func (c clientRow) waits() bool { return c.State == clientWaits || c.State == clientLimit }
 
 // frameworkRows returns frameworks, sorted by name.
 func (f *feed) frameworkRows(q query) list[frameworkRow] {

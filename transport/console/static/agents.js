@@ -20,7 +20,7 @@ export function agents(page, hash) {
           ...names.map((name) => a.total?.[name] !== undefined && [
             h("span", { class: "figure" }, amount(name, free(a, name))), h("span", { class: "note" }, ` of ${amount(name, a.total[name])}`),
             fill(name, a.total[name], a.used[name], a.offered[name], a.idle[name])]),
-          a.total && Object.keys(a.reserved).length ? amounts(a.reserved) : "–",
+          a.forRoles?.map((r) => h("div", { "data-key": r.role }, h("span", { class: "note" }, `${r.role}: `), amounts(r.amounts, r.sets))) ?? "–",
           a.total && count(a.tasks),
         ],
       })), "There is no such agent."),

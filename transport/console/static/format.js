@@ -5,6 +5,9 @@ const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 
 export const count = (n) => whole.format(n);
 
+/** noun writes a noun in the number that n needs: task, or tasks. */
+export const noun = (n, one) => (n === 1 ? one : `${one}s`);
+
 const sizes = ["MiB", "GiB", "TiB", "PiB"];
 const inBytes = new Set(["mem", "disk"]); // the API reports them in MiB
 
@@ -25,11 +28,11 @@ const rank = (name) => (order.indexOf(name) + order.length + 1) % (order.length 
 const units = { mem: "memory", cpus: "CPUs", gpus: "GPUs" };
 const unit = (name, value) => (value === 1 && (name === "cpus" || name === "gpus") ? units[name].slice(0, -1) : units[name] ?? name);
 
-/** amounts writes a set of resources: 2 CPUs, 512 MiB memory. */
-export function amounts(set) {
+/** amounts writes resources, followed by the texts of ranges and sets: 2 CPUs, 512 MiB memory, ports [80-90]. */
+export function amounts(set, texts = []) {
   const parts = Object.keys(set).sort((a, b) => rank(a) - rank(b) || (a < b ? -1 : 1))
     .map((name) => `${amount(name, set[name])} ${unit(name, set[name])}`);
-  return parts.join(", ") || "nothing";
+  return [...parts, ...texts].join(", ") || "nothing";
 }
 
 export const percent = (share) => (share > 0 && share < 0.01 ? "< 1 %" : `${whole.format(share * 100)} %`);
@@ -46,5 +49,11 @@ export function age(since, now) {
 /** words writes the name of a state or a reason as people do: TASK_RUNNING is running. */
 export const words = (name) => name.replace(/^TASK_/, "").toLowerCase().replaceAll("_", " ");
 
-/** short removes the prefix that all ids of a master share. */
+/** short removes the prefix that all ids of a master share. The commands accept the rest. */
 export const short = (id) => id.replace(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-/, "");
+
+/** sentence writes a reason of the master with names in place of ids, and begins it with a capital letter. */
+export function sentence(reason, names = new Map()) {
+  const text = reason.replace(/"([^"]*)"/g, (_, id) => names.get(id) ?? short(id));
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}

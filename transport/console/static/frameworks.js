@@ -1,6 +1,6 @@
 // Frameworks: what they hold, and what they wait for.
 import { h } from "./dom.js";
-import { age, amounts, count, short } from "./format.js";
+import { age, amounts, count, sentence, short } from "./format.js";
 import { filter, link, more, state, table } from "./parts.js";
 
 export const frameworks = ({ view }, hash, now) => [
@@ -11,7 +11,7 @@ export const frameworks = ({ view }, hash, now) => [
       key: f.id,
       cells: [
         [h("a", { href: link("tasks", { framework: f.id }) }, f.name || f.id), h("span", { class: "note", title: f.id }, ` ${short(f.id)}`), f.state !== "connected" && h("div", {}, state("failed", f.state))],
-        f.roles.map((c) => h("div", { "data-key": c.role }, c.role, " ", status(c, now))),
+        f.roles.map((c) => h("div", { "data-key": c.role }, c.role, " ", status(c, now), reason(c))),
         amounts(f.held), count(f.tasks), count(f.offers), age(f.registered, now),
       ],
     })), "There is no such framework."),
@@ -21,6 +21,13 @@ export const frameworks = ({ view }, hash, now) => [
 /** status tells what a framework does in a role. */
 export function status(c, now) {
   const since = c.since ? ` for ${age(c.since, now)}` : "";
-  const text = { away: "", content: "wants no offers", decides: "has offers", declined: "declined its offers", limit: "at the limit", waits: `waits${since}` }[c.state];
+  const text = { away: "", content: "wants no offers", decides: "has offers", declined: "declined its offers", limit: `waits${since}`, waits: `waits${since}` }[c.state];
   return c.state === "waits" || c.state === "limit" ? h("a", { class: "state waiting", href: link("why", { framework: c.framework, role: c.role }) }, text) : h("span", { class: "note" }, text);
+}
+
+/** reason tells why a framework waits. */
+export function reason(c) {
+  const why = c.reason ? sentence(c.reason) : c.state === "limit" && "Its role is at its limit";
+  return why && h("span", { class: c.never ? "why refused" : "why note" },
+    c.tasks > 1 && `${count(c.tasks)} tasks. `, c.never && "It cannot start. ", why);
 }

@@ -1,7 +1,8 @@
 // The first view: how full the cluster is, who holds what, and what went wrong.
 import { h } from "./dom.js";
-import { age, amount, amounts, count, percent, resourceName } from "./format.js";
+import { age, amount, amounts, count, noun, percent, resourceName, short } from "./format.js";
 import { chart } from "./chart.js";
+import { reason } from "./frameworks.js";
 import { bar, fill, legend, link, table } from "./parts.js";
 import { taskTable } from "./tasks.js";
 
@@ -29,17 +30,17 @@ const usage = (head) => head.resources.length === 0 ? h("p", { class: "empty" },
         r.offered > 0 && `, ${amount(r.name, r.offered)} offered`, r.idle > 0 && `, ${amount(r.name, r.idle)} reserved and idle`)))));
 
 function counts(head) {
-  const tasks = (group, text) => head.tasks[group] > 0 && h("li", { class: group }, h("a", { href: link("tasks", { state: group }) }, h("b", {}, count(head.tasks[group])), ` ${text}`));
+  const tasks = (group, text) => head.tasks[group] > 0 && h("li", { class: group }, h("a", { href: link("tasks", { state: group }) }, h("b", {}, count(head.tasks[group])), ` ${noun(head.tasks[group], "task")} ${text}`));
   return h("ul", { class: "counts" },
     h("li", {}, h("a", { href: "#agents" }, h("b", {}, count(head.agents)), head.agents === 1 ? " agent" : " agents")),
     head.away > 0 && h("li", { class: "failed" }, h("a", { href: "#agents" }, h("b", {}, count(head.away)), head.away === 1 ? " agent away" : " agents away")),
     h("li", {}, h("a", { href: "#frameworks" }, h("b", {}, count(head.frameworks)), head.frameworks === 1 ? " framework" : " frameworks")),
-    tasks("running", "tasks running"), tasks("waiting", "tasks starting"), tasks("failed", "tasks failed"), tasks("unreachable", "tasks out of contact"),
+    tasks("running", "running"), tasks("waiting", "starting"), tasks("failed", "failed"), tasks("unreachable", "out of contact"),
     h("li", {}, h("a", { href: "#offers" }, h("b", {}, count(head.offers)), head.offers === 1 ? " open offer" : " open offers")));
 }
 
 const roles = (list, now) => table("Roles, their shares and who waits",
-  [["Role", ""], ["Share of the cluster", "share"], ["Fair", "number"], ["Weight", "number wide"], ["Holds", "wide"], ["Guarantee", "wide"], ["Limit", "wide"], ["Who waits", ""]],
+  [["Role", ""], ["Share of the cluster", "share"], ["Fair", "number"], ["Weight", "number wide"], ["Holds", "wide"], ["Guarantee", "wide"], ["Limit", "wide"], ["Who waits", "reason"]],
   list.rows.map((r) => ({
     key: r.role,
     cells: [
@@ -55,9 +56,14 @@ const roles = (list, now) => table("Roles, their shares and who waits",
     ],
   })), "No framework has subscribed yet, and no role has quota.");
 
-function clients(r, now) {
-  const waiting = r.clients.filter((c) => c.state === "waits" || c.state === "limit");
-  if (waiting.length === 0) return r.clients.length ? h("span", { class: "note" }, "nobody") : "";
-  return waiting.map((c) => h("div", { "data-key": c.framework }, h("a", { href: link("why", { framework: c.framework, role: c.role }) }, c.name || c.framework),
-    h("span", { class: "note" }, c.state === "limit" ? " at the limit" : c.since ? ` for ${age(c.since, now)}` : "")));
+function clients({ frameworks, waiting }, now) {
+  if (waiting.total === 0) return frameworks > 0 ? h("span", { class: "note" }, "nobody") : "";
+  const rest = waiting.total - waiting.rows.length;
+  return [
+    waiting.rows.map((c, i) => h("div", { "data-key": c.framework },
+      h("a", { href: link("why", { framework: c.framework, role: c.role }) }, c.name || c.framework),
+      h("span", { class: "note", title: c.framework }, ` ${short(c.framework)}`, c.since > 0 && `, for ${age(c.since, now)}`),
+      (c.tasks > 1 || !c.reason || c.reason !== waiting.rows[i + 1]?.reason) && reason(c))), // a shared reason follows the last one
+    rest > 0 && h("a", { href: "#frameworks" }, `and ${count(rest)} more`),
+  ];
 }

@@ -1,6 +1,6 @@
 // One task, and the end of its output.
 import { h } from "./dom.js";
-import { age, amount, amounts, short, words } from "./format.js";
+import { age, amount, amounts, noun, short, words } from "./format.js";
 import { link, state } from "./parts.js";
 
 export function task({ view }, hash, now, output) {
@@ -10,8 +10,9 @@ export function task({ view }, hash, now, output) {
     ["State", [state(t.group, words(t.state)), h("span", { class: "note" }, ` for ${age(t.changed, now)}`)]],
     t.reason && ["Reason", words(t.reason)], t.message && ["Message", t.message],
     t.healthy !== undefined && ["Health", t.healthy ? "healthy" : state("failed", "unhealthy")],
-    ["Framework", h("a", { href: link("tasks", { framework: t.framework }) }, t.by || short(t.framework))], ["Role", t.role],
-    ["Agent", h("a", { href: link("tasks", { agent: t.agent }) }, `${t.host} ${short(t.agent)}`)], ["Has", amounts(t.resources)],
+    t.command && ["Command", h("code", {}, t.command)], t.user && ["User", t.user],
+    ["Framework", h("a", { href: link("tasks", { framework: t.framework }) }, `${t.by} ${short(t.framework)}`)], ["Role", t.role],
+    ["Agent", h("a", { href: link("tasks", { agent: t.agent }) }, `${t.host} ${short(t.agent)}`)], ["Has", amounts(t.resources, t.sets)],
     ["Launched", `${new Date(t.launched).toLocaleString()}, ${age(t.launched, now)} ago`], ["Id", t.id],
   ].filter(Boolean);
   const file = hash.query.file ?? "stdout";
@@ -26,7 +27,7 @@ export function task({ view }, hash, now, output) {
 }
 
 const size = (o) => o.size === 0 ? "It has written nothing." : o.offset > 0 ? `The last ${bytes(o.size - o.offset)} of ${bytes(o.size)}` : bytes(o.size);
-const bytes = (n) => (n < 1024 ? `${n} bytes` : n < 1 << 20 ? `${Math.round(n / 1024)} KiB` : amount("mem", n / (1 << 20)));
+const bytes = (n) => (n < 1024 ? `${n} ${noun(n, "byte")}` : n < 1 << 20 ? `${Math.round(n / 1024)} KiB` : amount("mem", n / (1 << 20)));
 
 /** read gets the end of the output. */
 export async function read(query) {

@@ -15,7 +15,7 @@ export function tasks(page, hash, now) {
       h("nav", { class: "choice", "aria-label": "States" }, groups.filter((g) => !g || head.tasks[g] || g === hash.query.state).map((g) =>
         h("a", { "data-key": g, href: link("tasks", { ...hash.query, state: g, limit: "" }), "aria-current": (hash.query.state ?? "") === g && "true" },
           `${names[g] ?? g} `, h("span", { class: "note" }, count(g ? head.tasks[g] ?? 0 : all))))),
-      filter(hash, "Filter by name, role or host")),
+      filter(hash, "Filter by name, user, role or host")),
     chosen(hash),
     taskTable(view.rows, now),
     more(view, hash, Number(hash.query.limit ?? 100)),
@@ -29,13 +29,15 @@ function chosen(hash) {
     h("a", { href: link("tasks", { q: hash.query.q, state: hash.query.state }) }, "Show all"));
 }
 
-export const taskTable = (rows, now) => table("Tasks", [["Task", "name"], ["State", "reason"], ["Framework", "wide"], ["Role", "wide"], ["Agent", "wide"], ["Has", "wide"], ["Changed", "number"]],
+export const taskTable = (rows, now) => table("Tasks", [["Task", "name"], ["State", "reason"], ["User", "wide"], ["Framework", "wide"], ["Role", "wide"], ["Agent", "wide"], ["Has", "wide"], ["Changed", "number"]],
   rows.map((t) => ({
     key: `${t.framework} ${t.agent} ${t.id}`,
     cells: [
-      [h("a", { href: link("task", { framework: t.framework, agent: t.agent, task: t.id }) }, t.name || t.id), t.name && t.name !== t.id && h("div", { class: "note" }, t.id)],
+      [h("a", { href: link("task", { framework: t.framework, agent: t.agent, task: t.id }) }, t.name || t.id), t.name && t.name !== t.id && h("div", { class: "note" }, t.id),
+        t.command && t.command !== t.name && h("div", { class: "note command", title: t.command }, t.command)],
       [state(t.group, words(t.state)), why(t)],
-      t.by || short(t.framework), t.role, `${t.host} ${short(t.agent)}`, amounts(t.resources), age(t.changed, now),
+      t.user, [t.by, h("span", { class: "note", title: t.framework }, ` ${short(t.framework)}`)],
+      t.role, `${t.host} ${short(t.agent)}`, amounts(t.resources, t.sets), age(t.changed, now),
     ],
   })), "There is no such task.");
 

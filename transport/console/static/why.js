@@ -1,8 +1,8 @@
 // Why a framework gets nothing from an agent.
 import { h } from "./dom.js";
-import { amounts, count, short } from "./format.js";
+import { amounts, count, sentence, short } from "./format.js";
 import { filter, link, state, table } from "./parts.js";
-import { status } from "./frameworks.js";
+import { reason, status } from "./frameworks.js";
 
 export function why({ view }, hash, now) {
   if (view.refused) return [h("h2", {}, "Why not?"), h("p", { class: "empty" }, view.refused)];
@@ -19,18 +19,12 @@ export function why({ view }, hash, now) {
         return h("option", { "data-key": to, value: to, selected: x.framework === c.framework && x.role === c.role }, name(x));
       }))),
       filter(hash, "Filter agents by host, id or attribute")),
-    h("p", {}, h("b", {}, name(c)), " ", status(c, now)),
+    h("p", {}, h("b", {}, name(c)), " ", status(c, now), reason(c)),
     table("Agents and what stands in between", [["Agent", "name"], ["Answer", "answer"]], view.verdicts.rows.map((v) => ({
       key: v.agent,
       cells: [[v.host || short(v.agent), v.host && h("span", { class: "note", title: v.agent }, ` ${short(v.agent)}`)],
-        v.free ? state("finished", `Nothing: the next run may offer it ${amounts(v.offer)}`) : readable(v.reason, names)],
+        v.free ? state("finished", `Nothing: the next run may offer it ${amounts(v.offer)}`) : sentence(v.reason, names)],
     })), "There is no such agent."),
     view.verdicts.total > view.verdicts.rows.length && h("p", { class: "more" }, `${count(view.verdicts.rows.length)} of ${count(view.verdicts.total)} agents are shown. Filter to see others.`),
   ].filter(Boolean);
-}
-
-/** readable writes names in place of ids in a sentence, and begins it with a capital letter. */
-function readable(reason, names) {
-  const text = reason.replace(/"([^"]*)"/g, (_, id) => names.get(id) ?? short(id));
-  return text[0].toUpperCase() + text.slice(1);
 }

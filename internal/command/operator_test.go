@@ -267,3 +267,24 @@ func TestOperatorsAreToldWhatIsWrong(t *testing.T) {
 	l.do("volume destroy S0 db data --yes")
 	require.Contains(t, l.do("agents"), "db=disk:30", "the reservation was not made for the volume")
 }
+
+func TestAChangeSurvivesACrashRightAfterItsAnswer(t *testing.T) {
+	long.Only(t, "restarts an agent several times")
+	l := &lab{T: t, dir: t.TempDir()}
+	credentials := filepath.Join(l.dir, "ann")
+	require.NoError(t, os.WriteFile(credentials, []byte("ann a\n"), 0o600))
+	_, words := startDaemon(t, "master", "--registry", filepath.Join(l.dir, "registry"), "--credentials", credentials)
+	l.url = words[1]
+	for n := 0; ; n++ {
+		agent, _ := startDaemon(t, "agent", "--master", l.url, "--work-dir", filepath.Join(l.dir, "agent"), "--credentials", credentials,
+			"--resources", "cpus:4;mem:1024;disk:100", "--limits=false")
+		require.Len(t, rowsOf[volumeRow](l, "volume list"), n)
+		if n == 8 {
+			agent.finish(t)
+			return
+		}
+		l.do(fmt.Sprintf("volume create S0 db v%d 1", n))
+		require.NoError(t, agent.Process.Kill())
+		require.Error(t, agent.Wait())
+	}
+}

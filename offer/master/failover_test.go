@@ -1,8 +1,10 @@
 package master_test
 
 import (
+	"compress/gzip"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"testing"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/replay"
 )
 
 // next returns the master that follows r on the same registry.
@@ -215,4 +218,20 @@ func TestTheLastTasksAreRememberedHoweverManyFrameworksRanThem(t *testing.T) {
 	}
 	require.Equal(t, want[10:], got)
 	require.Len(t, r.m.CompletedFrameworks(), 60+25)
+}
+
+// The tape has what later revisions do differently: an id that is taken, a scheduler that never returns, an operator's teardown,
+// counters, and more than 50 frameworks.
+func TestATapeOfTheFirstRevisionReplays(t *testing.T) {
+	file, err := os.Open("testdata/first-revision.tape.gz")
+	require.NoError(t, err)
+	defer file.Close()
+	plain, err := gzip.NewReader(file)
+	require.NoError(t, err)
+	tape, err := replay.NewReader(plain)
+	require.NoError(t, err)
+	p, err := replay.NewPlayer(tape, replay.Known{})
+	require.NoError(t, err)
+	require.NoError(t, p.To(t.Context(), replay.End, func(replay.Step) error { return p.Machine().Check() }))
+	require.EqualValues(t, 164, p.Step())
 }

@@ -1,12 +1,15 @@
 package host
 
 import (
+	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/transport"
@@ -23,5 +26,40 @@ func TestAMasterNoticesItsPauseBeforeItHandlesWhatPiledUp(t *testing.T) {
 		w.in.Down(1, transport.ErrClosed)
 		n.Poll(due.Add(late))
 		require.Len(t, n.Machine().Frameworks(), stays, "%v late", late)
+	}
+}
+
+// elected elects every candidate at once.
+type elected struct{}
+
+func (elected) Contend(_ context.Context, _ msg.Node, c transport.Candidate) (func(), error) {
+	c.Elected()
+	return func() {}, nil
+}
+
+// A live master notices a pause between two of its deadlines. An elected one notices shorter pauses, because they can end its lease.
+func TestALiveMasterNoticesItsPause(t *testing.T) {
+	for _, c := range []struct {
+		pause time.Duration
+		opts  []Option
+		stays int
+	}{{2 * time.Second, nil, 0}, {7 * time.Second, nil, 1}, {2 * time.Second, []Option{WithContender(elected{})}, 1}} {
+		synctest.Test(t, func(t *testing.T) {
+			w := &wire{}
+			n, err := OpenMaster(t.Context(), w, master.Config{}, c.opts...)
+			require.NoError(t, err)
+			go func() { _ = n.Run(t.Context()) }()
+			synctest.Wait()
+			w.in.Up(1, "scheduler", "")
+			w.in.Deliver(msg.Envelope{Link: 1, Body: msg.Subscribe{Framework: msg.FrameworkInfo{Roles: []role.Name{"r"}}}})
+			time.Sleep(time.Minute) // no pause: it has nothing to do
+			require.NoError(t, n.Do(t.Context(), func(*master.Machine) {
+				time.Sleep(c.pause)
+				w.in.Down(1, transport.ErrClosed)
+			}))
+			frameworks := 0
+			require.NoError(t, n.Do(t.Context(), func(m *master.Machine) { frameworks = len(m.Frameworks()) }))
+			require.Equal(t, c.stays, frameworks, "%+v", c)
+		})
 	}
 }

@@ -129,10 +129,11 @@ func TestRunManyCommands(t *testing.T) {
 	require.Regexp(t, `Command 9 on .*: TASK_FAILED: Command exited with status 1\n(.*\n){2}.*: 3 of 6 commands succeeded; 3 failed: 9, 12-13\n$`, told)
 
 	list := filepath.Join(t.TempDir(), "list")
-	require.NoError(t, os.WriteFile(list, []byte("\ufeffa b\r\n\r\n$(exit 1); {}\r\n"), 0o600))
+	require.NoError(t, os.WriteFile(list, []byte("\ufeffa b\r\n\r\n$(exit 1); {} \r\n"), 0o600))
 	status, out, told = l.run("--each "+list, "sh", "-c", `echo "$PROFFER_INDEX|$PROFFER_ITEM|$0"`, "<{}>")
 	require.Zero(t, status, told)
-	require.ElementsMatch(t, []string{"1|a b|<a b>", "2|$(exit 1); {}|<$(exit 1); {}>", ""}, strings.Split(out, "\n"))
+	require.ElementsMatch(t, []string{"1|a b|<a b>", "2|$(exit 1); {} |<$(exit 1); {} >", ""}, strings.Split(out, "\n"))
+	require.Contains(t, told, "line 3 of the list ends with a space")
 
 	status, _, told = l.start("ready", "--array 1-2000 --cpus 4", "echo ready >&2; exec sleep 300")(true)
 	require.Equal(t, cli.ExitInterrupted, status)

@@ -187,6 +187,9 @@ func manyFlags(f *cli.Flags) (read func(*cli.Call) (*runner.List, error)) {
 			if list, err = readList(c, *each); err != nil {
 				return nil, fmt.Errorf("--each: %w", err)
 			}
+			if list.Padded > 0 {
+				c.Tell(fmt.Sprintf("warning: line %d of the list ends with a space. Commands get their lines with all spaces", list.Padded))
+			}
 		}
 		return list, nil
 	}

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/proffer-go/proffer/internal/usertext"
@@ -22,6 +23,7 @@ const (
 type List struct {
 	First, Count int
 	Items        []string // one for each command, or nil
+	Padded       int      // the number of the first line that ends with a space, which is probably a mistake; 0: none
 }
 
 // item returns the item of the command with this index. l may be nil.
@@ -81,6 +83,9 @@ func ReadList(r io.Reader) (*List, error) {
 			return nil, fmt.Errorf("line %d has %d bytes, and %d are allowed; write one item on each line", number, len(line), maxItemBytes)
 		case l.Count == maxCommands:
 			return nil, fmt.Errorf("one run can have %d commands; split the list", maxCommands)
+		}
+		if l.Padded == 0 && strings.TrimRightFunc(line, unicode.IsSpace) != line {
+			l.Padded = number
 		}
 		l.Items, l.Count = append(l.Items, line), l.Count+1
 	}

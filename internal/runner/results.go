@@ -152,7 +152,7 @@ func describe(c *Command, spec *Spec, asked bool) string {
 	case last.Reason == msg.ReasonFrameworkRemoved:
 		cause = "an operator has ended the run"
 	case last.State == msg.TaskKilled && !asked:
-		cause = "it was killed because an operator has stopped the agent on " + c.On.Hostname
+		cause = "it was killed because an operator or a shutdown has stopped the agent on " + c.On.Hostname
 	case last.State == msg.TaskUnreachable:
 		cause = c.On.Hostname + " does not answer. The command may still run there; it is killed if the agent returns"
 	case last.State != msg.TaskFailed && last.State != msg.TaskKilled && last.State != msg.TaskError:

@@ -79,11 +79,12 @@ type session struct {
 	driver  framework.HostDriver
 	console *console
 
-	framework offer.FrameworkID // "" before the first subscription
-	connected bool
-	outages   int    // counts connections and their losses
-	cause     string // of the last lost link
-	reason    string // the last explanation that was printed
+	framework    offer.FrameworkID // "" before the first subscription
+	connected    bool
+	outages      int    // counts connections and their losses
+	cause        string // of the last lost link
+	reason       string // the last explanation that was printed
+	seenLaunches int    // Scheduler.launches at the last look for a reason
 
 	agents    map[offer.AgentID]*mesosv1.AgentClient
 	followers map[*Command]*follower // whose output is not complete yet

@@ -25,7 +25,8 @@ const (
 
 // explain prints why nothing runs, whenever the reason has changed.
 func (s *session) explain() {
-	if waiting, launched := s.Counts(); waiting == 0 || launched > 0 || !s.connected {
+	stuck := s.stuck()
+	if s.seenLaunches = s.launches; !stuck || !s.connected {
 		if s.framework == "" && s.reason == "" {
 			s.reason = "no master has answered yet"
 			s.console.tell(strings.TrimSuffix("still waiting: "+s.reason+": "+s.cause, ": "))
@@ -40,9 +41,15 @@ func (s *session) explain() {
 	}()
 }
 
+// stuck reports whether commands wait, and none has run since the last look.
+func (s *session) stuck() bool {
+	waiting, launched := s.Counts()
+	return waiting > 0 && launched == 0 && s.launches == s.seenLaunches
+}
+
 func (s *session) explained(reason string, never bool) {
 	s.driver.After(nextExplanation, s.explain)
-	if waiting, launched := s.Counts(); waiting == 0 || launched > 0 || reason == "" || reason == s.reason {
+	if !s.stuck() || reason == "" || reason == s.reason {
 		return
 	}
 	switch s.reason = reason; {

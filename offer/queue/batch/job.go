@@ -167,6 +167,18 @@ func neverStarted(t msg.TaskStatus) bool {
 	return t.Reason == msg.ReasonAgentDraining && t.State == msg.TaskDropped
 }
 
+// neverArrived reports whether t proves that a task without any earlier status did not reach its executor. It holds only for frameworks
+// that checkpoint: an agent stores their tasks before it starts them, and keeps them until their last update is acknowledged.
+func neverArrived(t msg.TaskStatus) bool {
+	switch t.Reason {
+	case msg.ReasonReconciliation: // its agent is registered, and does not know it
+		return t.State == msg.TaskDropped || t.State == msg.TaskGone
+	case msg.ReasonAgentRestarted: // its executor has survived, and does not know it. Without a container, a reboot may have ended both
+		return t.State == msg.TaskDropped && t.Container != ""
+	}
+	return false
+}
+
 // maxRelaunches limits job.relaunch, because the task may have been refused for another reason.
 const maxRelaunches = 3
 
@@ -180,7 +192,7 @@ func (s *Scheduler) runsAgain(m *member, t msg.TaskStatus) bool {
 		j.relaunch++
 		return true
 	case s.cfg.AtMostOnce:
-		return !m.heard && neverStarted(t)
+		return !m.heard && (neverStarted(t) || s.host != nil && s.host.Framework().Checkpoint && neverArrived(t))
 	case r.adopted && t.State == msg.TaskKilled && s.now.Sub(r.since) < time.Minute:
 		return true // the earlier scheduler had given up this run
 	}

@@ -43,3 +43,9 @@ func ExampleHost() {
 	// measured mem 17179869184 bytes
 	// failed disk: statfs: no such file or directory; used 10240
 }
+
+// Two agents share a machine: this one was started with CUDA_VISIBLE_DEVICES=2,3. The result is for agent.Config.GPUs.
+func ExampleDevices() {
+	fmt.Println(detect.Devices(2, "2,3"))
+	// Output: [2 3] <nil>
+}

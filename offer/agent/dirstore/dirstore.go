@@ -46,7 +46,7 @@ var _ agent.Store = (*Store)(nil)
 var kind = filestore.Kind("checkpoint")
 
 const (
-	reserve    = 1 << 20                // bytes: the records of about a hundred tasks
+	reserve    = 4 << 20                // bytes: the records of several hundred tasks
 	retryAfter = 100 * time.Millisecond // while the disk is full
 )
 
@@ -72,7 +72,7 @@ func Open(dir string, opts ...Option) (*Store, error) {
 // Salvage copies the undamaged data of the checkpoint in dir to the new directory to. It changes nothing in dir. lost lists the damage,
 // by file and byte. An agent that uses the copy keeps its reservations and volumes, unless their record was damaged.
 func Salvage(dir, to string) (lost []string, err error) {
-	lost, err = filestore.Salvage(dir, to, kind)
+	lost, err = filestore.Salvage(dir, to, kind, filestore.Reserve(reserve))
 	return lost, wrap(err)
 }
 

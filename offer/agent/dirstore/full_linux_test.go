@@ -7,10 +7,12 @@ import (
 	"math/rand/v2"
 	"os"
 	"runtime"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/offer/agent"
@@ -46,12 +48,14 @@ func smallDisk(t *testing.T) string {
 // fill takes all free space, as a task may do.
 func fill(t *testing.T, disk string) {
 	f, err := os.OpenFile(disk+"/big", os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
-	require.NoError(t, err)
+	if !assert.NoError(t, err) {
+		return
+	}
 	defer f.Close()
 	for block := make([]byte, 4096); err == nil; {
 		_, err = f.Write(block)
 	}
-	require.ErrorIs(t, err, syscall.ENOSPC)
+	assert.ErrorIs(t, err, syscall.ENOSPC)
 }
 
 func requireContent(t *testing.T, s *dirstore.Store, want map[string][]byte) {
@@ -68,22 +72,33 @@ func TestFullDisk(t *testing.T) {
 	disk, random, want := smallDisk(t), rand.New(rand.NewPCG(1, 1)), map[string][]byte{}
 	s, err := dirstore.Open(disk + "/checkpoint")
 	require.NoError(t, err)
+	want["agent"] = []byte("S1")
+	require.NoError(t, s.Save(t.Context(), []agent.Record{{Key: "agent", Value: want["agent"]}}))
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	for i := range 1500 {
-		fill(t, disk)
+	var task sync.WaitGroup
+	defer task.Wait()
+	defer cancel()
+	task.Go(func() {
+		for ctx.Err() == nil {
+			fill(t, disk)
+		}
+	})
+	for i := range 1200 {
 		r := agent.Record{Key: fmt.Sprint("task/", random.IntN(10)), Value: bytes.Repeat([]byte{byte(i)}, 1+random.IntN(8000))}
 		require.NoError(t, s.Save(ctx, []agent.Record{r}), "record %d", i)
 		want[r.Key] = r.Value
 		if random.IntN(150) == 0 {
 			require.NoError(t, s.Close())
-			fill(t, disk)
 			s, err = dirstore.Open(disk + "/checkpoint")
 			require.NoError(t, err)
 			requireContent(t, s, want)
 		}
 	}
 	require.NoError(t, s.Close())
+	lost, err := dirstore.Salvage(disk+"/checkpoint", t.TempDir()+"/copy")
+	require.NoError(t, err)
+	require.Empty(t, lost)
 }
 
 // A record that is larger than the reserve waits for room. The attempts that failed leave no trace.

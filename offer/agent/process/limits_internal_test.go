@@ -58,3 +58,16 @@ func TestEndOfLimitedContainer(t *testing.T) {
 	require.NoDirExists(t, limits.group("large"))
 	require.NoError(t, limits.Close())
 }
+
+// An executor that sees its task die before the kernel kills it, too, names the memory as the cause.
+func TestBlameMemory(t *testing.T) {
+	limits := fakeLimits(t)
+	require.NoError(t, limits.add(agent.Start{Container: "c", Allowance: agent.Allowance{Resources: resource.MustParse("cpus:1;mem:64")}}))
+	s := msg.TaskStatus{State: msg.TaskFailed}
+	blame(limits.group("c"), &s)
+	require.Empty(t, s.Reason)
+	require.NoError(t, os.WriteFile(limits.group("c")+"/memory.events", []byte("oom 1\noom_kill 1\n"), 0o644))
+	blame(limits.group("c"), &s)
+	require.Equal(t, msg.ReasonContainerLimitationMemory, s.Reason)
+	require.Equal(t, "mem:64", s.Limitation.String())
+}

@@ -3,6 +3,8 @@ package filestore
 import (
 	"os"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // claim allocates the first size bytes of a file on the disk. The length of the file does not change.
@@ -12,10 +14,21 @@ func claim(name string, size int64) error {
 		return err
 	}
 	defer f.Close()
-	const keepSize = 1
 	for {
-		if err := syscall.Fallocate(int(f.Fd()), keepSize, 0, size); err != syscall.EINTR {
+		if err := syscall.Fallocate(int(f.Fd()), unix.FALLOC_FL_KEEP_SIZE, 0, size); err != syscall.EINTR {
 			return err
 		}
 	}
+}
+
+// exchange swaps the names of two files in one step.
+func exchange(a, b string) error {
+	return unix.Renameat2(unix.AT_FDCWD, a, unix.AT_FDCWD, b, unix.RENAME_EXCHANGE)
+}
+
+// diskSize returns the bytes of a directory's file system, or 0 if they are unknown.
+func diskSize(dir string) int64 {
+	var s syscall.Statfs_t
+	_ = syscall.Statfs(dir, &s)
+	return int64(s.Blocks) * int64(s.Bsize)
 }

@@ -13,7 +13,7 @@ func (s *Store) makePrivate() {
 	alone := err == nil
 	for _, e := range entries {
 		switch {
-		case slices.Contains([]string{logName, snapshotName, lockName, reserveName}, strings.TrimSuffix(e.Name(), partSuffix)):
+		case slices.Contains([]string{logName, snapshotName, lockName}, strings.TrimSuffix(strings.TrimSuffix(e.Name(), partSuffix), spareSuffix)):
 			closeToOthers(s.path(e.Name()))
 		case e.Name() != "lost+found":
 			alone = false

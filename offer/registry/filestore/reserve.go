@@ -1,6 +1,7 @@
 package filestore
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -10,28 +11,47 @@ import (
 // ErrFull means that a store with a Reserve has no room for a commit. Nothing was written, and the commit can be tried again.
 var ErrFull = errors.New("filestore: the disk is full")
 
-// Reserve keeps a store working when other programs fill its disk. The store claims size bytes behind the end of its log. A file named
-// reserve claims the room for the next snapshot. This needs Linux; elsewhere the option only makes ErrFull possible.
+// Reserve keeps a store working while other programs fill its disk. The store claims size bytes behind the end of its log, or less on a
+// small disk. It also keeps a spare log and a spare snapshot. On a full disk it overwrites these and swaps them with the real ones, so it
+// never frees room that another program could take. Such a directory must always be opened with Reserve. It needs Linux;
+// elsewhere the option only makes ErrFull possible.
 func Reserve(size int64) Option { return func(s *Store) { s.reserve = size } }
+
+const (
+	spareSuffix  = ".spare"
+	claimStep    = 32 << 10  // the unit in which a nearly full disk is claimed
+	leastReserve = 512 << 10 // on a small disk
+	diskShare    = 64        // the reserve is at most this part of the disk; all claims together are three times as much
+)
+
+// beginReserve makes the first claims of an open store.
+func (s *Store) beginReserve() {
+	if s.reserve > 0 {
+		s.reserve = min(s.reserve, max(leastReserve, diskSize(s.dir)/diskShare))
+		s.claimRoom(0)
+	}
+}
 
 // survives reports whether err is a full disk, and the store goes on after that.
 func (s *Store) survives(err error) bool {
 	return s.reserve > 0 && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT))
 }
 
-// claimRoom claims room for the next snapshot, and for the log to grow by more bytes. It returns false if it got only a part.
+// claimRoom claims room for the log to grow by more bytes, and for the next compactions. It returns false if it got only a part.
 func (s *Store) claimRoom(more int64) bool {
 	if s.reserve == 0 || s.logSize+more+s.reserve/2 <= s.claimed {
 		return true
 	}
-	s.claimMost(reserveName, 0, s.dataSize()+s.reserve/2+claimStep) // the data grow at most as fast as the log
+	snapshot := s.dataSize() + s.reserve/2 + claimStep // the data grow at most as fast as the log
+	if s.snapSize > 0 {
+		s.claimMost(snapshotName, 0, snapshot)
+	}
+	s.claimMost(snapshotName+spareSuffix, 0, snapshot)
+	s.claimMost(logName+spareSuffix, 0, s.reserve)
 	want := s.logSize + more + s.reserve
 	s.claimed = s.claimMost(logName, max(s.claimed, s.logSize), want)
 	return s.claimed == want
 }
-
-// claimStep is the unit in which a nearly full disk is claimed. It is more than the blocks of an empty log and an empty snapshot.
-const claimStep = 32 << 10
 
 // claimMost claims a file up to want, or as far as the disk allows, and returns that size. The room up to have is claimed already.
 func (s *Store) claimMost(name string, have, want int64) int64 {
@@ -53,18 +73,34 @@ func (s *Store) dataSize() (n int64) {
 	return n
 }
 
-// makeRoom runs before a commit of more bytes. On a full disk it trades the reserve for a snapshot, which frees the room of the log.
+// makeRoom runs before a commit of more bytes. On a full disk it compacts the store when half of the log's room is used. The error wraps
+// ErrFull if the commit does not fit; after any other error the store is broken.
 func (s *Store) makeRoom(more int64) error {
-	if s.claimRoom(more) || s.logSize < max(s.claimed/2, claimStep) { // a short log is not worth a snapshot
+	if s.reserve > 0 && s.snapSize == 0 { // a swap needs two files
+		if err := s.writeSnapshot(s.replace); err != nil && !errors.Is(err, ErrFull) {
+			return err
+		}
+		s.claimed = 0
+	}
+	if s.claimRoom(more) {
 		return nil
 	}
-	_ = os.Remove(s.path(reserveName))
-	return s.compactIfRoom()
+	if s.logSize >= claimStep && s.logSize+more >= s.claimed/2 {
+		if err := s.compactIfRoom(s.swap); err != nil {
+			return err
+		}
+	}
+	if s.logSize+more > s.claimed {
+		if err := claim(s.path(logName), s.logSize+more); s.survives(err) {
+			return s.notWritten(err)
+		}
+	}
+	return nil
 }
 
 // compactIfRoom compacts the store. If the disk is full, a store with a reserve goes on with its old log.
-func (s *Store) compactIfRoom() error {
-	err := s.compact()
+func (s *Store) compactIfRoom(put replacer) error {
+	err := s.compact(put)
 	if errors.Is(err, ErrFull) {
 		if err = nil; s.log == nil {
 			err = s.openLog(s.logSize)
@@ -74,6 +110,42 @@ func (s *Store) compactIfRoom() error {
 		s.claimRoom(0)
 	}
 	return err
+}
+
+// swap is like replace, but needs no room and frees none. It fills the rest of the spare file with zeros, which readers skip.
+func (s *Store) swap(name string, content []byte) error {
+	spare := s.path(name + spareSuffix)
+	f, err := os.OpenFile(spare, os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return s.notWritten(err)
+	}
+	info, err := f.Stat()
+	if err == nil {
+		_, err = f.Write(append(content, make([]byte, max(0, info.Size()-int64(len(content))))...))
+	}
+	if err == nil {
+		err = f.Sync()
+	}
+	if err = errors.Join(err, f.Close()); err != nil {
+		return s.notWritten(err)
+	}
+	if exchange(spare, s.path(name)) != nil { // the file system cannot do it, or the file does not exist yet
+		if err := os.Rename(spare, s.path(name)); err != nil {
+			return fmt.Errorf("filestore: %w", err)
+		}
+	}
+	if err := syncDir(s.dir); err != nil {
+		return fmt.Errorf("filestore: %w", err)
+	}
+	return nil
+}
+
+// unpadded returns the length of a file without the zeros that swap has added. A frame never ends with a zero.
+func (s *Store) unpadded(b []byte) int {
+	if s.reserve == 0 {
+		return len(b)
+	}
+	return len(bytes.TrimRight(b, "\x00"))
 }
 
 // notWritten returns the error of a write that has changed nothing.

@@ -38,7 +38,7 @@ func Salvage(dir, to string, opts ...Option) (lost []string, err error) {
 		return nil, fmt.Errorf("filestore: %s is not empty: use a new directory", to)
 	}
 	out.at, out.data = w.at, w.data
-	return w.lost, out.compact()
+	return w.lost, out.compact(out.replace)
 }
 
 // exists returns an error if the directory has neither a log nor a snapshot, because it is probably the wrong
@@ -155,7 +155,7 @@ func (w *wreck) frames(name, magic string, take func(body []byte) bool) (registr
 	if err != nil {
 		w.lose(name, "%v", err)
 	}
-	for off < len(b) {
+	for end := w.unpadded(b); off < end; {
 		body, next, err := readFrame(b, off)
 		if err == nil && take(body) {
 			off = next

@@ -29,7 +29,6 @@ const (
 	logName      = "log"
 	snapshotName = "snapshot"
 	lockName     = "lock"
-	reserveName  = "reserve"
 	partSuffix   = ".part" // an unfinished file; Open removes it
 )
 
@@ -104,7 +103,7 @@ func Open(dir string, opts ...Option) (*Store, error) {
 	if err := s.recover(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
-	s.claimRoom(0)
+	s.beginReserve()
 	return s, nil
 }
 
@@ -194,9 +193,9 @@ func (s *Store) recover() error {
 		}
 	}
 	if missing {
-		return s.newLog()
+		return s.newLog(s.replace)
 	}
-	if err := s.makeDurable(b[:good], last, good < len(b)); err != nil {
+	if err := s.makeDurable(b[:good], last, good < s.unpadded(b)); err != nil {
 		return explain(s.dir, err)
 	}
 	return s.openLog(int64(good))
@@ -240,6 +239,7 @@ func (s *Store) readSnapshot() error {
 	if err != nil {
 		return explain(s.dir, err)
 	}
+	b = b[:s.unpadded(b)]
 	if s.at, s.data, err = readSnapshot(b, s.kind); err != nil {
 		return s.corrupt(snapshotName, err)
 	}
@@ -284,7 +284,7 @@ func (s *Store) openLog(size int64) error {
 }
 
 // newLog replaces the log by an empty one for the current revision.
-func (s *Store) newLog() error {
+func (s *Store) newLog(put replacer) error {
 	if s.log != nil { // some systems cannot replace an open file by renaming
 		err := s.log.Close()
 		if s.log = nil; err != nil {
@@ -292,11 +292,14 @@ func (s *Store) newLog() error {
 		}
 	}
 	head := appendHead(nil, logMagic(s.kind), s.at)
-	if err := s.replace(logName, head); err != nil {
+	if err := put(logName, head); err != nil {
 		return err
 	}
 	return s.openLog(int64(len(head)))
 }
+
+// A replacer gives a file new content, durably and in one step.
+type replacer func(name string, content []byte) error
 
 // replace writes a new file beside the old one, makes it durable, renames it over the old one, and makes the renaming
 // durable.
@@ -403,7 +406,9 @@ func (s *Store) commit(at registry.Revision, ops []registry.Op) (registry.Revisi
 		return 0, s.breakDown(err)
 	}
 	record := appendCommit(nil, commit{to: s.at + 1, ops: ops})
-	if err := s.makeRoom(int64(len(record))); err != nil {
+	if err := s.makeRoom(int64(len(record))); errors.Is(err, ErrFull) {
+		return 0, err
+	} else if err != nil {
 		return 0, s.breakDown(err)
 	}
 	_, err := s.log.Write(record)
@@ -423,7 +428,7 @@ func (s *Store) commit(at registry.Revision, ops []registry.Op) (registry.Revisi
 	s.logSize += int64(len(record))
 	registry.Apply(s.data, ops)
 	if s.logSize > max(s.compactAt, s.snapSize) {
-		if err := s.compactIfRoom(); err != nil {
+		if err := s.compactIfRoom(s.replace); err != nil {
 			_ = s.breakDown(err) // this commit is durable, but the store accepts no more
 		}
 	}
@@ -449,13 +454,20 @@ func (s *Store) breakDown(err error) error {
 }
 
 // compact writes a snapshot and then an empty log.
-func (s *Store) compact() error {
+func (s *Store) compact(put replacer) error {
+	if err := s.writeSnapshot(put); err != nil {
+		return err
+	}
+	return s.newLog(put)
+}
+
+func (s *Store) writeSnapshot(put replacer) error {
 	b := appendSnapshot(nil, s.kind, s.at, s.data)
-	if err := s.replace(snapshotName, b); err != nil {
+	if err := put(snapshotName, b); err != nil {
 		return err
 	}
 	s.snapSize = int64(len(b))
-	return s.newLog()
+	return nil
 }
 
 // Close waits for a running write, and closes the directory. Later calls return registry.ErrClosed.

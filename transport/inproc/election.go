@@ -145,20 +145,26 @@ func (e *Election) Notice() {
 	e.settle()
 }
 
-// expire ends the lease of self without telling it. It returns a function that tells it.
-func (e *Election) expire(self msg.Node) (tell func()) {
+// suspend takes a paused candidate out of the election, without telling it. A leader stays if it has no standby, like a master that
+// runs without an election. suspend returns the function to call when the node wakes, or nil if it changed nothing. Then a standby is
+// a candidate again, and a leader is told of its loss.
+func (e *Election) suspend(self msg.Node) (wake func()) {
 	e.mu.Lock()
 	i := slices.IndexFunc(e.standing, func(o *candidacy) bool { return o.self == self })
-	if i < 0 {
+	if i < 0 || len(e.standing) == 1 {
 		e.mu.Unlock()
-		return func() {}
+		return nil
 	}
 	x := e.standing[i]
 	e.drop(x)
 	e.settle()
 	return func() {
 		e.mu.Lock()
-		e.lose(x)
+		if x.leads {
+			e.lose(x)
+		} else if !x.over {
+			e.standing = append(e.standing, x)
+		}
 		e.settle()
 	}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// lease is how long a paused master stays a candidate or the leader, as with etcd by default.
+	// lease is how long a paused master stays the leader, as with etcd by default.
 	lease = 10 * time.Second
 	// silence is how long a peer keeps its link with a paused node, as in package httplink.
 	silence = 30 * time.Second
@@ -34,14 +34,26 @@ func (p *Player) pause(l *lasting) bool {
 			c.election.Blind(name) // when it wakes, it hears only of the latest leader
 		}
 		if c.election != nil && c.masters[name] != nil {
-			c.After(lease, func() {
-				if !e.gone && e.pauses > 0 && c.now.Sub(e.since) >= lease && e.expired == nil {
-					e.expired = c.election.expire(name)
-				}
-			})
+			c.loseLease(e)
 		}
 	}
 	return len(l.paused) > 0
+}
+
+// loseLease takes a paused master out of the election: a standby at once, because it cannot claim the lead, and a leader when its
+// lease ends.
+func (c *Cluster) loseLease(e *entry) {
+	since := e.since
+	suspend := func() {
+		if !e.gone && e.pauses > 0 && e.since == since && e.rejoin == nil {
+			e.rejoin = c.election.suspend(e.name)
+		}
+	}
+	if c.election.Leader() != e.name {
+		suspend()
+		return
+	}
+	c.After(lease, suspend)
 }
 
 // dropSilentLinks breaks the links of a paused node whenever its peers have waited long enough. Links between an agent and its
@@ -72,8 +84,16 @@ func (p *Player) resume(l *lasting) {
 		if p.c.election != nil && !blind {
 			p.c.election.See(e.name)
 		}
-		if e.expired != nil {
-			p.c.After(drowsy, e.expired)
+		if e.rejoin != nil {
+			p.c.After(drowsy, e.wakeInElection)
 		}
+	}
+}
+
+// wakeInElection ends the suspension of a master, unless it was paused again.
+func (e *entry) wakeInElection() {
+	if rejoin := e.rejoin; rejoin != nil && e.pauses == 0 {
+		e.rejoin = nil
+		rejoin()
 	}
 }

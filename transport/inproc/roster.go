@@ -20,15 +20,15 @@ type roster struct {
 
 // entry is a node of the cluster.
 type entry struct {
-	name    msg.Node
-	node    node
-	queued  bool       // is in this or next
-	gone    bool       // was removed
-	pauses  int        // active pauses; while there is one, the node is not polled
-	since   offer.Time // when the first of these pauses began
-	expired func()     // tells a master that its lease ended during a pause; nil: it did not
-	due     offer.Time
-	place   int // index in alarms; -1: it waits for no time
+	name   msg.Node
+	node   node
+	queued bool       // is in this or next
+	gone   bool       // was removed
+	pauses int        // active pauses; while there is one, the node is not polled
+	since  offer.Time // when the first of these pauses began
+	rejoin func()     // ends the suspension of a paused master from the election; nil: there is none
+	due    offer.Time
+	place  int // index in alarms; -1: it waits for no time
 }
 
 func newRoster() roster { return roster{entries: map[msg.Node]*entry{}} }

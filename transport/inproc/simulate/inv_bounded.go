@@ -91,7 +91,7 @@ func (b *bounded) most(name string, parts int) int {
 		return completed
 	case "master.fifo.byKey", "master.fifo.order": // completed and unreachable tasks, completed frameworks, unreachable and gone agents
 		return len(b.w.plan.Frameworks)*2000 + 50 + 2*ever
-	case "registry.Memory.data", "agent.stream.recent":
+	case "registry.Memory.data", "agent.stream.recent", "agent.checker.lists": // the checker reuses its longest lists
 		return few + ever
 	case "offer.offerTable.spare", "drf.Pool.by":
 		return few + 64

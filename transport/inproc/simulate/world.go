@@ -137,6 +137,9 @@ func (w *world) fault(f inproc.Fault, begins bool) {
 	if strings.HasPrefix(string(f.Kind), "record-") {
 		w.shaky[f.A] = w.c.Now().Add(f.For + f.By + time.Minute)
 	}
+	if f.Kind == inproc.Pause && begins && w.isShaky(f.A) { // a slow write ends only after the pause
+		w.shaky[f.A] = max(w.shaky[f.A], w.c.Now().Add(f.For+time.Minute))
+	}
 	for _, x := range w.watchers {
 		x.fault(f, begins)
 	}

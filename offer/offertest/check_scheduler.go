@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/pace"
 	"github.com/proffer-go/proffer/internal/shrink"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
@@ -53,8 +54,12 @@ func CheckScheduler(t TB, start func(c *Cluster) (want func() error), opts ...Op
 	if cfg.trial = true; cfg.latency == 0 && cfg.jitter == 0 {
 		cfg.latency, cfg.jitter = 2*time.Millisecond, 3*time.Millisecond // without a delay, no fault could hit a message
 	}
+	budget := defaultSteps
+	if _, paced := t.(pace.Test); paced {
+		budget = 0 // such runs take real time
+	}
 	var best outcome
-	for run, steps := 0, 0; cfg.hasRun(run, steps); run++ {
+	for run := 0; cfg.hasRun(run, budget); run++ {
 		o := runTrial(t, cfg.forRun(run), start)
 		if o.failure != nil {
 			o = fewestFaults(t, o, start)
@@ -65,22 +70,22 @@ func CheckScheduler(t TB, start func(c *Cluster) (want func() error), opts ...Op
 				break
 			}
 		}
-		steps += o.steps
+		budget -= o.steps
 	}
 	if best.failure != nil {
 		t.Errorf("%s", best.report())
 	}
 }
 
-// hasRun reports whether the run with this number is made, after so many steps of earlier runs.
-func (c *config) hasRun(run, steps int) bool {
+// hasRun reports whether the run with this number is made. budget is the number of steps that are left.
+func (c *config) hasRun(run, budget int) bool {
 	switch {
 	case c.runs > 0:
 		return run < c.runs
 	case c.replay != nil:
 		return run == 0 || run == 1 && !c.ownRules
 	}
-	return run < leastRuns || run < defaultRuns && steps < defaultSteps
+	return run < leastRuns || run < defaultRuns && budget > 0
 }
 
 // forRun returns the settings of the run with this number.

@@ -14,6 +14,7 @@ type conduct struct {
 	name    string
 	next    func() framework.Scheduler // nil: it must not crash
 	current *watcher
+	home    msg.Node // the node of its first scheduler, which faults name
 	node    msg.Node // of the latest scheduler
 	cfg     framework.SchedulerConfig
 	id      offer.FrameworkID
@@ -80,19 +81,11 @@ func (r *trial) conductOf(name string) *conduct {
 // conductAt returns the conduct of the scheduler that a fault names, or nil.
 func (r *trial) conductAt(n msg.Node) *conduct {
 	for _, k := range r.conducts {
-		if k.target() == n {
+		if k.home == n {
 			return k
 		}
 	}
 	return nil
-}
-
-// target returns the name of the scheduler in faults. Over HTTP, each subscription has a new node.
-func (k *conduct) target() msg.Node {
-	if _, inside := k.r.clock.(ownPace); !inside {
-		return "scheduler-*"
-	}
-	return k.node
 }
 
 func (k *conduct) now() offer.Time { return k.r.net.Now() }

@@ -1,6 +1,7 @@
 package offertest_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -12,28 +13,54 @@ import (
 )
 
 // keeper keeps one web server running.
-type keeper struct{ framework.NopScheduler }
-
-func (keeper) ResourceOffers(d framework.Driver, offers []msg.Offer) {
-	server := msg.TaskInfo{ID: msg.TaskID("server-on-" + offers[0].Hostname),
-		Resources: resource.MustParse("cpus:1;mem:128"), Command: &msg.CommandInfo{Value: "httpd"}}
-	framework.Answer(d, framework.Reply{Tasks: []msg.TaskInfo{server}}, offers[0])
-	d.Suppress() // no more offers while it runs
+type keeper struct {
+	framework.NopScheduler
+	server   msg.TaskID // "": none
+	launches int
 }
 
-func (keeper) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
-	if s.State.Terminal() {
-		d.Revive()
+func (k *keeper) ResourceOffers(d framework.Driver, offers []msg.Offer) {
+	needs := resource.MustParse("cpus:1;mem:128")
+	for _, o := range offers {
+		reply := framework.Reply{RefuseFor: time.Minute} // without tasks, it declines
+		if k.server == "" && o.Resources.Contains(needs) {
+			k.launches++
+			k.server = msg.TaskID(fmt.Sprint("server-", k.launches))
+			reply.Tasks = []msg.TaskInfo{{ID: k.server, Resources: needs, Command: &msg.CommandInfo{Value: "httpd"}}}
+		}
+		framework.Answer(d, reply, o)
+	}
+	d.Reconcile(msg.TaskRef{Task: k.server}) // updates can get lost, so ask for the server
+	d.Reconcile()                            // and for all other tasks
+}
+
+func (k *keeper) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
+	if s.Task == k.server && s.State.Terminal() {
+		k.server = ""
+		d.Revive() // asks for offers now
+	} else if s.Task != k.server && !s.State.Terminal() {
+		d.Kill(s.Task, s.Agent, msg.KillPolicy{}) // a lost server has come back
 	}
 }
 
-func TestKeeper(t *testing.T) {
-	c := offertest.New(t, offertest.WithAgents(1, "cpus:4;mem:1024"))
-	c.Scheduler(msg.FrameworkInfo{Name: "web", Roles: []role.Name{"web"}}, keeper{})
-	c.CheckTask("server-on-agent-1", msg.TaskRunning)
+var info = msg.FrameworkInfo{Name: "web", User: "www", Roles: []role.Name{"web"}, FailoverTimeout: time.Hour, Checkpoint: true}
 
-	c.AddAgent("agent-2", "cpus:4;mem:1024")
-	c.KillAgent("agent-1")
+func TestKeeper(t *testing.T) {
+	offertest.CheckScheduler(t, func(c *offertest.Cluster) func() error {
+		c.Scheduler(info, &keeper{})
+		return func() error { // called when all faults have healed
+			if n := len(c.Tasks()); n != 1 {
+				return fmt.Errorf("%d servers run", n)
+			}
+			return nil
+		}
+	})
+}
+
+func TestAgentDies(t *testing.T) {
+	c := offertest.New(t, offertest.WithAgents(2, "cpus:4;mem:1024"))
+	c.Scheduler(info, &keeper{})
+	c.KillAgent(c.Task("server-1").Agent)
 	c.Advance(2 * time.Minute) // takes no time
-	c.CheckTask("server-on-agent-2", msg.TaskRunning)
+	c.CheckTask("server-2", msg.TaskRunning)
 }

@@ -159,6 +159,11 @@ func (c *Cluster) Scheduler(info msg.FrameworkInfo, s framework.Scheduler) frame
 func (c *Cluster) SchedulerOf(cfg framework.SchedulerConfig, s framework.Scheduler) framework.Driver {
 	c.t.Helper()
 	name := msg.Node(fmt.Sprintf("scheduler-%d", len(c.clients)+1))
+	if c.trial != nil { // faults must also hit a framework that subscribes again with a new scheduler, as over HTTP
+		if home := c.trial.conductOf(cfg.Framework.Name).home; home != "" && !c.engine.runs(home) {
+			name = home
+		}
+	}
 	d, err := c.startScheduler(name, cfg, s)
 	if err != nil {
 		c.t.Fatalf("offertest: add scheduler %s: %v", cfg.Framework.Name, err)

@@ -73,7 +73,7 @@ func (c *Cluster) Snapshot() Snapshot {
 		s.link(c, a.name)
 	}
 	for _, cl := range c.clients {
-		if c.engine.runs(cl.node) {
+		if c.engine.runs(cl.node) && !slices.Contains(s.Schedulers, cl.node) {
 			s.Schedulers = append(s.Schedulers, cl.node)
 			s.link(c, cl.node)
 		}

@@ -55,7 +55,7 @@ func (r *trial) drawFaults() inproc.Schedule {
 		t.Agents = append(t.Agents, a.name)
 	}
 	for _, k := range r.conducts {
-		t.Schedulers = append(t.Schedulers, k.target())
+		t.Schedulers = append(t.Schedulers, k.home)
 	}
 	rng := rand.New(rand.NewPCG(r.cfg.seed, 3))
 	within := func(d time.Duration) time.Duration {

@@ -1,6 +1,7 @@
 package offertest
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
@@ -26,7 +27,7 @@ var (
 func (r *trial) watch(node msg.Node, cfg framework.SchedulerConfig, s framework.Scheduler) *watcher {
 	k := r.conductOf(cfg.Framework.Name)
 	k.disconnect()
-	k.node, k.cfg, k.stopped = node, cfg, false
+	k.home, k.node, k.cfg, k.stopped = cmp.Or(k.home, node), node, cfg, false
 	k.current = &watcher{conduct: k, s: s}
 	return k.current
 }

@@ -5,11 +5,10 @@
 //	go runMyFramework(c.URL())
 //	c.AwaitTask("server-1", msg.TaskRunning)
 //	c.KillAgent("agent-1")
-//	c.Advance(2 * time.Minute) // takes no time
-//	c.AwaitTask("server-2", msg.TaskRunning)
+//	c.AwaitTask("server-2", msg.TaskRunning) // 75 seconds later for the cluster, at once for the test
 //
 // The cluster is an offertest.Cluster, so tasks are simulated and run no commands (see offertest.WithTasks). Its clock starts in 1970
-// and runs at real speed. Advance moves it forward at once.
+// and runs at real speed. Advance and AwaitTask move it faster, but let the framework keep up. CheckScheduler plays random faults.
 //
 // Schedulers use POST /api/v1/scheduler, operators POST /api/v1 and the legacy endpoints. Operators cannot SUBSCRIBE, and agents serve
 // no API. URL always reaches the current leader, also after KillLeader. Without a leader, calls get the status 503.
@@ -32,23 +31,34 @@ import (
 // Cluster is an offertest.Cluster that serves HTTP. Call its methods from the test's goroutine. It stops when the test ends, and logs
 // its state if the test failed.
 type Cluster struct {
-	t      offertest.TB
-	server *httptest.Server
+	t         offertest.TB
+	server    *httptest.Server
+	firstWait sync.Once // for the first subscription
 
-	mu      sync.Mutex // guards the fields below
-	cluster *offertest.Cluster
+	mu       sync.Mutex // guards the fields below
+	cluster  *offertest.Cluster
+	sessions *sessions
 }
 
 const (
-	step     = 5 * time.Millisecond // how often the cluster's time is moved
-	patience = 30 * time.Second     // how long a test waits for its framework
+	step         = 5 * time.Millisecond // how often the cluster's time is moved
+	patience     = 30 * time.Second     // how long a test waits for its framework
+	longestAwait = 2 * time.Hour        // how far AwaitTask moves the clock
 )
 
 // New starts a cluster. It takes the same options as offertest.New. By default the cluster has one agent, and offers as Mesos does.
 func New(t offertest.TB, opts ...offertest.Option) *Cluster {
 	t.Helper()
-	c := &Cluster{t: t, cluster: offertest.New(t, opts...)}
-	sessions := &sessions{cluster: c, open: map[msg.Link]*session{}}
+	return serve(t, offertest.New(t, opts...), usualWaits)
+}
+
+// serve serves the API of a cluster until the end of t.
+func serve(t offertest.TB, o *offertest.Cluster, w waits) *Cluster {
+	t.Helper()
+	c := &Cluster{t: t, cluster: o}
+	sessions := &sessions{cluster: c, waits: w, open: map[msg.Link]*session{}, names: map[msg.Node]string{},
+		away: map[string]time.Time{}}
+	c.sessions = sessions
 	api := mesosv1.Wrap(inproc.New(inproc.Config{}), mesosv1.Options{Leading: c.leading, Hand: sessions.hand, Ask: c.ask})
 	port, err := api.Open(context.Background(), host.DefaultMaster, sessions)
 	if err != nil {
@@ -98,22 +108,39 @@ func (c *Cluster) Do(f func(o *offertest.Cluster)) {
 	c.cluster.Settle()
 }
 
-// AwaitTask waits until the master knows that a task is in a state. It fails the test if that takes more than 30 seconds.
+// AwaitTask waits until the master knows that a task is in a state. Once a framework has subscribed, it moves the clock forward like
+// Advance, faster and faster, by two hours at most. It fails the test after 30 real seconds.
 func (c *Cluster) AwaitTask(id msg.TaskID, want msg.TaskState) {
 	c.t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(step) {
-		state, known := c.stateOf(id)
+	var state msg.TaskState
+	var known bool
+	reached := func() bool {
+		state, known = c.stateOf(id)
+		return known && state == want
+	}
+	deadline := time.Now().Add(patience)
+	for moved := time.Duration(0); !reached(); time.Sleep(step) {
 		switch late := time.Now().After(deadline); {
-		case known && state == want:
-			return
 		case late && known:
 			c.t.Fatalf("mesosv1test: task %s is %s, and not %s within %v", id, state, want, patience)
 			return
 		case late:
 			c.t.Fatalf("mesosv1test: no task %s was launched within %v", id, patience)
 			return
+		case moved < longestAwait && c.hadClient():
+			d := max(moved/4, step)
+			if moved += d; c.advance(d, reached) {
+				return
+			}
 		}
 	}
+}
+
+// Tasks returns the simulated tasks that really run, in the order of their ids.
+func (c *Cluster) Tasks() (tasks []*offertest.Task) {
+	c.t.Helper()
+	c.Do(func(o *offertest.Cluster) { tasks = o.Tasks() })
+	return tasks
 }
 
 // stateOf is the latest state of a task that the master knows.

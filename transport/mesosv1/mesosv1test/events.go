@@ -13,9 +13,16 @@ import (
 
 // send passes on an event. As with a master, a client that does not keep up loses its subscription.
 func (x *session) send(m msg.Message) {
+	x.sent(m)
 	if err := x.all.port.Send(msg.Envelope{Link: x.link, Body: m}); errors.Is(err, transport.ErrFull) {
-		x.end()
+		x.lose()
 	}
+}
+
+// lose ends a subscription that the client will probably make again.
+func (x *session) lose() {
+	x.end()
+	x.mayReturn(x.all.waits.reconnect)
 }
 
 // end ends the subscription after its queued events. The framework lives on for its failover timeout.
@@ -40,7 +47,7 @@ func (x *session) Registered(_ framework.Driver, id offer.FrameworkID, m msg.Mas
 
 func (x *session) Reregistered(framework.Driver, msg.MasterInfo) {} // the subscription ended with the first link
 
-func (x *session) Disconnected(framework.Driver) { x.end() }
+func (x *session) Disconnected(framework.Driver) { x.lose() }
 
 func (x *session) Error(_ framework.Driver, err error) {
 	x.send(msg.Error{Message: err.Error()})

@@ -1,6 +1,7 @@
 package mesosv1test
 
 import (
+	"slices"
 	"time"
 
 	"github.com/proffer-go/proffer/offer/msg"
@@ -8,12 +9,6 @@ import (
 )
 
 // The methods of this file wrap the methods of offertest.Cluster. See there for details.
-
-// Advance moves the cluster's clock forward without waiting.
-func (c *Cluster) Advance(d time.Duration) {
-	c.t.Helper()
-	c.Do(func(o *offertest.Cluster) { o.Advance(d) })
-}
 
 // AddAgent adds an agent.
 func (c *Cluster) AddAgent(name msg.Node, resources string) {
@@ -108,18 +103,17 @@ func (c *Cluster) SchedulerNode(framework string) (n msg.Node) {
 	return n
 }
 
-// Partition cuts two nodes from each other until heal is called. Nodes are master, agents by their names, and SchedulerNode.
+// Partition cuts two nodes from each other until heal is called. Nodes are master, agents by their names, and SchedulerNode. The
+// partition also holds for later subscriptions of that framework, as does a Stall.
 func (c *Cluster) Partition(a, b msg.Node) (heal func()) {
 	c.t.Helper()
-	c.Do(func(o *offertest.Cluster) { heal = o.Partition(a, b) })
-	return c.later(heal)
+	return c.separate(a, b, (*offertest.Cluster).Partition)
 }
 
 // Stall holds back the messages between two nodes until resume is called. Their links stay open.
 func (c *Cluster) Stall(a, b msg.Node) (resume func()) {
 	c.t.Helper()
-	c.Do(func(o *offertest.Cluster) { resume = o.Stall(a, b) })
-	return c.later(resume)
+	return c.separate(a, b, (*offertest.Cluster).Stall)
 }
 
 // LoseLink breaks the links between two nodes. A framework loses its subscription.
@@ -128,7 +122,40 @@ func (c *Cluster) LoseLink(a, b msg.Node) {
 	c.Do(func(o *offertest.Cluster) { o.LoseLink(a, b) })
 }
 
-// later wraps f so that the test's goroutine can call it.
-func (c *Cluster) later(f func()) func() {
-	return func() { c.Do(func(*offertest.Cluster) { f() }) }
+// separation is a lasting fault between two nodes.
+type separation struct {
+	a, b  msg.Node
+	begin func(o *offertest.Cluster, a, b msg.Node) (end func())
+	ends  []func()
+}
+
+// separate begins a fault, and returns the function that ends it.
+func (c *Cluster) separate(a, b msg.Node, begin func(*offertest.Cluster, msg.Node, msg.Node) func()) func() {
+	c.t.Helper()
+	x, s := &separation{a: a, b: b, begin: begin}, c.sessions
+	c.Do(func(o *offertest.Cluster) {
+		x.ends = append(x.ends, begin(o, a, b))
+		s.separations = append(s.separations, x)
+	})
+	return func() {
+		c.Do(func(*offertest.Cluster) {
+			s.separations = slices.DeleteFunc(s.separations, func(other *separation) bool { return other == x })
+			for _, end := range x.ends {
+				end()
+			}
+		})
+	}
+}
+
+// inherit extends the faults of a framework's earlier subscriptions to its new one, which has another node.
+func (s *sessions) inherit(o *offertest.Cluster, framework string) {
+	node := o.SchedulerNode(framework)
+	s.names[node] = framework
+	for _, x := range s.separations {
+		for _, pair := range [][2]msg.Node{{x.a, x.b}, {x.b, x.a}} {
+			if name, is := s.names[pair[0]]; is && name == framework {
+				x.ends = append(x.ends, x.begin(o, node, pair[1]))
+			}
+		}
+	}
 }

@@ -2,9 +2,11 @@ package mesosv1test_test
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -16,34 +18,66 @@ import (
 )
 
 // keeper keeps one web server running.
-type keeper struct{ framework.NopScheduler }
-
-func (keeper) ResourceOffers(d framework.Driver, offers []msg.Offer) {
-	server := msg.TaskInfo{ID: msg.TaskID("server-on-" + offers[0].Hostname),
-		Resources: resource.MustParse("cpus:1;mem:128"), Command: &msg.CommandInfo{Value: "httpd"}}
-	_ = framework.Answer(d, framework.Reply{Tasks: []msg.TaskInfo{server}}, offers[0])
-	_ = d.Suppress()
+type keeper struct {
+	framework.NopScheduler
+	server   msg.TaskID // "": none
+	launches int
 }
 
-func (keeper) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
-	if s.State.Terminal() {
-		_ = d.Revive()
+func (k *keeper) ResourceOffers(d framework.Driver, offers []msg.Offer) {
+	needs := resource.MustParse("cpus:1;mem:128")
+	for _, o := range offers {
+		reply := framework.Reply{RefuseFor: time.Minute} // without tasks, it declines
+		if k.server == "" && o.Resources.Contains(needs) {
+			k.launches++
+			k.server = msg.TaskID(fmt.Sprint("server-", k.launches))
+			reply.Tasks = []msg.TaskInfo{{ID: k.server, Resources: needs, Command: &msg.CommandInfo{Value: "httpd"}}}
+		}
+		framework.Answer(d, reply, o)
+	}
+	d.Reconcile(msg.TaskRef{Task: k.server}) // updates can get lost, so ask for the server
+	d.Reconcile()                            // and for all other tasks
+}
+
+func (k *keeper) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
+	if s.Task == k.server && s.State.Terminal() {
+		k.server = ""
+		d.Revive() // asks for offers now
+	} else if s.Task != k.server && !s.State.Terminal() {
+		d.Kill(s.Task, s.Agent, msg.KillPolicy{}) // a lost server has come back
 	}
 }
 
-// run serves the scheduler until ctx ends. Its tasks run on for an hour then, in which the next one can take over.
+var info = msg.FrameworkInfo{Name: "web", User: "www", Roles: []role.Name{"web"}, FailoverTimeout: time.Hour, Checkpoint: true}
+
+// run serves the scheduler until ctx ends.
 func run(ctx context.Context, master string) error {
-	info := msg.FrameworkInfo{Name: "web", User: "www", Roles: []role.Name{"web"}, FailoverTimeout: time.Hour, Checkpoint: true}
-	return host.RunScheduler(ctx, &mesosv1.Client{URL: master}, info, keeper{})
+	return host.RunScheduler(ctx, &mesosv1.Client{URL: master}, info, &keeper{})
 }
 
 func TestOverHTTP(t *testing.T) {
 	c := mesosv1test.New(t, offertest.WithAgents(1, "cpus:4;mem:1024"))
 	go run(t.Context(), c.URL()) // or start a program in any language
-	c.AwaitTask("server-on-agent-1", msg.TaskRunning)
+	c.AwaitTask("server-1", msg.TaskRunning)
 
 	c.AddAgent("agent-2", "cpus:4;mem:1024")
 	c.KillAgent("agent-1")
-	c.Advance(2 * time.Minute)
-	c.AwaitTask("server-on-agent-2", msg.TaskRunning)
+	c.AwaitTask("server-2", msg.TaskRunning) // moves the clock
+}
+
+func TestFaultsOverHTTP(t *testing.T) {
+	long.Only(t, "waits for a client to reconnect")
+	mesosv1test.CheckScheduler(t, func(ctx context.Context, c *mesosv1test.Cluster) func() error {
+		go run(ctx, c.URL()) // or start a program in any language
+		return oneServer(c)
+	})
+}
+
+func oneServer(c *mesosv1test.Cluster) func() error {
+	return func() error {
+		if n := len(c.Tasks()); n != 1 {
+			return fmt.Errorf("%d servers run", n)
+		}
+		return nil
+	}
 }

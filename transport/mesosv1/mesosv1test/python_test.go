@@ -1,6 +1,7 @@
 package mesosv1test_test
 
 import (
+	"context"
 	"os/exec"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
 	"github.com/proffer-go/proffer/transport/mesosv1/mesosv1test"
@@ -41,6 +43,18 @@ func TestPythonFramework(t *testing.T) {
 	c.AwaitTask("server-3", msg.TaskRunning)
 	c.Fail("server-3", "out of memory")
 	c.AwaitTask("server-4", msg.TaskRunning)
+}
+
+// A framework in Python gets the same random faults as one in Go.
+func TestPythonFrameworkUnderFaults(t *testing.T) {
+	python, err := exec.LookPath("python3")
+	if err != nil {
+		t.Skip("there is no python3 here")
+	}
+	mesosv1test.CheckScheduler(t, func(ctx context.Context, c *mesosv1test.Cluster) func() error {
+		go exec.CommandContext(ctx, python, "testdata/keeper.py", strings.TrimPrefix(c.URL(), "http://")).Run()
+		return oneServer(c)
+	}, offertest.WithRuns(long.OrMore(t, 40, long.Or(t, 6, 1))))
 }
 
 // agentOf is where a task runs.

@@ -18,7 +18,15 @@ import (
 type sessions struct {
 	cluster *Cluster
 	port    transport.Port
-	open    map[msg.Link]*session // under the cluster's lock
+	waits   waits
+
+	// The cluster's lock guards these fields.
+	open        map[msg.Link]*session
+	names       map[msg.Node]string  // the framework of every subscription so far
+	away        map[string]time.Time // frameworks without a subscription: until when they may be on their way
+	separations []*separation
+	busyUntil   time.Time // a client may still react to the latest event or call
+	traffic     int       // number of events and calls, except heartbeats
 }
 
 // heartbeat is the interval between heartbeats, in the cluster's time.
@@ -31,6 +39,9 @@ type session struct {
 	driver     framework.Driver
 	info       msg.FrameworkInfo
 	suppressed map[role.Name]bool
+	owes       map[any]bool // ids of the offers and updates that the client has not answered yet
+	owesUntil  time.Time    // how long the clock waits for these answers
+	slow       bool         // the client has not answered in time, so the clock does not wait for it until it has caught up
 }
 
 var (
@@ -46,15 +57,19 @@ func (s *sessions) Up(msg.Link, msg.Node, string) {}
 func (s *sessions) Deliver(e msg.Envelope) {
 	s.cluster.Do(func(o *offertest.Cluster) {
 		if sub, ok := e.Body.(msg.Subscribe); ok {
-			x := &session{all: s, link: e.Link, info: sub.Framework, suppressed: map[role.Name]bool{}}
+			x := &session{all: s, link: e.Link, info: sub.Framework, suppressed: map[role.Name]bool{}, owes: map[any]bool{}}
 			for _, r := range sub.Suppressed {
 				x.suppressed[r] = true
 			}
 			s.open[e.Link] = x
 			x.driver = o.SchedulerOf(framework.SchedulerConfig{Framework: sub.Framework, Suppressed: sub.Suppressed, ExplicitAck: true}, x)
+			s.inherit(o, sub.Framework.Name)
+			delete(s.away, sub.Framework.Name)
+			s.expect(0)
 			return
 		}
 		if x := s.open[e.Link]; x != nil {
+			x.called(e.Body)
 			_ = x.call(e.Body) // an invalid call is ignored, as a master would do
 		}
 	})
@@ -66,6 +81,7 @@ func (s *sessions) Down(l msg.Link, _ error) {
 		if x := s.open[l]; x != nil {
 			x.driver.Abort()
 			delete(s.open, l)
+			x.mayReturn(s.waits.restart)
 		}
 	})
 }
@@ -144,6 +160,8 @@ func (x *session) call(m msg.Message) error {
 		return d.Acknowledge(msg.TaskStatus{Task: m.Task, Agent: m.Agent, UUID: m.UUID})
 	case msg.Reconcile:
 		return d.Reconcile(m.Tasks...)
+	case msg.SetHint:
+		return d.SetHint(m.Role, m.Hint)
 	case msg.ToExecutor:
 		return d.Message(m.Executor, m.Data)
 	case msg.AcceptInverse:

@@ -35,19 +35,26 @@ def run():
         elif event["type"] == "OFFERS":
             for offer in event["offers"]["offers"]:
                 if server:
-                    call("DECLINE", offer_ids=[offer["id"]], filters={"refuse_seconds": 1})
+                    call("DECLINE", offer_ids=[offer["id"]], filters={"refuse_seconds": 60})
                     continue
                 started += 1
                 server = "server-%d" % started
-                call("ACCEPT", offer_ids=[offer["id"]], filters={"refuse_seconds": 1}, operations=[{"type": "LAUNCH", "launch": {"task_infos": [{
+                call("ACCEPT", offer_ids=[offer["id"]], filters={"refuse_seconds": 60}, operations=[{"type": "LAUNCH", "launch": {"task_infos": [{
                     "name": server, "task_id": {"value": server}, "agent_id": offer["agent_id"], "command": {"value": "httpd"},
                     "resources": [{"name": "cpus", "type": "SCALAR", "scalar": {"value": 1}}]}]}}])
+            # Updates can get lost, so ask for the server, and for all other tasks.
+            call("RECONCILE", tasks=[{"task_id": {"value": server}}])
+            call("RECONCILE", tasks=[])
         elif event["type"] == "UPDATE":
             status = event["update"]["status"]
             if "uuid" in status:
                 call("ACKNOWLEDGE", agent_id=status["agent_id"], task_id=status["task_id"], uuid=status["uuid"])
-            if status["task_id"]["value"] == server and status["state"] not in ("TASK_STAGING", "TASK_STARTING", "TASK_RUNNING"):
+            alive = status["state"] in ("TASK_STAGING", "TASK_STARTING", "TASK_RUNNING")
+            if status["task_id"]["value"] == server and not alive:
                 server = None
+                call("REVIVE")
+            elif status["task_id"]["value"] != server and alive:  # a lost server has come back
+                call("KILL", task_id=status["task_id"], agent_id=status["agent_id"])
 
 
 while True:

@@ -13,14 +13,16 @@ type activeFaults struct {
 	muted   map[direction]bool
 	slow    map[pair]time.Duration
 	narrow  map[pair]int
-	waiting []event // held back, in the order they were sent
+	paused  map[msg.Node]bool // these nodes accept no new link
+	waiting []event           // held back, in the order they were sent
 }
 
 // direction is the way from one node to another.
 type direction struct{ from, to msg.Node }
 
 func newActiveFaults() activeFaults {
-	return activeFaults{stalled: map[pair]bool{}, muted: map[direction]bool{}, slow: map[pair]time.Duration{}, narrow: map[pair]int{}}
+	return activeFaults{stalled: map[pair]bool{}, muted: map[direction]bool{}, slow: map[pair]time.Duration{}, narrow: map[pair]int{},
+		paused: map[msg.Node]bool{}}
 }
 
 // course returns the direction in which messages to e travel; false if its dial found no port.
@@ -44,12 +46,15 @@ func (w *activeFaults) delay(e *end) time.Duration {
 
 // blocked reports whether ev has to wait. The answer of a dial also waits while the direction of its question is muted.
 func (w *activeFaults) blocked(ev event) bool {
-	if len(w.stalled)+len(w.muted) == 0 {
+	if len(w.stalled)+len(w.muted)+len(w.paused) == 0 {
 		return false
 	}
 	d, ok := course(ev.to)
 	if !ok {
 		return false
+	}
+	if ev.kind == kindUp && (w.paused[d.from] || w.paused[d.to]) {
+		return true
 	}
 	back := direction{d.to, d.from}
 	return w.stalled[d.pair()] || w.muted[d] || ev.kind == kindUp && ev.to.dialer && w.muted[back]

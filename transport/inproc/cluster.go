@@ -392,6 +392,9 @@ func (c *Cluster) drop(name msg.Node) {
 	}
 	delete(c.masters, name)
 	delete(c.agents, name)
+	if e := c.roster.entries[name]; e != nil && e.pauses > 0 {
+		c.net.setPaused(name, false)
+	}
 	c.roster.remove(name)
 	for _, f := range c.endHooks {
 		f(name)

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/proffer-go/proffer/offer/msg"
 )
 
 const (
@@ -29,6 +31,7 @@ func (p *Player) pause(l *lasting) bool {
 		}
 		e.since = c.now
 		c.roster.unset(e)
+		c.net.setPaused(name, true)
 		c.dropSilentLinks(e)
 		if c.election != nil {
 			c.election.Blind(name) // when it wakes, it hears only of the latest leader
@@ -79,6 +82,7 @@ func (p *Player) resume(l *lasting) {
 		if e.pauses--; e.pauses > 0 || e.gone {
 			continue
 		}
+		p.c.net.setPaused(e.name, false)
 		p.c.roster.wake(e.name)
 		blind := slices.ContainsFunc(p.lasting, func(l *lasting) bool { return l.Kind == Blind && l.A == e.name })
 		if p.c.election != nil && !blind {
@@ -96,4 +100,16 @@ func (e *entry) wakeInElection() {
 		e.rejoin = nil
 		rejoin()
 	}
+}
+
+// setPaused makes dials to a node wait, or lets them go on.
+func (n *Network) setPaused(node msg.Node, paused bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if paused {
+		n.faults.paused[node] = true
+		return
+	}
+	delete(n.faults.paused, node)
+	n.release()
 }

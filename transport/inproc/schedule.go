@@ -71,7 +71,7 @@ const (
 
 // More kinds of faults. RandomSchedule draws them only if Targets.Kinds names them, so that a seed always gives the same faults.
 const (
-	// Pause stops the process of A, like SIGSTOP. Messages for it wait, its clock runs on, and its links end after 30 seconds. A
+	// Pause stops the process of A, like SIGSTOP. Messages and dials wait, its clock runs on, and its links end after 30 seconds. A
 	// master with standbys loses its lease after 10 seconds, and learns that a second after it wakes.
 	Pause Kind = "pause"
 	// Reboot kills agent A and its executors, like a power failure, and starts it again after For. Its disk stays.

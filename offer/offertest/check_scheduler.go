@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/internal/pace"
-	"github.com/proffer-go/proffer/internal/shrink"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/transport/inproc"
@@ -17,10 +16,12 @@ import (
 // The default number of runs. A scheduler with much work gets fewer, so that its test stays short. The limit counts
 // steps of the machines and not seconds, so every computer makes the same runs.
 const (
-	defaultRuns  = 200
 	leastRuns    = 4
-	defaultSteps = 600_000
+	defaultSteps = 700_000
 )
+
+// defaultRuns is only a variable for the short tests of this package.
+var defaultRuns = 200
 
 // fewFaults is the number of faults that ends the search. After a failure with more, another seed may give a simpler one.
 const fewFaults = 2
@@ -33,7 +34,9 @@ const fewFaults = 2
 // Faults begin in the next five minutes of cluster time. Agents crash, lose power, lose their disk and are cut off.
 // Masters change, processes pause, links break and stall, offers are taken back, and tasks fail. The scheduler only
 // crashes after Cluster.AllowRestart. Then everything heals, 15 minutes pass, and want is called. If it returns an error
-// or a check of the cluster fails, it is called again for up to an hour, because work may be unfinished.
+// or a check of the cluster fails, it is called again for up to an hour, because work may be unfinished. A run that
+// passes is repeated with one more fault, which hits a launch, a kill or an update on its way. So a scheduler should
+// behave equally in equal runs.
 //
 // A run also fails at every Mistake, and at a panic. The test then shows the fewest faults that cause the same failure,
 // as options that repeat the run.
@@ -54,23 +57,15 @@ func CheckScheduler(t TB, start func(c *Cluster) (want func() error), opts ...Op
 	if cfg.trial = true; cfg.latency == 0 && cfg.jitter == 0 {
 		cfg.latency, cfg.jitter = 2*time.Millisecond, 3*time.Millisecond // without a delay, no fault could hit a message
 	}
-	budget := defaultSteps
-	if _, paced := t.(pace.Test); paced {
-		budget = 0 // such runs take real time
+	s := &faultSearch{t: t, start: start, budget: defaultSteps, aims: cfg.replay == nil}
+	if _, paced := t.(pace.Test); paced { // such runs take real time, and cannot be repeated exactly
+		s.budget, s.aims = 0, false
 	}
 	var best outcome
-	for run := 0; cfg.hasRun(run, budget); run++ {
-		o := runTrial(t, cfg.forRun(run), start)
-		if o.failure != nil {
-			o = fewestFaults(t, o, start)
-			if best.failure == nil || len(o.faults) < len(best.faults) {
-				best = o
-			}
-			if len(best.faults) <= fewFaults {
-				break
-			}
+	for run := 0; cfg.hasRun(run, s.budget) && (best.failure == nil || len(best.faults) > fewFaults); run++ {
+		if o := s.try(cfg.forRun(run)); o.failure != nil && (best.failure == nil || len(o.faults) < len(best.faults)) {
+			best = o
 		}
-		budget -= o.steps
 	}
 	if best.failure != nil {
 		t.Errorf("%s", best.report())
@@ -94,30 +89,6 @@ func (c config) forRun(run int) config {
 		c.rules = offer.DefaultRules(offer.V1)
 	}
 	return c
-}
-
-// fewestFaults returns the run with the fewest faults that fails like o. Its steps are those of all attempts.
-func fewestFaults(t TB, o outcome, start func(*Cluster) func() error) outcome {
-	fails := func(faults inproc.Schedule) bool {
-		cfg := o.cfg
-		cfg.replay = &faults
-		next := runTrial(t, cfg, start)
-		o.steps += next.steps
-		if next.failure == nil || next.failure.mistake != o.failure.mistake {
-			return false
-		}
-		next.steps = o.steps
-		o = next
-		return true
-	}
-	if len(o.faults) == 0 || fails(nil) {
-		return o
-	}
-	for before := len(o.faults) + 1; 1 < len(o.faults) && len(o.faults) < before; {
-		before = len(o.faults)
-		shrink.List(o.faults, func(rest inproc.Schedule) bool { return len(rest) > 0 && fails(rest) })
-	}
-	return o
 }
 
 // report says what failed, and how to repeat it.

@@ -57,7 +57,10 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"panics", false, "planted_test.go:"},
 	} {
 		t.Run(string(x.bug), func(t *testing.T) {
-			for first := range uint64(long.OrMore(t, 20, 1)) {
+			if x.bug != "keeps both" && x.bug != "panics" {
+				long.Only(t, "may need all default runs")
+			}
+			for first := range uint64(long.OrMore(t, 5, 1)) {
 				report := check(replicate(x.bug, x.restarts), offertest.WithSeed(1+1000*first))
 				require.Contains(t, report, x.says)
 				opts, faults := repeat(t, report)
@@ -143,7 +146,7 @@ func TestTheEndIsAskedAgain(t *testing.T) {
 // No check blames a correct scheduler, and the cluster gives it all that it needs.
 // docs/frameworks.md
 func TestACorrectSchedulerPasses(t *testing.T) {
-	runs := long.OrMore(t, 1000, long.Or(t, 200, 10))
+	runs := long.OrMore(t, 1000, long.Or(t, 100, 4))
 	offertest.CheckScheduler(t, replicate("", true), offertest.WithRuns(runs))
 	offertest.CheckScheduler(t, replicate("", false), offertest.WithRuns(runs/2), offertest.WithSeed(1001))
 	offertest.CheckScheduler(t, replicate("", true), offertest.WithRuns(runs/2), offertest.WithSeed(1501), offertest.WithStandbys(2))

@@ -2,6 +2,7 @@ package offertest
 
 import (
 	"slices"
+	"time"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
@@ -126,6 +127,7 @@ func (k *conduct) answered(ids []msg.OfferID) {
 }
 
 func (k *conduct) launched(t msg.TaskInfo) {
+	k.noteMoment(launchSent, time.Millisecond)
 	if k.usedIDs[t.ID] {
 		k.fail(ReusedTaskID, "launches a second task with the id %s; a late update of the first would be taken for the second, so use a new id each time", t.ID)
 	}
@@ -139,6 +141,7 @@ func (k *conduct) killed(id msg.TaskID) {
 	if b := k.tasks[id]; b.killed == 0 {
 		b.killed = k.now()
 		k.rest.waste++
+		k.noteMoment(killSent, time.Millisecond)
 	}
 }
 
@@ -157,6 +160,9 @@ func (k *conduct) told(s msg.TaskStatus) {
 		k.rest.news++
 	}
 	if b.state != s.State {
+		if s.UUID.IsZero() {
+			k.noteMoment(lossReported, -time.Millisecond)
+		}
 		b.changed = k.now()
 		b.returned = b.returned || s.State == msg.TaskRunning && (b.state == msg.TaskLost || b.state == msg.TaskUnreachable)
 	}

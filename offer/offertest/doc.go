@@ -5,7 +5,9 @@
 //
 // # Test your scheduler
 //
-// You need no daemon, no container and no sleep. Rare faults happen exactly when the test wants them.
+// You need no daemon, no container and no sleep. CheckScheduler plays random faults, finds each common Mistake by itself,
+// and asks your function whether the result is right. Begin with it. With New, a fault happens exactly when the test
+// wants it:
 //
 //	c := offertest.New(t, offertest.WithAgents(3, "cpus:4;mem:1024"))
 //	c.Scheduler(msg.FrameworkInfo{Name: "web", Roles: []role.Name{"web"}}, &myScheduler{})
@@ -32,7 +34,7 @@
 //
 // These methods cause faults: CrashAgent and RestartAgent, KillAgent, ReplaceAgent, StopAgent, KillLeader and
 // StartMaster, KillScheduler, StopScheduler, Partition, Stall, LoseLink. WithLatency delays messages. These methods
-// check or show the state: CheckTask, CheckOperation, CheckAllocated, CheckOffers, CheckBooks, Explain, Snapshot,
+// check or show the state: CheckTask, CheckOperation, CheckAllocated, CheckOffers, CheckBooks, Tasks, Explain, Snapshot,
 // Events, and Ask for the calls of operators. Checks settle first. A failing test logs the state of the cluster, with a
 // line for each agent, framework, offer, task, operation and link, and the last events.
 //
@@ -50,7 +52,7 @@
 //
 // # Mesos's rules or Proffer's own
 //
-// A cluster of this package makes offers by Mesos's rules (offer.StrictDRF), so your scheduler sees the same as on
+// CheckScheduler tries both. A cluster of New or Live makes offers by Mesos's rules (offer.StrictDRF), so your scheduler sees the same as on
 // Mesos. A master of Proffer uses Proffer's own rules by default (offer.DefaultRules). Test with the rules that your
 // scheduler will run under. For Proffer's own:
 //

@@ -112,7 +112,7 @@ func mostCalled(calls map[string]int) string {
 	return slices.MaxFunc(slices.Sorted(maps.Keys(calls)), func(a, b string) int { return cmp.Compare(calls[a], calls[b]) })
 }
 
-func (k *conduct) beginRest() { k.rest = k.newTally() }
+func (k *conduct) beginRest() { k.rest, k.r.resting = k.newTally(), true }
 
 // judgeEnd looks for the mistakes that show when the cluster is calm.
 func (k *conduct) judgeEnd() {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/internal/pace"
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/transport/inproc"
 )
 
@@ -32,6 +33,8 @@ type trial struct {
 	net      *inproc.Cluster
 	clock    pace.Run
 	conducts []*conduct // one for each framework
+	began    offer.Time // when the faults began
+	resting  bool       // schedulers should be at rest
 	player   *inproc.Player
 }
 
@@ -40,6 +43,7 @@ type outcome struct {
 	cfg     config
 	faults  inproc.Schedule
 	steps   int
+	moments [momentKinds][]moment
 	failure *failure // nil: the run passed
 	notes   []string // facts that may explain the failure
 	dump    string

@@ -39,6 +39,7 @@ func (r *trial) startFaults() (lasts time.Duration) {
 		r.checkTargets(f)
 		lasts = max(lasts, f.At+f.For+f.By)
 	}
+	r.began = r.net.Now()
 	r.player = r.net.Play(r.faults, r.restart, r.announce)
 	r.net.WhenEnded(r.nodeEnded)
 	return lasts

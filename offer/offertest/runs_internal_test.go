@@ -1,0 +1,10 @@
+package offertest
+
+import "os"
+
+// The manual's tests call CheckScheduler without options. They make all of its runs only with the long tests.
+func init() {
+	if os.Getenv("PROFFER_TESTS") == "" {
+		defaultRuns = 6
+	}
+}

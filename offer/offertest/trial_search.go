@@ -1,0 +1,70 @@
+package offertest
+
+import (
+	"github.com/proffer-go/proffer/internal/shrink"
+	"github.com/proffer-go/proffer/transport/inproc"
+)
+
+// faultSearch makes the runs of CheckScheduler.
+type faultSearch struct {
+	t      TB
+	start  func(*Cluster) func() error
+	budget int  // steps that are left
+	aims   bool // a run that passes is repeated with an aimed fault
+}
+
+func (s *faultSearch) run(cfg config) outcome {
+	o := runTrial(s.t, cfg, s.start)
+	s.budget -= o.steps
+	return o
+}
+
+// repeat makes the run of o again, with other faults.
+func (s *faultSearch) repeat(o outcome, faults inproc.Schedule) outcome {
+	o.cfg.replay = &faults
+	return s.run(o.cfg)
+}
+
+// try makes the run of one seed. If it fails, the result has the fewest faults that cause the same failure.
+func (s *faultSearch) try(cfg config) outcome {
+	first := s.run(cfg)
+	if first.failure != nil {
+		return s.shrink(first)
+	}
+	a, ok := first.drawAim()
+	if !ok || !s.aims {
+		return first
+	}
+	o := s.repeat(first, first.aimed(a))
+	if o.failure == nil {
+		return o
+	}
+	// Without an earlier fault the moment comes at another time, so each attempt aims again.
+	shrink.List(first.faults, func(rest inproc.Schedule) bool {
+		faults := s.repeat(first, rest).aimed(a)
+		return faults != nil && s.failsLike(&o, faults)
+	})
+	return s.shrink(o)
+}
+
+// failsLike reports whether other faults cause the failure of o. If so, their run replaces o.
+func (s *faultSearch) failsLike(o *outcome, faults inproc.Schedule) bool {
+	next := s.repeat(*o, faults)
+	if next.failure == nil || next.failure.mistake != o.failure.mistake {
+		return false
+	}
+	*o = next
+	return true
+}
+
+// shrink removes the faults that the failure of o does not need.
+func (s *faultSearch) shrink(o outcome) outcome {
+	if len(o.faults) == 0 || s.failsLike(&o, nil) {
+		return o
+	}
+	for before := len(o.faults) + 1; 1 < len(o.faults) && len(o.faults) < before; {
+		before = len(o.faults)
+		shrink.List(o.faults, func(rest inproc.Schedule) bool { return len(rest) > 0 && s.failsLike(&o, rest) })
+	}
+	return o
+}

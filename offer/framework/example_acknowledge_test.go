@@ -21,6 +21,9 @@ type billing struct {
 	locked   bool // the accounts cannot be written now
 }
 
+// Reregistered asks for the states of its tasks, because updates can get lost with a connection.
+func (*billing) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcile() }
+
 func (b *billing) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
 		reply := framework.Reply{RefuseFor: time.Hour}

@@ -19,6 +19,9 @@ type database struct {
 	volume resource.Resources
 }
 
+// Reregistered asks for the states of its tasks, because updates can get lost with a connection.
+func (*database) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcile() }
+
 func (s *database) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
 		if !s.volume.IsEmpty() {

@@ -17,29 +17,48 @@ import (
 // steady keeps one task running. It does not store its state, so a new instance has to ask for running tasks.
 type steady struct {
 	framework.NopScheduler
-	id      offer.FrameworkID
-	running bool
+	id   offer.FrameworkID
+	task msg.TaskID // "": none runs
 }
 
 func (s *steady) Registered(d framework.Driver, id offer.FrameworkID, _ msg.MasterInfo) {
 	s.id = id
-	d.Reconcile() // asks for all tasks
+	s.reconcile(d.(framework.HostDriver))
+}
+
+// reconcile asks for all tasks and for its own, now and then. Updates can get lost, and a new master does not know all
+// tasks at once.
+func (s *steady) reconcile(d framework.HostDriver) {
+	d.Reconcile()
+	if s.task != "" {
+		d.Reconcile(msg.TaskRef{Task: s.task})
+	}
+	d.After(5*time.Minute, func() { s.reconcile(d) })
 }
 
 func (s *steady) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
 		reply := framework.Reply{RefuseFor: time.Hour}
-		if !s.running {
-			s.running = true
-			reply.Tasks = []msg.TaskInfo{{ID: "job", Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "jobs"}}}
+		if s.task == "" {
+			s.task = "job-" + msg.TaskID(o.ID) // no earlier instance has used this id
+			reply.Tasks = []msg.TaskInfo{{ID: s.task, Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "jobs"}}}
 		}
 		framework.Answer(d, reply, o)
 	}
 }
 
-func (s *steady) StatusUpdate(_ framework.Driver, t msg.TaskStatus) {
-	fmt.Println(t.Task, t.State, t.Source)
-	s.running = !t.State.Terminal()
+func (s *steady) StatusUpdate(d framework.Driver, t msg.TaskStatus) {
+	fmt.Println("job", t.State, t.Source)
+	switch {
+	case t.State.Terminal() && t.Task == s.task:
+		s.task = ""
+		d.Revive()
+	case t.State.Terminal() || t.Task == s.task:
+	case s.task == "":
+		s.task = t.Task // of an earlier instance
+	default:
+		d.Kill(t.Task, t.Agent, msg.KillPolicy{}) // one too many
+	}
 }
 
 // jobs runs tasks until the end.

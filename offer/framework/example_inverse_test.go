@@ -20,6 +20,9 @@ type store struct {
 	launched, copied bool
 }
 
+// Reregistered asks for the states of its tasks, because updates can get lost with a connection.
+func (*store) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcile() }
+
 func (s *store) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
 		reply := framework.Reply{RefuseFor: time.Hour}

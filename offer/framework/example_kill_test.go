@@ -20,6 +20,9 @@ type controller struct {
 	agent offer.AgentID // where the task runs
 }
 
+// Reregistered asks for the states of its tasks, because updates can get lost with a connection.
+func (*controller) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcile() }
+
 func (s *controller) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
 		reply := framework.Reply{RefuseFor: time.Hour}

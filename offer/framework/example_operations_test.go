@@ -21,7 +21,11 @@ type ledger struct {
 
 func (l *ledger) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	if l.asked {
+		framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, offers...)
 		return
+	}
+	for _, o := range offers[1:] { // it needs only one
+		framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, o)
 	}
 	l.asked = true
 	disk, err := resource.MustParse("disk:100").PushReservation(resource.Reservation{Type: resource.Dynamic, Role: "db"})

@@ -34,7 +34,11 @@ func (s careful) Registered(d framework.Driver, id offer.FrameworkID, _ msg.Mast
 
 func (s careful) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	if len(s.notes.reservations) > 0 {
+		framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, offers...)
 		return
+	}
+	for _, o := range offers[1:] { // it needs only one
+		framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, o)
 	}
 	o := offers[0]
 	disk, err := resource.MustParse("disk:100").PushReservation(resource.Reservation{Type: resource.Dynamic, Role: "db"})

@@ -20,6 +20,9 @@ func (h *hello) Registered(_ framework.Driver, id offer.FrameworkID, _ msg.Maste
 	fmt.Println("registered as", id)
 }
 
+// Reregistered asks for the states of its tasks, because updates can get lost with a connection.
+func (*hello) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcile() }
+
 func (h *hello) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
 		var reply framework.Reply

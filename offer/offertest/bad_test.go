@@ -196,7 +196,9 @@ var lots = func() resource.Quantities {
 // docs/policies.md §1
 func TestUnsafePolicyIsStopped(t *testing.T) {
 	outcomes := make(map[offer.Gate]int)
-	r := recordCheck(t, "100", func(r *recorder) { offertest.CheckPolicy(r, func() offer.Policy { return &grabber{outcomes: outcomes} }) })
+	r := recordCheck(t, "100", func(r *recorder) {
+		offertest.CheckPolicy(r, func() offer.Policy { return &grabber{outcomes: outcomes} })
+	})
 	t.Log(outcomes)
 	for _, p := range []offertest.Property{
 		offertest.Conservation, offertest.Limits, offertest.Reservations, offertest.Shape, offertest.Headroom,

@@ -22,11 +22,19 @@ type durable struct {
 type saved struct {
 	id       offer.FrameworkID
 	launched bool
+	state    msg.TaskState
 }
 
-func (s durable) Registered(_ framework.Driver, id offer.FrameworkID, _ msg.MasterInfo) {
+func (s durable) Registered(d framework.Driver, id offer.FrameworkID, _ msg.MasterInfo) {
 	fmt.Println("registered, as before:", id == s.disk.id)
 	s.disk.id = id
+	reconcile(d.(framework.HostDriver))
+}
+
+// reconcile asks for the states of all tasks now and then, because updates can get lost.
+func reconcile(d framework.HostDriver) {
+	d.Reconcile()
+	d.After(5*time.Minute, func() { reconcile(d) })
 }
 
 func (s durable) Reregistered(framework.Driver, msg.MasterInfo) { fmt.Println("reregistered") }
@@ -44,7 +52,12 @@ func (s durable) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	}
 }
 
-func (s durable) StatusUpdate(_ framework.Driver, x msg.TaskStatus) { fmt.Println(x.Task, x.State) }
+func (s durable) StatusUpdate(_ framework.Driver, x msg.TaskStatus) {
+	if x.State != s.disk.state {
+		s.disk.state = x.State
+		fmt.Println(x.Task, x.State)
+	}
+}
 
 // Test a failover. First the master dies, and another one takes over. Then the scheduler dies, and the task ends in the
 // meantime. The next instance of the scheduler learns of it.

@@ -2,6 +2,7 @@ package offertest_test
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -18,7 +19,11 @@ type reserver struct {
 
 func (r *reserver) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	if r.asked {
+		framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, offers...)
 		return
+	}
+	for _, o := range offers[1:] { // it needs only one
+		framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, o)
 	}
 	r.asked = true
 	disk, err := resource.MustParse("disk:100").PushReservation(resource.Reservation{Type: resource.Dynamic, Role: "db"})

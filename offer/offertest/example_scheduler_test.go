@@ -28,15 +28,23 @@ func (p *pair) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 			reply.Tasks = []msg.TaskInfo{{ID: id, Resources: resource.MustParse("cpus:1;mem:512"), Command: &msg.CommandInfo{Value: "httpd"}}}
 		}
 		framework.Answer(d, reply, o)
+		d.Reconcile(msg.TaskRef{Task: p.on[o.Hostname]}) // updates can get lost
 	}
+	d.Reconcile()
 }
 
 func (p *pair) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
 	for host, id := range p.on {
-		if id == s.Task && s.State.Terminal() {
-			delete(p.on, host)
-			d.Revive()
+		if id == s.Task {
+			if s.State.Terminal() {
+				delete(p.on, host)
+				d.Revive()
+			}
+			return
 		}
+	}
+	if !s.State.Terminal() {
+		d.Kill(s.Task, s.Agent, msg.KillPolicy{}) // a lost server has come back
 	}
 }
 

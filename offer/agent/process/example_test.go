@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"time"
 
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/agent/process"
@@ -26,9 +27,16 @@ type greet struct {
 	launched bool
 }
 
+// Reregistered asks for the states of its tasks, because updates can get lost with a connection.
+func (*greet) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcile() }
+
 func (g *greet) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	if g.launched {
+		framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, offers...)
 		return
+	}
+	for _, o := range offers[1:] { // it needs only one
+		framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, o)
 	}
 	g.launched = true
 	task := msg.TaskInfo{ID: "greeting", Resources: resource.MustParse("cpus:1;mem:64"),

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"slices"
+	"time"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
@@ -24,11 +26,19 @@ var needs = resource.MustParse("cpus:0.5;mem:64") // of each task
 type scheduler struct {
 	framework.NopScheduler // for the callbacks that it does not use
 	executor               msg.ExecutorInfo
-	launched, ended        int
+	launched               int
+	pending                []msg.TaskRef // the tasks that have not ended
 }
 
-func (s *scheduler) Registered(_ framework.Driver, id offer.FrameworkID, _ msg.MasterInfo) {
+func (s *scheduler) Registered(d framework.Driver, id offer.FrameworkID, _ msg.MasterInfo) {
 	fmt.Println("registered as", id)
+	s.reconcile(d.(framework.HostDriver))
+}
+
+// reconcile asks for the states of the tasks every minute, because launches and updates can get lost.
+func (s *scheduler) reconcile(d framework.HostDriver) {
+	d.Reconcile(slices.Clone(s.pending)...)
+	d.After(time.Minute, func() { s.reconcile(d) })
 }
 
 func (s *scheduler) ResourceOffers(d framework.Driver, offers []msg.Offer) {
@@ -36,7 +46,9 @@ func (s *scheduler) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 		var reply framework.Reply // without a task it declines the offer
 		if s.launched < 2 && o.Resources.Contains(needs) {
 			s.launched++
-			reply.Tasks = []msg.TaskInfo{{ID: msg.TaskID(fmt.Sprint("task-", s.launched)), Resources: needs, Executor: &s.executor}}
+			id := msg.TaskID(fmt.Sprint("task-", s.launched))
+			s.pending = append(s.pending, msg.TaskRef{Task: id, Agent: o.Agent})
+			reply.Tasks = []msg.TaskInfo{{ID: id, Resources: needs, Executor: &s.executor}}
 		}
 		framework.Answer(d, reply, o)
 	}
@@ -44,10 +56,10 @@ func (s *scheduler) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 
 func (s *scheduler) StatusUpdate(d framework.Driver, t msg.TaskStatus) {
 	fmt.Println(t.Task, t.State, "on agent", t.Agent, t.Message)
-	if t.State.Terminal() {
-		s.ended++
+	if t.State.Terminal() { // an update may come twice
+		s.pending = slices.DeleteFunc(s.pending, func(r msg.TaskRef) bool { return r.Task == t.Task })
 	}
-	if s.ended == 2 {
+	if s.launched == 2 && len(s.pending) == 0 {
 		d.Stop(false)
 	}
 }
@@ -58,7 +70,7 @@ func main() {
 	}
 	program := msg.URI{Value: os.Args[2], OutputFile: "hello", Executable: true} // each agent fetches it
 	s := &scheduler{executor: msg.ExecutorInfo{ID: "hello", Command: &msg.CommandInfo{Value: "./hello", URIs: []msg.URI{program}}}}
-	info := msg.FrameworkInfo{Name: "hello", Roles: []role.Name{role.Default}}
+	info := msg.FrameworkInfo{Name: "hello", Roles: []role.Name{role.Default}, FailoverTimeout: time.Minute}
 	if err := host.RunScheduler(context.Background(), &mesosv1.Client{URL: os.Args[1]}, info, s); err != nil {
 		log.Fatal(err)
 	}

@@ -4,229 +4,347 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
-	"github.com/proffer-go/proffer/drf"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
 )
 
-// agent is the queue's record of an agent. The queue only uses plain amounts, not reserved or revocable resources.
-type agent struct {
-	spec    offer.AgentSpec
-	index   int32
-	active  bool
-	total   drf.Vec
-	free    drf.Vec // negative if the agent has shrunk below the needs of its jobs
-	fill    float64 // used fraction at the last update of Queue.order
-	moved   bool    // the agent is in order.moved
-	listed  bool    // the agent is in order.list
-	grown   bool    // more is free than at the last run
-	planned int32   // members that findApart has placed here
-	taken   []piece // taken by jobs that start in this run, not yet reported to the allocator
-	given   []piece // freed by jobs that ended, not yet reported to the allocator
+// cluster has the agents of a queue.
+type cluster struct {
+	agents  []*agent // by index; nil: unused
+	agentOf map[offer.AgentID]*agent
+	unused  []int
+	total   vec                 // of all agents, also the inactive ones
+	totals  resource.Quantities // the same for Config.Share
+	sizes   []*size
+	sizeOf  map[string]*size
+	windows tree // agents with a window, by its end
 
-	later  drf.Vec // expected to be free when the job in Queue.ahead starts
-	laterB uint64  // the run that computed later
-	kept   uint64  // the run that keeps a part of the agent for that job; then later has the rest, for other jobs
+	moved []*agent    // agents whose entries are outdated
+	grown [128]*agent // the latest agents on which more fits than before; a ring
+	grew  uint64      // the number of agents that were added to grown
 }
 
-// AddAgent adds an agent. The queue uses its resources that are neither reserved nor revocable. If other programs use a
-// part of the agent, leave this part out of s.Total.
+// agent is the record of an agent.
+type agent struct {
+	active bool
+	moved  bool
+	index  int
+	room   room // what is free now
+	claim  *claim
+	window offer.Window
+	owners []*team // the roles with reservations, in the order of room.reserved
+	gpus   int     // the number of devices
+	empty  room    // what is free without jobs
+	size   *size
+	places []*place // of running jobs, and of promises
+	bound  vec      // unreserved resources that count in the ledger firm
+
+	later   room // what is free when the job of claim starts,
+	members int  // and how many members of that job fit into it
+
+	seen    uint64 // the search that has visited the agent last
+	slot    int    // its index in search.slots, or -1
+	tight   bool   // it is in search.tight
+	trial   agentTrial
+	worth   agentWorth
+	entries []*entry
+	end     *node // in cluster.windows
+	spec    offer.AgentSpec
+}
+
+// size is shared by agents with equal resources.
+type size struct {
+	text   string
+	total  vec // reserved and unreserved
+	agents int
+	at     int          // index in cluster.sizes
+	worth  [7]sizeWorth // by a hash of their kinds
+}
+
+const (
+	maxAgents = 1_000_000
+	maxTotal  = 1 << 53 // of one resource on all agents; up to it, shares are exact
+)
+
+// AddAgent adds an agent. The queue uses its plain amounts: no revocable resources, ranges, sets or special disks.
+// Reserved resources serve their role and the roles below it. If other programs use a part of the agent, leave this
+// part out of s.Total.
 func (q *Queue) AddAgent(now offer.Time, s offer.AgentSpec) error {
-	if len(s.Used) > 0 {
-		return fmt.Errorf("add agent %q: s.Uses must be empty: call Restore for each job: %w", s.ID, offer.ErrSpec)
-	}
-	total, err := q.plain(s.Total)
-	if err == nil {
-		err = q.alloc.AddAgent(q.advance(now), s)
+	var err error
+	switch {
+	case len(s.Used) > 0:
+		err = fmt.Errorf("s.Used must be empty: call Restore for each job: %w", offer.ErrSpec)
+	case s.ID == "":
+		err = fmt.Errorf("no id: %w", offer.ErrSpec)
+	case q.agentOf[s.ID] != nil:
+		err = offer.ErrAgentExists
+	case len(q.agentOf) >= maxAgents:
+		err = fmt.Errorf("%d agents: %w", len(q.agentOf), offer.ErrTooMany)
+	default:
+		err = cmp.Or(checkWindow(s.Window), q.checkTotal(s.Total, nil))
 	}
 	if err != nil {
-		return err
+		return fmt.Errorf("add agent %q: %w", s.ID, err)
 	}
-	g := &agent{spec: s, active: !s.Inactive, total: total, free: total.Clone()}
-	if n := len(q.spare); n > 0 {
-		g.index, q.spare = q.spare[n-1], q.spare[:n-1]
+	q.change(now)
+	g := &agent{spec: s, active: !s.Inactive, index: len(q.agents)}
+	if n := len(q.unused); n > 0 {
+		g.index, q.unused = q.unused[n-1], q.unused[:n-1]
 		q.agents[g.index] = g
+		for _, m := range q.matches {
+			m.known.remove(g.index)
+		}
 	} else {
-		g.index, q.agents = int32(len(q.agents)), append(q.agents, g)
+		q.agents = append(q.agents, g)
 	}
-	q.agentAt[s.ID] = g.index
-	q.order.grew(g)
-	q.resized(&g.total, &drf.Vec{})
+	q.agentOf[s.ID] = g
+	q.resize(g, s.Total)
+	q.setWindow(g, s.Window)
+	q.enter(g)
 	return nil
 }
 
-// plain returns the resources of r that the queue uses.
-func (q *Queue) plain(r resource.Resources) (drf.Vec, error) {
-	return q.names.vec(r.Unreserved().NonRevocable().Filter(func(e resource.Resource) bool { return e.Disk == nil }).ScalarQuantities())
+func checkWindow(w offer.Window) error {
+	if w.Duration < offer.Endless {
+		return fmt.Errorf("a window of %v; its duration must be offer.Endless, 0 or more: %w", w.Duration, offer.ErrSpec)
+	}
+	return nil
 }
 
-// resized records that the total of all agents has changed by more − less. Other jobs may fit now.
-func (q *Queue) resized(more, less *drf.Vec) {
-	q.version++
-	q.totals.Add(more)
-	q.totals.Sub(less)
-	must(q.shares.SetTotals(&q.totals, q.version))
-	q.changed = true
+// checkTotal returns an error if an agent may not have total instead of old.
+func (q *Queue) checkTotal(total resource.Resources, old vec) error {
+	var list []string
+	sums := map[string]int64{}
+	for e := range total.Items() {
+		if e.Kind() != resource.KindScalar || !isPlain(e) {
+			continue
+		}
+		if e.IsReserved() {
+			if err := q.roomForRole(e.Owner()); err != nil {
+				return err
+			}
+		}
+		others := int64(0)
+		if i, known := q.names.index[e.Name()]; known {
+			others = q.total.get(i) - old.get(i)
+		}
+		list = append(list, e.Name())
+		if sums[e.Name()] += min(int64(e.Quantity()), huge); sums[e.Name()] > maxTotal-others {
+			return fmt.Errorf("%s %s: %w", e.Name(), e.Quantity(), offer.ErrClusterTotal)
+		}
+	}
+	return q.names.roomFor(slices.Values(list))
+}
+
+// resize gives g a new total. The agent must not be entered.
+func (q *Queue) resize(g *agent, total resource.Resources) {
+	g.room.add(&g.empty, -1)
+	g.empty = room{}
+	if len(g.places) == 0 { // otherwise its jobs refer to the owners by number
+		for _, t := range g.owners {
+			q.own(t, -1)
+		}
+		g.owners, g.room = nil, room{}
+	}
+	for e := range total.Items() {
+		if e.Kind() == resource.KindScalar && isPlain(e) {
+			g.empty.of(q.sourceOf(g, e.Owner())).add(q.names.of(e.Name()), int64(e.Quantity()))
+		}
+	}
+	g.empty.of(len(g.owners))
+	g.empty.free.widen(knownNames)
+	g.room.add(&g.empty, 1)
+	g.spec.Total = total
+	sum := slices.Clone(g.empty.free)
+	for _, v := range g.empty.reserved {
+		sum.addTimes(v, 1)
+	}
+	g.gpus = int(min(sum[gpus]/whole, 1<<30))
+	q.setSize(g, sum)
+}
+
+// sourceOf returns the number of the reservations of a role on g, or unreserved.
+func (q *Queue) sourceOf(g *agent, owner role.Name) int {
+	if owner == "" {
+		return unreserved
+	}
+	t := q.teamFor(owner)
+	if !slices.Contains(g.owners, t) {
+		g.owners = append(g.owners, t)
+		q.own(t, 1)
+	}
+	return slices.Index(g.owners, t) + 1
+}
+
+// setSize records that g has this total; nil: the agent is gone.
+func (q *Queue) setSize(g *agent, total vec) {
+	if old := g.size; old != nil {
+		q.total.addTimes(old.total, -1)
+		if old.agents--; old.agents == 0 {
+			q.sizes[len(q.sizes)-1].at = old.at
+			q.sizes = without(q.sizes, old.at)
+			delete(q.sizeOf, old.text)
+		}
+	}
+	if total != nil {
+		text := fmt.Sprint(total)
+		if g.size = q.sizeOf[text]; g.size == nil {
+			g.size = &size{text: text, total: total, at: len(q.sizes)}
+			q.sizeOf[text], q.sizes = g.size, append(q.sizes, g.size)
+		}
+		g.size.agents++
+		q.total.addTimes(total, 1)
+	}
+	if q.cfg.Share != nil {
+		q.totals = q.names.quantities(q.total)
+	}
+	q.allSharesChanged()
+}
+
+// enter adds a new or changed agent to the indexes and ledgers.
+func (q *Queue) enter(g *agent) {
+	if g.active {
+		q.addEntries(g)
+		q.countAgent(g, 1)
+	}
+	q.gained(g)
+	q.doubtClaims()
+	q.hopeAgain()
+}
+
+// leave undoes enter, before the agent changes.
+func (q *Queue) leave(g *agent) {
+	if g.active {
+		g.dropEntries()
+		q.countAgent(g, -1)
+	}
+	for _, p := range g.places {
+		p.run.doubted = true
+	}
+}
+
+// agentToChange begins a call that changes an agent. check, unless it is nil, can refuse the call.
+func (q *Queue) agentToChange(now offer.Time, id offer.AgentID, check func(*agent) error) (*agent, error) {
+	g := q.agentOf[id]
+	if g == nil {
+		return nil, offer.ErrUnknownAgent
+	}
+	if check != nil {
+		if err := check(g); err != nil {
+			return nil, err
+		}
+	}
+	q.change(now)
+	q.leave(g)
+	return g, nil
 }
 
 // UpdateAgent changes the resources of an agent. Running jobs stay, even if they use more than that.
 func (q *Queue) UpdateAgent(now offer.Time, id offer.AgentID, total resource.Resources) error {
-	amounts, err := q.plain(total)
-	q.settle()
-	if err == nil {
-		err = q.alloc.UpdateAgent(q.advance(now), id, total)
-	}
+	g, err := q.agentToChange(now, id, func(g *agent) error { return q.checkTotal(total, g.size.total) })
 	if err != nil {
-		return err
+		return fmt.Errorf("update agent %q: %w", id, err)
 	}
-	g := q.agents[q.agentAt[id]]
-	g.spec.Total = total
-	g.free.Sub(&g.total)
-	g.free.Add(&amounts)
-	q.resized(&amounts, &g.total)
-	g.total = amounts
-	q.order.grew(g)
+	q.resize(g, total)
+	q.enter(g)
 	return nil
 }
 
 // SetAgentActive sets whether jobs may start on an agent. Running jobs stay.
 func (q *Queue) SetAgentActive(now offer.Time, id offer.AgentID, on bool) error {
-	if err := q.alloc.SetAgentActive(q.advance(now), id, on); err != nil {
-		return err
+	g, err := q.agentToChange(now, id, nil)
+	if err != nil {
+		return fmt.Errorf("set agent %q active: %w", id, err)
 	}
-	g := q.agents[q.agentAt[id]]
 	g.active = on
-	q.order.grew(g)
-	q.resized(&drf.Vec{}, &drf.Vec{})
+	q.enter(g)
 	return nil
+}
+
+// SetWindow plans maintenance for an agent, like AgentSpec.Window. The zero Window cancels it. No job starts there
+// during the window, or if its estimate reaches into it. Running jobs stay.
+func (q *Queue) SetWindow(now offer.Time, id offer.AgentID, w offer.Window) error {
+	g, err := q.agentToChange(now, id, func(*agent) error { return checkWindow(w) })
+	if err != nil {
+		return fmt.Errorf("set window of agent %q: %w", id, err)
+	}
+	q.setWindow(g, w)
+	q.enter(g)
+	return nil
+}
+
+func (q *Queue) setWindow(g *agent, w offer.Window) {
+	if g.end != nil {
+		q.windows.remove(g.end)
+	}
+	if g.window, g.end = w, nil; !w.IsZero() {
+		g.end = &node{agent: g, key: key{int64(never)}}
+		if w.Duration != offer.Endless {
+			g.end.key[0] = int64(w.Start.Add(w.Duration))
+		}
+		q.windows.insert(g.end)
+	}
+}
+
+// endWindows lets the agents work again whose maintenance is over.
+func (q *Queue) endWindows() {
+	for q.windows.due(q.now) {
+		g := q.windows.first.agent
+		q.setWindow(g, offer.Window{})
+		q.gained(g)
+		q.doubtClaims()
+		q.hopeAgain()
+	}
+}
+
+// time returns the first key of a tree that is sorted by time, or never.
+func (t *tree) time() offer.Time {
+	if t.first == nil {
+		return never
+	}
+	return offer.Time(t.first.key[0])
+}
+
+func (t *tree) due(now offer.Time) bool { return t.time() <= now && t.time() != never }
+
+// isDown reports whether a job with this estimate that starts at this time would run during the window of g.
+func (g *agent) isDown(at offer.Time, takes time.Duration) bool {
+	return g.end != nil && (int64(at) < g.end.key[0] || g.window.Duration == offer.Endless) && at.Add(max(takes, 1)) > g.window.Start
 }
 
 // RemoveAgent removes an agent. Jobs with a member on it are lost: the next Poll reports them, and all their members
 // wait again.
 func (q *Queue) RemoveAgent(now offer.Time, id offer.AgentID) error {
-	i, ok := q.agentAt[id]
-	if !ok {
-		return fmt.Errorf("remove agent %q: %w", id, offer.ErrUnknownAgent)
+	g, err := q.agentToChange(now, id, nil)
+	if err != nil {
+		return fmt.Errorf("remove agent %q: %w", id, err)
 	}
-	q.advance(now)
-	for j := q.started.first; j != nil; {
-		next := j.next
-		if slices.ContainsFunc(j.on, func(p place) bool { return p.agent == i }) {
-			q.lost = append(q.lost, j.id)
-			q.again(j)
+	g.active = false
+	var list []*run
+	for _, p := range g.places {
+		list = append(list, p.run)
+	}
+	slices.SortFunc(list, func(r, s *run) int { return cmp.Compare(r.seq, s.seq) })
+	for _, r := range slices.Compact(list) {
+		if r.promised {
+			q.withdraw(r)
+			q.enqueue(r.job)
+		} else {
+			q.lost = append(q.lost, r.job.id)
+			q.again(r.job)
 		}
-		j = next
 	}
-	q.settle()
-	must(q.alloc.RemoveAgent(q.now, id))
-	q.order.remove(q.agents[i])
-	q.resized(&drf.Vec{}, &q.agents[i].total)
-	q.agents[i] = nil
-	delete(q.agentAt, id)
-	q.spare = append(q.spare, i)
+	q.resize(g, resource.Resources{})
+	q.setSize(g, nil)
+	q.setWindow(g, offer.Window{})
+	q.enter(g)
+	if c := g.claim; c != nil {
+		c.agents, g.claim = slices.DeleteFunc(c.agents, func(h *agent) bool { return h == g }), nil
+	}
+	q.agents[g.index], q.unused = nil, append(q.unused, g.index)
+	delete(q.agentOf, id)
 	return nil
-}
-
-// order lists the agents with free resources. The first agent is filled first.
-type order struct {
-	spread bool
-	list   []*agent
-	moved  []*agent // agents whose place is outdated, because their free resources changed
-}
-
-// take subtracts n times needs from the free resources of g.
-func (o *order) take(g *agent, needs *drf.Vec, n int64) {
-	addTimes(&g.free, needs, -n)
-	o.move(g)
-}
-
-// give adds n times needs to the free resources of g.
-func (o *order) give(g *agent, needs *drf.Vec, n int64) {
-	addTimes(&g.free, needs, n)
-	o.grew(g)
-}
-
-func (o *order) grew(g *agent) {
-	g.grown = true
-	o.move(g)
-}
-
-func (o *order) move(g *agent) {
-	if !g.moved {
-		g.moved = true
-		o.moved = append(o.moved, g)
-	}
-}
-
-func (o *order) remove(g *agent) {
-	if g.listed {
-		at, _ := slices.BinarySearchFunc(o.list, g, o.compare)
-		o.list = slices.Delete(o.list, at, at+1)
-	}
-	o.moved = slices.DeleteFunc(o.moved, func(h *agent) bool { return h == g })
-}
-
-// compare orders agents: the first one is filled first.
-func (o *order) compare(g, h *agent) int {
-	if c := cmp.Compare(h.fill, g.fill); c != 0 {
-		if o.spread {
-			return -c
-		}
-		return c
-	}
-	return cmp.Compare(g.spec.ID, h.spec.ID)
-}
-
-// update moves the changed agents to their new places, and returns the agents that have more free resources now. It
-// moves a few agents one by one, but sorts the whole list if there are many.
-func (o *order) update() (grown []*agent) {
-	few := len(o.moved) < len(o.list)/16
-	if few {
-		for _, g := range o.moved { // before the order of the list changes
-			if g.listed {
-				at, _ := slices.BinarySearchFunc(o.list, g, o.compare)
-				o.list = slices.Delete(o.list, at, at+1)
-				g.listed = false
-			}
-		}
-	}
-	for _, g := range o.moved {
-		g.fill = g.filled()
-		if g.grown {
-			grown = append(grown, g)
-		}
-		has := g.active && g.fill < 1
-		switch {
-		case few && has:
-			at, _ := slices.BinarySearchFunc(o.list, g, o.compare)
-			o.list = slices.Insert(o.list, at, g)
-		case !few && has && !g.listed:
-			o.list = append(o.list, g)
-		}
-		g.moved, g.grown, g.listed = false, false, has
-	}
-	o.moved = o.moved[:0]
-	if !few {
-		o.list = slices.DeleteFunc(o.list, func(g *agent) bool { return !g.listed })
-		slices.SortFunc(o.list, o.compare)
-	}
-	return grown
-}
-
-// filled returns the average used fraction of the agent's resources, from 0 to 1.
-func (g *agent) filled() float64 {
-	sum, n, any := 0.0, 0, false
-	for i := range g.total.Len() {
-		if t := g.total.Get(i); t > 0 {
-			free := min(max(g.free.Get(i), 0), t)
-			any = any || free > 0
-			sum += float64(t-free) / float64(t)
-			n++
-		}
-	}
-	if !any {
-		return 1
-	}
-	return min(sum/float64(n), 0.999999)
 }

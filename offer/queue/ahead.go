@@ -1,208 +1,306 @@
 package queue
 
-import (
-	"cmp"
-	"slices"
+import "slices"
 
-	"github.com/google/btree"
+// This file decides which jobs get claims.
 
-	"github.com/proffer-go/proffer/drf"
-	"github.com/proffer-go/proffer/offer"
-)
-
-// This file handles a job that does not fit. It keeps room for this job, so that later jobs can start, but cannot delay
-// it for ever.
-
-// ahead is the first job that does not fit, in the order of shares. The queue keeps room for it.
-type ahead struct {
-	job      *job
-	run      uint64     // agents with this number in kept keep room for the job
-	known    bool       // estimates say when the job fits
-	at       offer.Time // time when the job fits, if known
-	starving bool       // too many jobs have passed it: agents are kept free until it starts
-}
-
-// patience is how many jobs may pass a job that does not fit, if no estimates say when it can start. After that, agents
-// are kept free for it. It is small, because only as many agents are kept as the job needs.
-const patience = 50
-
-// overdue is for jobs that run longer than estimated: such a job is expected to run for another 1/overdue of its
-// estimate.
-const overdue = 10
-
-// startAhead begins a run with the starving job, if there is one, before all others.
-func (q *Queue) startAhead() {
-	a := &q.ahead
-	if !a.starving || q.mostOf(a.job.shape) < a.job.shape.count {
-		*a = ahead{}
-		return
-	}
-	s := a.job.shape
-	if s.why != none {
-		s.tenant.unstick(s)
-		s.tenant.ready.push(s)
-	}
-	if q.find(s) != none || !q.start(s) {
-		q.keepRoom()
-	}
-}
-
-// waitFor keeps room for the first job of s, which does not fit, unless there already is a job ahead. It reports
-// whether no other job may start.
-func (q *Queue) waitFor(s *shape) (stop bool) {
-	switch {
-	case q.cfg.Behind == Pass, q.ahead.job != nil:
-		return false
-	case q.mostOf(s) < s.count, q.run.quota && q.overLimit(s) != "": // more free resources would not help
+// keepAhead is called before j starts. It gives a claim to the first job before j that has none and may have one, and
+// reports whether it found one.
+func (q *Queue) keepAhead(j *job, st stage) (found bool) {
+	if q.cfg.Behind == Pass {
 		return false
 	}
-	if q.cfg.Behind == Wait {
-		q.run.stopped = true
-		return true
-	}
-	q.ahead = ahead{job: s.line.first}
-	q.keepRoom()
-	return false
-}
-
-// keepRoom computes when and where the job ahead can start. agent.later then has the resources that other jobs may use
-// until that time.
-func (q *Queue) keepRoom() {
-	a, r := &q.ahead, &q.run
-	if a.job == nil {
-		return
-	}
-	a.run = r.number
-	s := a.job.shape
-	if !a.starving {
-		a.at, a.known = q.whenFits(s)
-	}
-	switch {
-	case a.known:
-		left := s.count
-		for _, g := range q.agents {
-			if g == nil || left == 0 || !q.mayUse(s, g) {
-				continue
-			}
-			if n := units(g.laterIn(r.number), &s.needs, left); n > 0 {
-				addTimes(&g.later, &s.needs, -int64(n))
-				g.kept = r.number
-				left -= n
-			}
-		}
-	case a.job.passed >= patience:
-		a.starving = true
-		left := s.count
-		for _, g := range q.emptiest(s) {
-			if left <= 0 {
-				break
-			}
-			left -= units(&g.total, &s.needs, left)
-			g.later, g.laterB, g.kept = drf.Vec{}, r.number, r.number
+	top := q.root
+	if q.findWanted(); q.kept.covered && q.reservers == 0 {
+		if top = j.leaf.topLimit(); top == nil {
+			return false
 		}
 	}
-}
-
-// whenFits returns the expected time when s fits, and false if it is unknown. It goes through the running jobs in the
-// order of their expected ends, and counts all jobs that end at the same time.
-func (q *Queue) whenFits(s *shape) (offer.Time, bool) {
-	fit := 0
-	for _, g := range q.agents {
-		if g != nil && q.mayUse(s, g) {
-			fit += units(&g.free, &s.needs, s.count)
+	for s := byGuarantees; s <= st && !found; s++ {
+		if s == byGuarantees && q.root.needy == 0 {
+			continue
 		}
-	}
-	at, ok := q.now, fit >= s.count
-	if ok {
-		return at, true // there is enough room, but the role has to wait
-	}
-	q.ends.Ascend(func(j *job) bool {
-		if end := q.expectedEnd(j); end > at {
-			if ok {
+		q.settle()
+		top.eachLeaf(s == byGuarantees && top == q.root, func(t *team) bool {
+			if t == j.leaf && s == st {
+				found = q.keepInRole(t, s, j, j)
 				return false
 			}
-			at = end
+			found = q.keepInRole(t, s, nil, j)
+			return !found
+		})
+	}
+	return found
+}
+
+// topLimit returns the highest team above t that has a limit, or nil.
+func (t *team) topLimit() (top *team) {
+	for ; t != nil; t = t.parent {
+		if t.limit != nil {
+			top = t
 		}
-		for _, p := range j.on {
-			g := q.agents[p.agent]
-			if !q.mayUse(s, g) {
-				continue
-			}
-			later := g.laterIn(q.run.number)
-			fit -= units(later, &s.needs, s.count)
-			addTimes(later, &j.shape.needs, int64(p.count))
-			fit += units(later, &s.needs, s.count)
+	}
+	return top
+}
+
+// keepInRole is keepAhead for the jobs of leaf t that come before end. None of them fits, and next does.
+func (q *Queue) keepInRole(t *team, st stage, end, next *job) bool {
+	k := &q.kept
+	top := next.leaf.topLimit()
+	limited, reserved := top != nil && t.within(top), q.reservers > 0 && t.reserver() != nil
+	if !limited && !reserved && (k.covered || !t.live.meets(k.wanted)) {
+		return false
+	}
+	lanePasses := func(l *lane) bool {
+		c := l.class
+		return (limited || t.live.has(c.id) && (reserved || k.wanted.has(c.id))) && (st == byShares || t.fillsGuarantee(c.least.needs()))
+	}
+	passes := func(j *job) bool {
+		short, ok := q.mayClaim(j)
+		return ok && (short.team == nil || next.leaf.within(short.team) && next.demand().total(short.resource) > 0)
+	}
+	for {
+		j := t.firstHopeful(end, lanePasses, passes)
+		if j == nil {
+			return false
 		}
-		ok = fit >= s.count
+		if q.keepFor(j) {
+			return true
+		}
+	}
+}
+
+// mayClaim reports whether a job that does not fit may get a claim. If it returns an allowance, then under that limit.
+func (q *Queue) mayClaim(j *job) (allowance, bool) {
+	k, c := &q.kept, j.claim
+	if c != nil && c.awake && c.limit == nil || j.tried == k.version {
+		return allowance{}, false
+	}
+	a := q.askFor(j, obeysAll)
+	short, by := q.refusal(&a)
+	switch {
+	case by != nil:
+		return allowance{}, false
+	case short.team != nil && short.team != q.root:
+		return short, !short.team.keeps(short.resource) && (c == nil || !c.awake)
+	}
+	return allowance{}, (j.late || k.failures < maxFailures) && !q.isCovered(j)
+}
+
+// keepFor gives j the claim that mayClaim allows, or stops other jobs for it. If it returns false, then mayClaim no
+// longer allows one, or j is hopeless.
+func (q *Queue) keepFor(j *job) bool {
+	k := &q.kept
+	short, _ := q.mayClaim(j)
+	if j.claim != nil && !j.claim.awake {
+		q.dropClaim(j.claim)
+	}
+	if q.isNever(j) {
+		q.loseHope(j)
+		return false
+	}
+	if q.stopFor(j) {
 		return true
-	})
-	return at, ok
-}
-
-// laterIn returns the expected free resources of g. The first call in a run resets them to the free ones.
-func (g *agent) laterIn(run uint64) *drf.Vec {
-	if g.laterB != run {
-		g.laterB, g.later = run, g.free.Clone()
 	}
-	return &g.later
+	if short.team == nil && !q.hasUnclaimedRoom(j) {
+		j.tried = k.version
+		k.failures++
+		return false
+	}
+	if j.claim != nil {
+		q.dropClaim(j.claim)
+	}
+	return q.renew(q.newClaim(j, short))
 }
 
-// emptiest returns the agents that s may use and that are large enough. The emptiest comes first.
-func (q *Queue) emptiest(s *shape) []*agent {
-	var list []*agent
-	for _, g := range q.agents {
-		if g != nil && q.mayUse(s, g) && g.total.Contains(&s.needs) {
-			list = append(list, g)
+// loseHope is giveUp for a job that may have a claim.
+func (q *Queue) loseHope(j *job) {
+	if j.claim != nil {
+		q.dropClaim(j.claim)
+	}
+	q.giveUp(j)
+}
+
+// hasUnclaimedRoom reports whether j can do without the agents that other jobs have claimed, or wait to claim.
+func (q *Queue) hasUnclaimedRoom(j *job) bool {
+	k := &q.kept
+	for _, l := range k.late[:min(len(k.late), maxFailures)] {
+		if l == j {
+			break
+		}
+		short := q.shortage(l.leaf, l.class, l.demand(), firm)
+		if (l.claim == nil || l.claim.limit != nil) && (short.team == nil || short.team == q.root) && q.overlaps(j, l) {
+			return false
 		}
 	}
-	slices.SortFunc(list, func(g, h *agent) int {
-		return cmp.Or(cmp.Compare(g.filled(), h.filled()), cmp.Compare(g.index, h.index))
+	if len(k.onAgents) == 0 {
+		return true
+	}
+	a := q.askFor(j, passesAll)
+	a.empty, a.claim = true, &claim{rank: k.ranks + 1}
+	return len(k.onAgents) < maxClaims && q.fits(&a)
+}
+
+// overlaps reports whether j and k can use the same agent.
+func (q *Queue) overlaps(j, k *job) (both bool) {
+	a := q.askFor(j, passesAll)
+	a.empty = true
+	q.eachAgent(&a, false, func(g *agent) bool {
+		both = g.couldHold(j) && g.couldHold(k)
+		return !both
 	})
-	return list
+	return both
 }
 
-// mayUse reports whether members of s may run on g, without regard to its free resources.
-func (q *Queue) mayUse(s *shape, g *agent) bool {
-	return g.active && (s.match == nil || s.match.Allows(g.spec))
+// isCovered reports whether jobs with claims compete for all agents that j can use.
+func (q *Queue) isCovered(j *job) bool {
+	return q.covers(j.class.match, j.leaf.reserver(), j.needs())
 }
 
-// mostOf returns how many members of s would fit if no other jobs ran, up to its count.
-func (q *Queue) mostOf(s *shape) int {
-	if s.mostAt != q.version {
-		s.most, s.mostAt = 0, q.version
-		for _, g := range q.agents {
-			if g != nil && s.most < s.count && q.mayUse(s, g) {
-				s.most += units(&g.total, &s.needs, s.count-s.most)
+func (q *Queue) covers(m *match, reserver *team, needs vec) bool {
+	if q.kept.gate != nil {
+		return true
+	}
+	var buffer [8]vec
+	rivals := buffer[:0]
+	for _, c := range q.kept.onAgents {
+		h := c.job
+		if c.awake && (h.class.match == nil || h.class.match == m) && (reserver == nil || reserver == h.leaf.reserver()) {
+			rivals = append(rivals, h.needs())
+		}
+	}
+	return len(rivals) > 0 && !slices.ContainsFunc(q.sizes, func(s *size) bool {
+		return s.total.holds(needs) && !slices.ContainsFunc(rivals, s.total.holds)
+	})
+}
+
+// findWanted updates kept.covered and kept.wanted.
+func (q *Queue) findWanted() {
+	k := &q.kept
+	if k.wantedAt == k.version {
+		return
+	}
+	k.wantedAt, k.covered = k.version, q.covers(nil, nil, nil)
+	clear(k.wanted)
+	for _, c := range q.classes {
+		if !k.covered && c != nil && len(c.lanes) > 0 && !q.covers(c.match, nil, c.least.needs()) {
+			k.wanted.add(c.id)
+		}
+	}
+}
+
+// handOver gives the claim c to a job of the same role with a higher priority, if that job needs the room. It reports
+// whether c is gone.
+func (q *Queue) handOver(c *claim) bool {
+	j := c.job
+	c.outranked = false
+	needsIt := func(u *job) bool {
+		if u.priority <= j.priority || u.claim != nil && u.claim.awake && u.claim.limit == nil {
+			return false
+		}
+		if c.limit != nil {
+			return u.demand().total(c.resource) > 0
+		}
+		a := q.askFor(u, obeysAll)
+		_, by := q.refusal(&a)
+		short := q.shortage(u.leaf, u.class, u.demand(), firm)
+		return (short.team == nil || short.team == q.root) && (by == c || q.overlaps(u, j))
+	}
+	u := j.leaf.firstHopeful(j, anyLane, needsIt)
+	for ; u != nil && q.isNever(u); u = j.leaf.firstHopeful(j, anyLane, needsIt) {
+		q.loseHope(u)
+	}
+	if u == nil {
+		return false
+	}
+	if a := q.askFor(u, obeysAll); c.limit == nil && q.fits(&a) {
+		q.kept.outranked = append(q.kept.outranked, c) // u starts in its turn, unless others take its room
+		return false
+	}
+	q.dropClaim(c)
+	if c.limit == nil && c.firm && c.binding {
+		if u.claim != nil {
+			q.dropClaim(u.claim)
+		}
+		d := &claim{job: u, rank: c.rank, awake: true, firm: true, stale: true, binding: true, outranked: true}
+		u.passed = max(u.passed, j.passed)
+		q.listClaim(d)
+	}
+	return true
+}
+
+// handOverClaims looks again at the claims that handOver has left as they are. It reports whether there is one.
+func (q *Queue) handOverClaims() bool {
+	k := &q.kept
+	list := k.outranked
+	k.outranked = nil
+	changed := false
+	for _, c := range list {
+		changed = !c.isGone() && q.handOver(c) || changed
+	}
+	if !changed {
+		k.outranked = nil
+	}
+	return changed
+}
+
+// turnovers is how often the other jobs may take turns on their part of the cluster, while the first job of a role
+// waits. Then that job comes first, even if its role has more than its share. It is large, so that it only matters for
+// roles whose jobs do not end.
+const turnovers = 100
+
+// review looks for jobs that have waited for too long. It does that rarely, so that each start costs little.
+func (q *Queue) review() {
+	k := &q.kept
+	if q.cfg.Behind == Pass || q.starts < k.reviewAt {
+		return
+	}
+	k.reviewAt = q.starts + int64(max(len(q.leaves), 16))
+	for _, t := range q.leaves {
+		j := t.firstHopeful(nil, anyLane, anyJob)
+		if j != t.head && (t.head == nil || !t.head.demand().hopeless()) {
+			t.head, t.headSince, t.reviewAt = j, q.starts, q.starts+turnovers
+		}
+		if q.starts < t.reviewAt {
+			continue
+		}
+		for j != nil && j.claim == nil && q.isNever(j) {
+			q.giveUp(j)
+			j = t.firstHopeful(nil, anyLane, anyJob)
+		}
+		if t.head = j; j == nil || j.late {
+			continue
+		}
+		waited, width := q.starts-t.headSince, int64(0)
+		for r := q.youngest; r != nil && r.seq > t.headSince && width*turnovers <= waited; r = r.prev {
+			width++
+		}
+		if t.reviewAt = q.starts + waited/4; width*turnovers <= waited {
+			j.late, j.passed, k.late = true, patience, append(k.late, j)
+			if j.claim != nil {
+				j.claim.firm = true
+				q.doubt(j.claim)
 			}
 		}
 	}
-	return s.most
 }
 
-// endsInTime reports whether a job of s that starts now ends before the job ahead can start.
-func (q *Queue) endsInTime(s *shape) bool {
-	return q.ahead.known && s.takes > 0 && q.now.Add(s.takes) <= q.ahead.at
-}
-
-// spend subtracts the members of s at p from the resources that other jobs may use beside the job ahead.
-func (q *Queue) spend(s *shape, p place) {
-	if g := q.agents[p.agent]; g.kept == q.ahead.run && q.ahead.run != 0 && q.ahead.job != s.line.first && !q.endsInTime(s) {
-		addTimes(&g.later, &s.needs, -int64(p.count))
+// tendLate starts the jobs that have waited for too long, or gives them claims.
+func (q *Queue) tendLate() {
+	k := &q.kept
+	if len(k.late) == 0 {
+		return
+	}
+	k.late = slices.DeleteFunc(k.late, func(j *job) bool {
+		j.late = !j.demand().hopeless() && j.leaf.firstHopeful(j, anyLane, anyJob) == nil
+		return !j.late
+	})
+	for _, j := range slices.Clone(k.late) {
+		if !j.late || j.demand().hopeless() || q.startIfFits(j) {
+			continue
+		}
+		if _, ok := q.mayClaim(j); ok {
+			q.keepFor(j)
+		}
 	}
 }
-
-// expectedEnd returns the estimated end of j. If that time has passed, the job is expected to run a little longer.
-func (q *Queue) expectedEnd(j *job) offer.Time {
-	if at := j.since.Add(j.shape.takes); at > q.now {
-		return at
-	}
-	return q.now.Add(j.shape.takes/overdue + 1)
-}
-
-// endsEarlier orders the jobs of Queue.ends.
-func endsEarlier(j, k *job) bool {
-	a, b := j.since.Add(j.shape.takes), k.since.Add(k.shape.takes)
-	return a < b || a == b && j.seq < k.seq
-}
-
-var _ btree.LessFunc[*job] = endsEarlier

@@ -3,87 +3,110 @@ package queue
 import (
 	"errors"
 	"fmt"
-
-	"github.com/proffer-go/proffer/drf"
+	"slices"
 )
 
 // ErrInconsistent is wrapped by every error of Check.
 var ErrInconsistent = errors.New("queue: internal state is inconsistent")
 
-// Check computes the resources of every agent and role from the jobs, and compares them with the sums of the queue and
-// of the allocator. It returns the first difference, or nil. Its cost grows with the number of jobs and agents.
+// Check computes the resources of every agent and role from the jobs, and compares them with the sums and indexes of
+// the queue. It returns the first difference, or nil. Its cost grows with the number of jobs and agents.
 func (q *Queue) Check() error {
-	q.settle()
-	if err := q.alloc.Check(); err != nil {
-		return fmt.Errorf("%w: %w", ErrInconsistent, err)
-	}
-	used, held := make([]drf.Vec, len(q.agents)), make([]drf.Vec, len(q.bySlot))
-	running := 0
-	for j := q.started.first; j != nil; j = j.next {
-		members := 0
-		for _, p := range j.on {
-			if q.agents[p.agent] == nil {
-				return fmt.Errorf("job %q runs on an unknown agent: %w", j.id, ErrInconsistent)
-			}
-			addTimes(&used[p.agent], &j.shape.needs, int64(p.count))
-			members += int(p.count)
+	for _, check := range []func() error{q.checkAgents, q.checkLanes, q.checkRoles} {
+		if err := check(); err != nil {
+			return fmt.Errorf("%w: %w", err, ErrInconsistent)
 		}
-		if members != j.shape.count || q.jobs[j.id] != j {
-			return fmt.Errorf("job %q has %d of %d members: %w", j.id, members, j.shape.count, ErrInconsistent)
-		}
-		held[j.shape.tenant.slot].Add(&j.shape.all)
-		running++
-	}
-	for i, g := range q.agents {
-		if g == nil {
-			continue
-		}
-		free := g.total.Clone()
-		free.Sub(&used[i])
-		if !free.Equal(&g.free) {
-			return fmt.Errorf("agent %q has %v free, its jobs leave %v: %w", g.spec.ID, g.free, free, ErrInconsistent)
-		}
-		report, _ := q.alloc.Agent(g.spec.ID)
-		if want := q.names.quantities(&used[i]); !report.Allocated.ScalarQuantities().Equal(want) || !report.Offered.IsEmpty() {
-			return fmt.Errorf("agent %q has %s in use, its jobs take %s: %w", g.spec.ID, report.Allocated, want, ErrInconsistent)
-		}
-	}
-	waiting := 0
-	for _, t := range q.roles {
-		n, err := q.checkLines(t)
-		if err != nil {
-			return err
-		}
-		if got, _ := q.shares.Held(t.slot); n != t.waiting || !got.Equal(&held[t.slot]) {
-			return fmt.Errorf("role %q has %d jobs that wait and holds %v, its jobs say %d and %v: %w",
-				t.role, t.waiting, got, n, held[t.slot], ErrInconsistent)
-		}
-		waiting += n
-	}
-	if waiting != q.waiting || waiting+running != len(q.jobs) {
-		return fmt.Errorf("%d jobs wait and %d run, but this does not match the counters (%d jobs in total): %w", waiting, running, len(q.jobs), ErrInconsistent)
 	}
 	return nil
 }
 
-// checkLines counts the waiting jobs of t, and checks the positions of its shapes.
-func (q *Queue) checkLines(t *tenant) (waiting int, err error) {
-	for _, s := range t.list {
-		n := 0
-		for j := s.line.first; j != nil; j = j.next {
-			if len(j.on) > 0 || j.shape != s || q.jobs[j.id] != j || j.next != nil && !j.before(j.next) {
-				return 0, fmt.Errorf("job %q is in the wrong waiting list, or out of order: %w", j.id, ErrInconsistent)
-			}
-			n++
+func equal(v, w vec) bool {
+	for i := range max(len(v), len(w)) {
+		if v.get(i) != w.get(i) {
+			return false
 		}
-		in := []*shape(t.ready)
-		if s.why != none {
-			in = t.stuck
-		}
-		if s.at >= 0 != (n > 0) || s.at >= 0 && in[s.at] != s {
-			return 0, fmt.Errorf("%d jobs of role %q that need %s have the wrong index %d: %w", n, t.role, s.one, s.at, ErrInconsistent)
-		}
-		waiting += n
 	}
-	return waiting, nil
+	return true
+}
+
+func (q *Queue) checkAgents() error {
+	q.reindex()
+	for _, g := range q.agents {
+		if g == nil {
+			continue
+		}
+		var m room
+		m.copy(&g.empty)
+		for i, p := range g.places {
+			if j := p.run.job; int(p.at) != i || q.jobs[j.id] != j || j.run != p.run && j.promise != p.run {
+				return fmt.Errorf("agent %q lists job %q, which is not there", g.spec.ID, j.id)
+			}
+			m.give(p.left, -1)
+		}
+		if !equal(m.free, g.room.free) || !equal(m.devices, g.room.devices) || !slices.EqualFunc(m.reserved, g.room.reserved, equal) {
+			return fmt.Errorf("agent %q has %v free, its jobs leave %v", g.spec.ID, g.room, m)
+		}
+		if slices.ContainsFunc(m.devices, func(used int64) bool { return used > whole }) {
+			return fmt.Errorf("agent %q has an overbooked device: %v", g.spec.ID, m.devices)
+		}
+		if c := g.claim; c != nil && (c.isGone() || !slices.Contains(c.agents, g)) {
+			return fmt.Errorf("agent %q keeps room for job %q, which has none there", g.spec.ID, c.job.id)
+		}
+		for _, e := range g.entries {
+			if e.shelf != nil && !e.node.isSummed() {
+				return fmt.Errorf("agent %q has a wrong entry in the index", g.spec.ID)
+			}
+		}
+	}
+	return nil
+}
+
+// isSummed reports whether n is in order with its children, and has their least values.
+func (n *node) isSummed() bool {
+	m := node{left: n.left, right: n.right, own: n.own}
+	m.sum()
+	return equal(m.least, n.least) && (n.left == nil || n.left.before(n)) && (n.right == nil || n.before(n.right))
+}
+
+func (q *Queue) checkLanes() error {
+	waiting := len(q.stops.promises)
+	for _, t := range q.leaves {
+		count := 0
+		for i, l := range t.lanes {
+			if l.head != l.jobs.first.key || i > 0 && !t.lanes[i-1].head.before(&l.head) || l.class.lanes[l.at] != l {
+				return fmt.Errorf("the waiting list of job %q is out of order", l.first().id)
+			}
+			for n := l.jobs.first; n != nil; n = n.next() {
+				if j := n.job; j.run != nil || j.lane != l || q.jobs[j.id] != j || n.key != j.turn() || !n.isSummed() {
+					return fmt.Errorf("job %q is in the wrong waiting list, or out of order", j.id)
+				}
+				count++
+			}
+		}
+		if count != t.waiting {
+			return fmt.Errorf("role %q counts %d waiting jobs, but has %d", t.name, t.waiting, count)
+		}
+		waiting += count
+	}
+	if waiting+q.running != len(q.jobs) {
+		return fmt.Errorf("%d jobs wait and %d run, but there are %d", waiting, q.running, len(q.jobs))
+	}
+	return nil
+}
+
+// checkRoles compares the sums of the roles with those of a copy, which adds them up anew.
+func (q *Queue) checkRoles() error {
+	f := q.Fork()
+	if !equal(q.free[idle], f.free[idle]) || !equal(q.free[firm], f.free[firm]) || !equal(q.total, f.total) {
+		return fmt.Errorf("the cluster counts %v of %v as free, its agents say %v of %v", q.free, q.total, f.free, f.total)
+	}
+	for i, t := range q.teams {
+		u := f.teams[i]
+		have, want := append([]vec{t.taken, t.stopping, t.promised, t.bound, t.reserved}, t.unmet[:]...),
+			append([]vec{u.taken, u.stopping, u.promised, u.bound, u.reserved}, u.unmet[:]...)
+		if !slices.EqualFunc(have, want, equal) || t.needy != u.needy || t.waiting != u.waiting {
+			return fmt.Errorf("role %q has the sums %v, its jobs say %v", t.name, have, want)
+		}
+	}
+	return nil
 }

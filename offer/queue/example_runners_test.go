@@ -38,6 +38,6 @@ func Example_runners() {
 	// Output:
 	// app-release starts on mini-1
 	// server starts on rack-1
-	// app waits: of 3 agents 1 is too full, 2 are excluded by its constraints
+	// app waits: of 3 agents 1 is too full (not enough cpus), 2 are excluded by its constraints
 	// driver can never start: its constraints exclude all 3 agents
 }

@@ -30,5 +30,5 @@ func Example() {
 	// Output:
 	// 6 jobs start; the first is research-0 on box
 	// research holds cpus:4; mem:2048
-	// sales-2 waits: the only agent is too full
+	// sales-2 waits: the only agent is too full (not enough cpus)
 }

@@ -3,98 +3,211 @@ package queue
 import (
 	"maps"
 	"slices"
-
-	"github.com/google/btree"
-
-	"github.com/proffer-go/proffer/drf"
-	"github.com/proffer-go/proffer/offer"
-	"github.com/proffer-go/proffer/role"
 )
 
 // Fork returns an independent copy of the queue. After equal calls, both start equal jobs. It copies all records.
 func (q *Queue) Fork() *Queue {
-	q.settle()
-	f := *q
-	f.owing, f.totals, f.shares = nil, q.totals.Clone(), q.shares.Clone().(*drf.Sorter)
-	f.alloc = q.alloc.ForkWith(policy{&f})
-	f.batch = offer.Batch{}
+	f := newQueue(q.cfg)
+	f.now, f.weights, f.quota, f.changed, f.input = q.now, q.weights, q.quota, q.changed, q.input
 	f.names = names{maps.Clone(q.names.index), slices.Clone(q.names.list)}
-	f.agentAt, f.spare, f.lost = maps.Clone(q.agentAt), slices.Clone(q.spare), slices.Clone(q.lost)
-	f.agents = make([]*agent, len(q.agents))
-	for i, g := range q.agents {
-		if g != nil {
-			h := *g
-			h.total, h.free, h.later = g.total.Clone(), g.free.Clone(), g.later.Clone()
-			h.taken, h.given = nil, nil
-			f.agents[i] = &h
-		}
-	}
-	f.order = order{spread: q.order.spread, list: f.agentsOf(q.order.list), moved: f.agentsOf(q.order.moved)}
-	f.run = run{number: q.run.number, quota: q.run.quota, guarantees: q.run.guarantees, stopped: q.run.stopped}
-
-	f.jobs, f.started, f.ends = make(map[JobID]*job, len(q.jobs)), list{}, btree.NewG(32, endsEarlier)
-	f.tenants, f.roles = make(map[role.Name]*tenant, len(q.roles)), make([]*tenant, len(q.roles))
-	f.bySlot = make([]*tenant, len(q.bySlot))
-	shapesOf := map[*shape]*shape{}
-	for i, t := range q.roles {
-		f.roles[i] = f.tenantOf(t, shapesOf)
-	}
-	for j := q.started.first; j != nil; j = j.next {
-		k := f.jobOf(j, shapesOf[j.shape])
-		f.started.append(k)
-		if k.shape.takes > 0 {
-			f.ends.ReplaceOrInsert(k)
-		}
-	}
-	if q.ahead.job != nil {
-		f.ahead.job = f.jobs[q.ahead.job.id]
-	}
-	return &f
+	c := copier{from: q, to: f, teams: map[*team]*team{}, matches: map[*match]*match{}, runs: map[*run]*run{}}
+	c.roles()
+	c.agents()
+	c.jobs()
+	c.claims()
+	c.stops()
+	c.waste()
+	return f
 }
 
-func (q *Queue) agentsOf(list []*agent) []*agent {
-	made := make([]*agent, len(list))
-	for i, g := range list {
-		made[i] = q.agents[g.index]
+// copier copies all that affects decisions. It builds the indexes anew, and leaves out what searches remember.
+type copier struct {
+	from, to *Queue
+	teams    map[*team]*team
+	matches  map[*match]*match
+	runs     map[*run]*run
+}
+
+func (c *copier) agent(g *agent) *agent { return c.to.agents[g.index] }
+func (c *copier) team(t *team) *team    { return c.teams[t] }
+func (c *copier) run(r *run) *run       { return c.runs[r] }
+
+// job returns the copy of j, or nil if j has ended.
+func (c *copier) job(j *job) *job {
+	if j == nil || c.from.jobs[j.id] != j {
+		return nil
+	}
+	return c.to.jobs[j.id]
+}
+
+// claim returns the copy of k, or nil if k was dropped.
+func (c *copier) claim(k *claim) *claim {
+	if k == nil || k.isGone() {
+		return nil
+	}
+	return c.job(k.job).claim
+}
+
+func (c *copier) match(m *match) *match {
+	if m != nil && c.matches[m] == nil {
+		c.matches[m] = &match{text: m.text, groups: m.groups, compiled: m.compiled}
+	}
+	return c.matches[m]
+}
+
+// copies returns the copies of the elements of list that have one.
+func copies[T any](list []*T, copyOf func(*T) *T) (made []*T) {
+	for _, x := range list {
+		if y := copyOf(x); y != nil {
+			made = append(made, y)
+		}
 	}
 	return made
 }
 
-// tenantOf copies t with its waiting jobs into q.
-func (q *Queue) tenantOf(t *tenant, shapesOf map[*shape]*shape) *tenant {
-	u := *t
-	u.shapes, u.list = make(map[string]*shape, len(t.list)), make([]*shape, len(t.list))
-	for i, s := range t.list {
-		c := *s
-		c.tenant, c.line = &u, list{}
-		for j := s.line.first; j != nil; j = j.next {
-			c.line.append(q.jobOf(j, &c))
+func (c *copier) roles() {
+	q, f := c.from, c.to
+	c.teams[q.root] = f.root
+	for _, t := range q.teams {
+		u := f.newTeam(c.team(t.parent), t.name)
+		if c.teams[t] = u; t.isLeaf {
+			u.isLeaf, u.laneOf, u.parent.leaf, f.leaves = true, map[*class]*lane{}, u, append(f.leaves, u)
+		} else {
+			f.teamOf[t.name] = u
 		}
-		u.shapes[c.key], u.list[i], shapesOf[s] = &c, &c, &c
+		u.weight, u.past, u.owns = t.weight, t.past, t.owns
+		u.guarantee, u.limit = slices.Clone(t.guarantee), slices.Clone(t.limit)
 	}
-	u.last = shapesOf[t.last]
-	u.ready, u.stuck = make(shapes, len(t.ready)), make([]*shape, len(t.stuck))
-	for i, s := range t.ready {
-		u.ready[i] = shapesOf[s]
+	f.guarantees, f.reservers, f.tidyAt, f.doubts = q.guarantees, q.reservers, q.tidyAt, q.doubts
+	f.changedUse, f.root.past = copies(q.changedUse, c.team), q.root.past
+	for _, t := range f.teams {
+		f.refresh(t)
 	}
-	for i, s := range t.stuck {
-		u.stuck[i] = shapesOf[s]
-	}
-	q.tenants[u.role], q.bySlot[u.slot] = &u, &u
-	return &u
 }
 
-// jobOf copies the record of j. The copy is not in a list yet.
-func (q *Queue) jobOf(j *job, s *shape) *job {
-	k := *j
-	k.shape, k.prev, k.next = s, nil, nil
-	switch len(j.on) {
-	case 0:
-	case 1:
-		k.on = k.first[:]
-	default:
-		k.on = slices.Clone(j.on)
+func (c *copier) agents() {
+	q, f := c.from, c.to
+	f.agents, f.unused = make([]*agent, len(q.agents)), slices.Clone(q.unused)
+	for i, g := range q.agents {
+		if g == nil {
+			continue
+		}
+		h := &agent{spec: g.spec, active: g.active, index: i, gpus: g.gpus, members: g.members, owners: copies(g.owners, c.team)}
+		h.room.copy(&g.room)
+		h.empty.copy(&g.empty)
+		h.later.copy(&g.later)
+		f.agents[i], f.agentOf[g.spec.ID] = h, h
+		f.setSize(h, g.size.total)
+		if f.setWindow(h, g.window); h.active {
+			f.addEntries(h)
+			f.countAgent(h, 1)
+		}
 	}
-	q.jobs[k.id] = &k
-	return &k
+	f.root.past = q.root.past
+}
+
+func (c *copier) jobs() {
+	q, f := c.from, c.to
+	add := func(j *job) *job {
+		k := *j
+		k.node, k.leaf, k.lane, k.run, k.promise, k.claim = node{}, c.team(j.leaf), nil, nil, nil, nil
+		f.adopt(&k, j.node.own, j.class.gpus, c.match(j.class.match), j.class.protected)
+		return &k
+	}
+	f.lasts = q.lasts
+	for r := q.oldest; r != nil; r = r.next {
+		s := c.copyRun(r, add(r.job))
+		f.link(s)
+	}
+	for _, j := range q.waitingJobs() {
+		k := add(j)
+		if j.promise != nil {
+			k.promise = c.copyRun(j.promise, k)
+			continue
+		}
+		if f.enqueue(k); k.demand().hopeless() {
+			f.hopeless = append(f.hopeless, k)
+		}
+	}
+	f.seq, f.starts, f.services, f.lost = q.seq, q.starts, q.services, slices.Clone(q.lost)
+	for _, t := range q.teams {
+		u := c.team(t)
+		u.served, u.head, u.headSince, u.reviewAt, u.looked = t.served, c.job(t.head), t.headSince, t.reviewAt, t.looked
+		u.stoppedAt, u.stoppedBy = t.stoppedAt, copies(t.stoppedBy, c.team)
+	}
+}
+
+// copyRun copies a run or promise for the job k. The rooms of the agents have it already.
+func (c *copier) copyRun(r *run, k *job) *run {
+	s := newRun(k)
+	s.seq, s.since, s.stopping, s.promised, s.doubted, s.stopFor = r.seq, r.since, r.stopping, r.promised, r.doubted, r.stopFor
+	for _, p := range r.places {
+		s.places = append(s.places, place{agent: c.agent(p.agent), run: s, count: p.count, parts: slices.Clone(p.parts), left: slices.Clone(p.left)})
+	}
+	s.attach()
+	c.to.book(s, 1)
+	c.runs[r] = s
+	return s
+}
+
+func (c *copier) claims() {
+	q, f := c.from, c.to
+	q.eachClaim(func(k *claim) {
+		l := *k
+		l.job, l.limit, l.node, l.shared = c.job(k.job), c.team(k.limit), node{}, false
+		l.agents, l.spares = copies(k.agents, c.agent), slices.Clone(k.spares)
+		for i := range l.spares {
+			l.spares[i].team = c.team(l.spares[i].team)
+		}
+		if f.listClaim(&l); l.attached {
+			f.attach(&l)
+		}
+		l.shared = k.shared
+	})
+	for _, t := range append([]*team{q.root}, q.teams...) {
+		c.team(t).claims, c.team(t).keepers = copies(t.claims, c.claim), copies(t.keepers, c.claim)
+	}
+	k, l := &q.kept, &f.kept
+	l.loose, l.doubtful, l.late = copies(k.loose, c.claim), copies(k.doubtful, c.claim), copies(k.late, c.job)
+	l.ranks, l.version, l.failures, l.reviewAt, f.sharedLimits = k.ranks, k.version, k.failures, k.reviewAt, q.sharedLimits
+	for _, g := range k.freed {
+		if q.agents[g.index] == g {
+			l.freed = append(l.freed, c.agent(g))
+		} else {
+			l.freed = append(l.freed, &agent{}) // it was removed
+		}
+	}
+}
+
+func (c *copier) stops() {
+	s, t := &c.from.stops, &c.to.stops
+	t.stopping, t.promises = copies(s.stopping, c.run), copies(s.promises, c.run)
+	t.rounds, t.polls, t.retry, t.newcomers = s.rounds, s.polls, s.retry, nil
+	for _, j := range s.newcomers {
+		if k := c.job(j); k != nil {
+			t.newcomers = append(t.newcomers, k)
+		} else {
+			t.newcomers = append(t.newcomers, &job{}) // it has ended
+		}
+	}
+	for _, r := range slices.Concat(s.stopping, s.promises) {
+		made := &ties{others: copies(r.ties.others, c.run), credits: slices.Clone(r.ties.credits)}
+		for i := range made.credits {
+			made.credits[i].from = c.run(made.credits[i].from)
+		}
+		c.run(r).ties = made
+	}
+}
+
+func (c *copier) waste() {
+	w, x := &c.from.waste, &c.to.waste
+	for _, k := range w.kinds {
+		l := *k
+		l.match = c.match(k.match)
+		x.add(&l)
+	}
+	x.seen, x.weighAt, x.agents, x.step, x.version, x.heaviest = w.seen, w.weighAt, w.agents, w.step, w.version, slices.Clone(w.heaviest)
+	for i := range x.heaviest {
+		x.heaviest[i].match = c.match(x.heaviest[i].match)
+	}
 }

@@ -1,386 +1,261 @@
 package queue
 
 import (
-	"container/heap"
-	"fmt"
+	"encoding/binary"
+	"math/bits"
 	"slices"
-	"strings"
-	"time"
-
-	"github.com/proffer-go/proffer/drf"
-	"github.com/proffer-go/proffer/offer"
-	"github.com/proffer-go/proffer/resource"
-	"github.com/proffer-go/proffer/role"
 )
 
-// job is the record of a waiting or running job.
-type job struct {
-	id         JobID
-	shape      *shape
-	seq        int64 // number in the order of submission
-	front      bool  // the job was lost, and comes before all that were not
-	passed     int32 // jobs that have started while this one was in Queue.ahead
-	on         []place
-	first      [1]place // memory for on, because most jobs have one place
-	since      offer.Time
-	prev, next *job // neighbours in the shape's line (waiting) or in Queue.started (running)
+// lines has the jobs of a queue.
+//
+// Waiting jobs are grouped twice. A class has the jobs of all roles that are alike, and remembers what did not fit. A
+// lane has the jobs of one role and one class, in their order. Within a class little more than mem and the estimate
+// differ, so the least values of a branch say well whether one of its jobs fits.
+type lines struct {
+	jobs    map[JobID]*job
+	seq     int64
+	classes []*class // by id; nil: unused
+	classOf map[classKey]*class
+	freeIDs []int
+	matches []*match
+	matchOf map[string]*match
+
+	hopeless []*job // jobs that were marked as hopeless; some may have left
 }
 
-// place is a number of members on one agent.
-type place struct{ agent, count int32 }
+// line has the jobs of a leaf.
+type line struct {
+	failed  [stages]uint64 // the search.pass in which no job fitted
+	live    set            // the classes of its lanes, without those that a limit refuses
+	easedAt uint64         // the sum of eased above the leaf for which live is right
+	lanes   []*lane        // sorted by their first jobs
+	laneOf  map[*class]*lane
+	jobs    int // waiting and running
+	runs    []*run
+	victims tree     // running jobs that can be stopped; the first is stopped first
+	holders []*claim // the claims of its jobs
 
-// addPlace adds one member on agent i. If the members of an agent are not next to each other, it has several places.
-func addPlace(list []place, i int32) []place {
-	if last := len(list) - 1; last >= 0 && list[last].agent == i {
-		list[last].count++
-		return list
-	}
-	return append(list, place{i, 1})
+	head      *job          // its first job at the last review
+	headSince int64         // Queue.starts when it became the first
+	reviewAt  int64         // Queue.starts from which it may be late
+	looked    [rules]uint64 // the round in which none of its jobs could stop others
 }
 
-// before reports whether j comes before k. Both have the same role.
-func (j *job) before(k *job) bool {
-	switch {
-	case j.shape.priority != k.shape.priority:
-		return j.shape.priority > k.shape.priority
-	case j.front != k.front:
-		return j.front
-	}
-	return j.seq < k.seq
+// classKey has what all jobs of a class have in common.
+type classKey struct {
+	match     *match
+	amounts   [knownNames]int64 // rounded
+	others    string            // the rounded amounts of other resources
+	count     int64             // rounded
+	gpus      gpuUse
+	estimated bool
+	protected bool
 }
 
-// list is a linked list of jobs.
-type list struct{ first, last *job }
-
-func (l *list) append(j *job) { l.insert(j, nil) }
-
-// insert puts j before next, or at the end if next is nil.
-func (l *list) insert(j, next *job) {
-	j.next = next
-	if next != nil {
-		j.prev, next.prev = next.prev, j
-	} else {
-		j.prev, l.last = l.last, j
-	}
-	if j.prev != nil {
-		j.prev.next = j
-	} else {
-		l.first = j
-	}
+type class struct {
+	memory
+	classKey
+	id    int
+	jobs  int // waiting and running
+	lanes []*lane
 }
 
-func (l *list) remove(j *job) {
-	if j.prev != nil {
-		j.prev.next = j.next
-	} else {
-		l.first = j.next
-	}
-	if j.next != nil {
-		j.next.prev = j.prev
-	} else {
-		l.last = j.prev
-	}
-	j.prev, j.next = nil, nil
+type lane struct {
+	head  key // of its first job
+	class *class
+	jobs  tree
+	leaf  *team
+	at    int // index in class.lanes
 }
 
-// shape has all jobs of a role with the same needs, count, constraints and so on. If the first of them does not fit,
-// the others do not fit either. So many waiting jobs cost little.
-type shape struct {
-	tenant   *tenant
-	key      string
-	needs    drf.Vec
-	all      drf.Vec            // needs of all members together
-	one      resource.Resources // the same as needs
-	bunch    resource.Resources // needs of bunchOf members
-	bunchOf  int
-	count    int
-	takes    time.Duration
-	priority int
-	groups   []offer.ConstraintGroup
-	match    *offer.Match // nil: any agent
-	jobs     int          // waiting and running jobs
+func (l *lane) first() *job   { return l.jobs.first.job }
+func (l *lane) least() demand { return demand(l.jobs.root.least) }
 
-	line     list // waiting jobs
-	at       int  // index in tenant.ready or tenant.stuck
-	why      cause
-	hopeless bool   // the last search found no room, and no agent has gained any
-	cursor   int    // agents before this index have no room, in run number seen
-	seen     uint64 //
-	most     int    // members that fit if all agents are empty, at most count,
-	mostAt   uint64 // valid for this Queue.version
-}
-
-// cause is the reason why no job of a shape started.
-type cause uint8
-
-const (
-	none     cause = iota
-	full           // no agents have enough room
-	limited        // because of a limit, or of guarantees of other roles
-	keptFree       // the free room is kept for a job that waits longer
-)
-
-// times returns the needs of n members.
-func (s *shape) times(n int) resource.Resources {
-	switch {
-	case n == 1:
-		return s.one
-	case n != s.bunchOf:
-		s.bunch, s.bunchOf = multiply(s.one, n), n
-	}
-	return s.bunch
-}
-
-// multiply returns n times r, for n > 0.
-func multiply(r resource.Resources, n int) resource.Resources {
-	var sum resource.Resources
-	for ; ; r = r.Add(r) {
-		if n&1 == 1 {
-			sum = sum.Add(r)
+// classFor returns the class of a job. It creates the class if necessary.
+func (q *Queue) classFor(d demand, use gpuUse, m *match, protected bool) *class {
+	needs := d.needs()
+	k := classKey{match: m, count: leading(int64(d.count()), 3), gpus: use, estimated: d.takes() > 0, protected: protected}
+	k.amounts = [knownNames]int64{cpus: leading(needs[cpus], 4), mem: min(needs[mem], 1), gpus: leading(needs[gpus], 1)}
+	if len(needs) > knownNames {
+		var others []byte
+		for _, amount := range needs[knownNames:] {
+			others = binary.AppendUvarint(others, uint64(bits.Len64(uint64(amount))+1)/2)
 		}
-		if n >>= 1; n == 0 {
-			return sum
-		}
+		k.others = string(others)
 	}
+	c := q.classOf[k]
+	if c != nil {
+		return c
+	}
+	c = &class{classKey: k, id: len(q.classes)}
+	if n := len(q.freeIDs); n > 0 {
+		c.id, q.freeIDs = q.freeIDs[n-1], q.freeIDs[:n-1]
+		q.classes[c.id] = c
+	} else {
+		q.classes = append(q.classes, c)
+	}
+	q.classOf[k] = c
+	q.useMatch(m, 1)
+	return c
 }
 
-// drop removes a job of s. A shape without jobs is kept for a while, because the next job often has the same shape.
-func (s *shape) drop() {
-	s.jobs--
-	if s.jobs > 0 {
-		return
+func (q *Queue) dropClass(c *class) {
+	delete(q.classOf, c.classKey)
+	q.classes[c.id], q.freeIDs = nil, append(q.freeIDs, c.id)
+	q.useMatch(c.match, -1)
+}
+
+// enqueue lets j wait in its lane.
+func (q *Queue) enqueue(j *job) {
+	t, c := j.leaf, j.class
+	l := t.laneOf[c]
+	if l == nil {
+		l = &lane{class: c, leaf: t, at: len(c.lanes)}
+		t.laneOf[c], c.lanes = l, append(c.lanes, l)
 	}
-	t := s.tenant
-	t.idle++
-	if t.idle > len(t.shapes)/2+16 {
-		for _, old := range t.list {
-			if old.jobs == 0 {
-				delete(t.shapes, old.key)
+	j.lane, j.node.key = l, j.turn()
+	was := l.jobs.first
+	if l.jobs.insert(&j.node); l.jobs.first != was {
+		q.sortLane(l, was != nil)
+	}
+	t.live.add(c.id)
+	c.welcome(j)
+	q.kept.wanted.add(c.id)
+	q.countWaiting(t, 1)
+	for _, h := range t.holders {
+		if j.priority > h.job.priority {
+			if h.outranked = true; h.limit != nil {
+				q.doubt(h)
 			}
 		}
-		t.list = slices.DeleteFunc(t.list, func(old *shape) bool { return old.jobs == 0 })
-		t.idle, t.last = 0, nil
 	}
+	q.stops.welcome(q, j)
+	q.search.pass++
 }
 
-// tenant is the record of a role with current or earlier jobs.
-type tenant struct {
-	role      role.Name
-	framework offer.FrameworkID
-	slot      drf.Client // handle in Queue.shares
-	waiting   int
-
-	shapes map[string]*shape
-	list   []*shape // the same shapes as a list
-	idle   int      // number of shapes without jobs
-	last   *shape   // shape of the latest job, because the next one is often the same
-	ready  shapes   // shapes with waiting jobs that may fit, ordered by their first jobs
-	stuck  []*shape // shapes that did not fit at the last attempt
-	done   uint64   // the run in which no more jobs of the role can start
+// dequeue takes j out of its lane. Room is no longer kept for it.
+func (q *Queue) dequeue(j *job) {
+	l, t, c := j.lane, j.leaf, j.class
+	if j.claim != nil {
+		q.dropClaim(j.claim)
+	}
+	if j.late {
+		j.late, q.kept.late = false, slices.DeleteFunc(q.kept.late, func(k *job) bool { return k == j })
+	}
+	if t.head == j {
+		t.head = nil
+	}
+	c.leave(j)
+	first := l.jobs.first == &j.node
+	if l.jobs.remove(&j.node); first {
+		q.sortLane(l, true)
+	}
+	if l.jobs.root == nil {
+		delete(t.laneOf, c)
+		t.live.remove(c.id)
+		c.lanes[len(c.lanes)-1].at = l.at
+		c.lanes = without(c.lanes, l.at)
+	}
+	j.lane, j.node.own[len(j.node.own)-1] = nil, 0
+	q.countWaiting(t, -1)
 }
 
-// tenant returns the record of a role. It creates the record if necessary.
-func (q *Queue) tenant(r role.Name) (*tenant, error) {
-	if t := q.tenants[r]; t != nil {
-		return t, nil
-	}
-	if len(q.roles) >= q.cfg.MaxRoles {
-		q.dropIdle()
-		if len(q.roles) >= q.cfg.MaxRoles {
-			return nil, fmt.Errorf("%d roles already have jobs, and Config.MaxRoles allows no more: %w", len(q.roles), ErrTooMany)
-		}
-	}
-	t := &tenant{role: r, framework: offer.FrameworkID(r), slot: drf.Client(slices.Index(q.bySlot, nil)), shapes: map[string]*shape{}}
-	err := q.alloc.AddFramework(q.now, offer.FrameworkSpec{
-		ID: t.framework, Roles: []role.Name{r}, Capabilities: offer.GPUResources | offer.RegionAware,
-	})
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrJob, err)
-	}
-	must(q.shares.Add(t.slot, string(r), false))
-	q.bySlot[t.slot], q.tenants[r] = t, t
-	at, _ := slices.BinarySearchFunc(q.roles, r, func(t *tenant, r role.Name) int { return strings.Compare(string(t.role), string(r)) })
-	q.roles = slices.Insert(q.roles, at, t)
-	return t, nil
-}
-
-// dropIdle removes the roles without jobs. Then the order among equal shares starts anew for them.
-func (q *Queue) dropIdle() {
-	q.roles = slices.DeleteFunc(q.roles, func(t *tenant) bool {
-		if len(t.list) > t.idle {
-			return false
-		}
-		must(q.alloc.RemoveFramework(q.now, t.framework))
-		must(q.shares.Remove(t.slot))
-		q.bySlot[t.slot] = nil
-		delete(q.tenants, t.role)
-		return true
-	})
-}
-
-// shape checks the needs of j and returns its shape.
-func (t *tenant) shape(n *names, j *Job) (*shape, error) {
-	count := max(j.Count, 1)
-	if s := t.last; s != nil && s.count == count && s.takes == j.Takes && s.priority == j.Priority && len(j.Constraints) == 0 &&
-		s.match == nil && s.one.Equal(j.Needs) {
-		return s, nil
-	}
-	if err := check(j); err != nil {
-		return nil, err
-	}
-	key := fmt.Sprint(j.Needs, "|", count, "|", int64(j.Takes), "|", j.Priority)
-	for _, g := range j.Constraints {
-		text, err := g.MarshalJSON()
-		if err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrJob, err)
-		}
-		key += "|" + string(text)
-	}
-	s := t.shapes[key]
-	if s == nil {
-		needs, err := n.vec(j.Needs.ScalarQuantities())
-		if err != nil {
-			return nil, err
-		}
-		s = &shape{
-			tenant: t, key: key, needs: needs, one: j.Needs, count: count, takes: j.Takes, priority: j.Priority, at: -1,
-			groups: slices.Clone(j.Constraints),
-		}
-		addTimes(&s.all, &needs, int64(count))
-		if len(j.Constraints) > 0 {
-			m, err := offer.NewMatch(s.groups)
-			if err != nil {
-				return nil, fmt.Errorf("%w: %w", ErrJob, err)
+// sortLane moves l to its place after its first job has changed.
+func (q *Queue) sortLane(l *lane, listed bool) {
+	t := l.leaf
+	locate := func() int {
+		at, _ := slices.BinarySearchFunc(t.lanes, &l.head, func(m *lane, k *key) int {
+			if m.head.before(k) {
+				return -1
 			}
-			s.match = &m
-		}
-		t.shapes[key], t.list = s, append(t.list, s)
-		t.idle++
+			return 1
+		})
+		return at
 	}
-	t.last = s
-	return s, nil
+	if listed {
+		at := locate()
+		t.lanes = slices.Delete(t.lanes, at, at+1)
+	}
+	if l.jobs.first != nil {
+		l.head = l.jobs.first.key
+		t.lanes = slices.Insert(t.lanes, locate(), l)
+	}
+	if t.parent.parent != q.root || len(t.parent.kids) > 1 { // rescaling looks at the first job
+		q.shareChanged(t)
+	}
 }
 
-// maxMembers is the largest Job.Count.
-const maxMembers = 1_000_000
-
-func check(j *Job) error {
-	switch {
-	case j.Needs.IsEmpty():
-		return fmt.Errorf("needs nothing; set Needs, for example to cpus:1: %w", ErrJob)
-	case j.Count < 0 || j.Count > maxMembers:
-		return fmt.Errorf("has Count %d; it must be from 1 to %d: %w", j.Count, maxMembers, ErrJob)
-	case j.Takes < 0:
-		return fmt.Errorf("has Takes %v; set it to 0 if the time is unknown: %w", j.Takes, ErrJob)
-	}
-	for e := range j.Needs.All() {
-		if e.Kind != resource.KindScalar || len(e.Reservations) > 0 || e.Revocable || e.Shared || e.Disk != nil {
-			return fmt.Errorf("needs %s; only plain amounts such as cpus:1 are supported: %w", e, ErrJob)
+// countWaiting changes the number of waiting jobs of a leaf by n.
+func (q *Queue) countWaiting(leaf *team, n int) {
+	for t := leaf; t != nil; t = t.parent {
+		if t.waiting += n; t.waiting == max(n, 0) {
+			t.checkLack()
+			q.shareChanged(t)
 		}
+	}
+}
+
+// giveUp records that no room can be kept for j: it would not fit even if all jobs ended that are expected to end. It
+// still starts if it fits. The same holds for the larger jobs behind it in its lane.
+func (q *Queue) giveUp(j *job) {
+	if len(q.hopeless) > 2*len(q.jobs)+16 {
+		seen := map[*job]bool{}
+		q.hopeless = slices.DeleteFunc(q.hopeless, func(k *job) bool {
+			twice := seen[k]
+			seen[k] = true
+			return twice || !k.demand().hopeless()
+		})
+	}
+	for n := &j.node; n != nil; n = n.next() {
+		if d := demand(n.own); !d.hopeless() && n.job.claim == nil && d.atLeast(j.demand(), q.windows.root != nil) {
+			q.hopeless = append(q.hopeless, n.job)
+			n.job.markHopeless(1)
+		}
+	}
+}
+
+func (j *job) markHopeless(mark int64) {
+	j.node.own[len(j.node.own)-1] = mark
+	j.node.sumUp()
+}
+
+// hopeAgain undoes giveUp for all jobs, after agents, quota or expectations have changed.
+func (q *Queue) hopeAgain() {
+	for _, j := range q.hopeless {
+		if j.lane != nil {
+			j.markHopeless(0)
+		}
+	}
+	q.hopeless = nil
+}
+
+// firstHopeful returns the first job of l that is not known to be hopeless, or nil.
+func (l *lane) firstHopeful() *job {
+	if j := l.first(); !j.demand().hopeless() {
+		return j
+	}
+	if n := l.jobs.root.find(func(v vec) bool { return !demand(v).hopeless() }); n != nil {
+		return n.job
 	}
 	return nil
 }
 
-// add creates the record of a new job.
-func (q *Queue) add(id JobID, s *shape) *job {
-	if s.jobs == 0 {
-		s.tenant.idle--
-	}
-	s.jobs++
-	q.seq++
-	j := &job{id: id, shape: s, seq: q.seq}
-	q.jobs[id] = j
-	return j
-}
-
-// wait puts j into the line of its shape.
-func (q *Queue) wait(j *job) {
-	s, t := j.shape, j.shape.tenant
-	next := (*job)(nil)
-	if j.front {
-		for next = s.line.first; next != nil && next.before(j); next = next.next {
+// firstHopeful returns the first job of a leaf that comes before end, is the first hopeful one of its lane, and passes.
+// end may be nil. Only lanes that pass are looked at.
+func (t *team) firstHopeful(end *job, lanePasses func(*lane) bool, passes func(*job) bool) (best *job) {
+	for _, l := range t.lanes {
+		if end != nil && !l.head.before(&end.node.key) {
+			break
+		}
+		if !lanePasses(l) {
+			continue
+		}
+		if j := l.firstHopeful(); j != nil && (end == nil || j.before(end)) && passes(j) {
+			best, end = j, j
 		}
 	}
-	s.line.insert(j, next)
-	q.count(t, 1)
-	switch {
-	case s.at < 0:
-		t.ready.push(s)
-	case s.why == none && s.line.first == j:
-		heap.Fix(&t.ready, s.at)
-	}
-	if s.why == none {
-		q.changed = true
-	}
+	return best
 }
 
-// count changes the number of waiting jobs of t by n. Only roles with waiting jobs are in the order of shares.
-func (q *Queue) count(t *tenant, n int) {
-	was := t.waiting > 0
-	t.waiting += n
-	q.waiting += n
-	if is := t.waiting > 0; is != was {
-		must(q.shares.SetActive(t.slot, is))
-	}
-}
-
-// leave removes j from the line of s.
-func (s *shape) leave(j *job) {
-	first := s.line.first == j
-	s.line.remove(j)
-	t := s.tenant
-	switch {
-	case s.line.first == nil && s.why == none:
-		heap.Remove(&t.ready, s.at)
-	case s.line.first == nil:
-		t.unstick(s)
-	case first && s.why == none:
-		heap.Fix(&t.ready, s.at)
-	}
-}
-
-// block moves s, the first shape in ready, to the shapes that do not fit, and records the reason.
-func (t *tenant) block(s *shape, why cause) {
-	heap.Remove(&t.ready, s.at)
-	s.why, s.at = why, len(t.stuck)
-	t.stuck = append(t.stuck, s)
-}
-
-// unstick removes s from the shapes that do not fit.
-func (t *tenant) unstick(s *shape) {
-	last := len(t.stuck) - 1
-	t.stuck[s.at] = t.stuck[last]
-	t.stuck[s.at].at = s.at
-	t.stuck[last] = nil
-	t.stuck = t.stuck[:last]
-	s.why, s.at = none, -1
-}
-
-// shapes is a heap, ordered by the first job of each shape.
-type shapes []*shape
-
-func (l shapes) Len() int           { return len(l) }
-func (l shapes) Less(i, j int) bool { return l[i].line.first.before(l[j].line.first) }
-func (l shapes) Swap(i, j int) {
-	l[i], l[j] = l[j], l[i]
-	l[i].at, l[j].at = i, j
-}
-
-func (l *shapes) push(s *shape) { heap.Push(l, s) }
-
-// Push is for package heap.
-func (l *shapes) Push(x any) {
-	s := x.(*shape)
-	s.at = len(*l)
-	*l = append(*l, s)
-}
-
-// Pop is for package heap. It removes the last element.
-func (l *shapes) Pop() any {
-	last := len(*l) - 1
-	s := (*l)[last]
-	(*l)[last] = nil
-	*l = (*l)[:last]
-	s.at = -1
-	return s
-}
+func anyLane(*lane) bool { return true }
+func anyJob(*job) bool   { return true }

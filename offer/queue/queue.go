@@ -4,12 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"strings"
 	"time"
 
-	"github.com/google/btree"
-
-	"github.com/proffer-go/proffer/drf"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -22,46 +18,28 @@ var (
 	ErrJobExists  = errors.New("queue: a job with this id exists: finish or cancel it first")
 	ErrUnknownJob = errors.New("queue: no such job: it was never submitted, or it has ended")
 	ErrNotRunning = errors.New("queue: the job is not running")
+	ErrOldAttempt = errors.New("queue: this attempt of the job does not run: ignore its result")
 	ErrConfig     = errors.New("queue: invalid configuration")
 	ErrTooMany    = errors.New("queue: limit reached: raise it in Config, or wait until jobs end")
 )
-
-// JobID identifies a job, from Submit until its end.
-type JobID string
-
-// Job describes a job to place.
-type Job struct {
-	ID   JobID
-	Role role.Name
-	// Needs has the resources of each member: amounts such as cpus:1;mem:512. Ranges and sets, such as ports, are not
-	// supported.
-	Needs resource.Resources
-	// Count is the number of members. All of them start at once, on one agent or on several. 0 means 1.
-	Count int
-	// Takes is an estimate of the run time, or 0 if it is unknown. With estimates, short jobs can start before a large
-	// one that waits.
-	Takes time.Duration
-	// Priority orders the jobs of a role. The highest starts first.
-	Priority int
-	// Constraints limits the job to agents that match one of the groups. Without groups it may use any agent.
-	Constraints []offer.ConstraintGroup
-}
 
 // Behind says what happens to jobs behind one that does not fit.
 type Behind uint8
 
 const (
 	// Backfill lets later jobs start if they do not delay the first job that does not fit. If no estimates say when
-	// that job can start, a number of jobs may pass it. Then agents are kept free for it until it starts. This protects
-	// one job at a time.
+	// that job can start, a number of jobs may pass it. Then room is kept for it until it starts. Jobs that wait for
+	// different agents, or under different limits, are protected at the same time.
 	Backfill Behind = iota
-	// Wait lets no other job start before it: first come, first served.
+	// Wait lets no other job start before it: first come, first served. A job that waits for a limit holds up only the
+	// jobs under that limit.
 	Wait
 	// Pass lets every job start that fits. A large job may wait for ever.
 	Pass
 )
 
-// Fill says which agents are filled first.
+// Fill says which agents are filled first. A job first uses the reservations of its role, and a job without gpus
+// prefers agents without gpus.
 type Fill uint8
 
 const (
@@ -69,6 +47,9 @@ const (
 	Pack Fill = iota
 	// Spread fills the emptiest agents first, so that one lost agent costs little.
 	Spread
+	// LeastWaste places each job where it takes the least room from the kinds of GPU jobs seen so far. It fills agents
+	// without gpus like Pack.
+	LeastWaste
 )
 
 // Config has the settings of a Queue. The zero value is useful.
@@ -79,44 +60,55 @@ type Config struct {
 	Behind   Behind
 	MaxJobs  int // waiting and running jobs; 0: 10,000,000
 	MaxRoles int // roles with jobs; 0: 10,000
+
+	// Share replaces the dominant share, like offer.Config.Share. It gets what a role holds and what all agents have.
+	// The queue divides the result by the role's weight. Equal arguments must give equal results, and holding more must
+	// not give less.
+	Share func(held, total resource.Quantities) float64
+	// Reclaim says for what running jobs may be stopped. The zero value stops nothing.
+	Reclaim Reclaim
+	// MinRun is how long a job runs before it can be stopped.
+	MinRun time.Duration
+	// HalfLife turns on fairness over time: a role's share is its share now plus its mean share of the past. That mean
+	// forgets half in each HalfLife.
+	HalfLife time.Duration
 }
 
 // Queue decides which job starts next, and where. The package comment describes its use.
 type Queue struct {
-	cfg   Config
-	alloc *offer.Allocator
-	batch offer.Batch
-	now   offer.Time
-
+	cfg     Config
+	now     offer.Time
 	names   names
-	agents  []*agent // by index; nil: unused
-	agentAt map[offer.AgentID]int32
-	spare   []int32
-	order   order // agents with free resources
-	version uint64
+	weights role.Weights
+	quota   quota.Tree
+	changed bool   // the next Poll has something to look at
+	input   uint64 // counts changes from outside, and of the time; the answers to stops do not count
+	stamp   uint64 // the last number that a search has used to mark agents
 
-	jobs    map[JobID]*job
-	tenants map[role.Name]*tenant
-	roles   []*tenant // sorted by name
-	bySlot  []*tenant // by handle in shares; nil: unused
-	shares  *drf.Sorter
-	totals  drf.Vec // total resources of all agents
-	seq     int64
-	waiting int
-	started list // running jobs, in the order of their starts
-	ends    *btree.BTreeG[*job]
-	lost    []JobID
-
-	changed bool     // a job may be able to start now
-	owing   []*agent // agents with pieces in given
-	run     run
-	ahead   ahead
+	cluster
+	roles
+	lines
+	runs
+	kept      kept
+	stops     stops
+	waste     waste
+	search    search
+	trial     trial
+	keyed     []keyed  // memory for sorted
+	sources   []victim // memory for hunts
+	cursors   []cursor
+	contested bool            // a plan has met an agent that another claim has
+	ids       []offer.AgentID // memory for Start.On
 }
 
 // Start names a job that starts now.
 type Start struct {
 	Job JobID
 	On  []offer.AgentID // the agent of each member
+	// Attempt counts the starts of the job, from 1. See FinishAttempt.
+	Attempt int
+	// Devices has the gpus of each member, as numbers on its agent, from 0. It is nil for a job without devices.
+	Devices [][]int
 }
 
 // Lost names a running job that has lost an agent. It waits again, before all others of its role and priority.
@@ -126,7 +118,11 @@ type Lost struct{ Job JobID }
 type Batch struct {
 	Start []Start
 	Lost  []Lost
+	Stop  []Stop // only with Config.Reclaim
 }
+
+// never is a time that does not come.
+const never = offer.Time(math.MaxInt64)
 
 // New returns a queue without agents and jobs.
 func New(cfg Config) (*Queue, error) {
@@ -136,21 +132,16 @@ func New(cfg Config) (*Queue, error) {
 	if cfg.MaxRoles <= 0 {
 		cfg.MaxRoles = 10_000
 	}
-	if cfg.Fill > Spread || cfg.Behind > Pass {
+	switch {
+	case cfg.Fill > LeastWaste || cfg.Behind > Pass:
 		return nil, fmt.Errorf("unknown value of Config.Fill (%d) or Config.Behind (%d): %w", cfg.Fill, cfg.Behind, ErrConfig)
+	case cfg.Reclaim&^(ForGuarantees|ForShares|ForPriority) != 0:
+		return nil, fmt.Errorf("unknown value of Config.Reclaim (%d): %w", cfg.Reclaim, ErrConfig)
+	case cfg.MinRun < 0 || cfg.HalfLife < 0:
+		return nil, fmt.Errorf("Config.MinRun (%v) and Config.HalfLife (%v) must not be negative: %w", cfg.MinRun, cfg.HalfLife, ErrConfig)
 	}
-	q := &Queue{
-		cfg: cfg, agentAt: map[offer.AgentID]int32{}, jobs: map[JobID]*job{}, tenants: map[role.Name]*tenant{},
-		names: names{index: map[string]int{}}, ends: btree.NewG(32, endsEarlier),
-	}
-	q.order.spread = cfg.Fill == Spread
-	q.bySlot, q.shares = make([]*tenant, cfg.MaxRoles), drf.New()
-	var err error
-	bounds := offer.Bounds{Frameworks: cfg.MaxRoles, Offers: math.MaxInt32}
-	q.alloc, err = offer.New(offer.Config{Rules: rules(), Bounds: bounds, Policy: policy{q}})
-	if err == nil {
-		err = q.SetWeights(0, cfg.Weights...)
-	}
+	q := newQueue(cfg)
+	err := q.SetWeights(0, cfg.Weights...)
 	if err == nil {
 		err = q.SetQuota(0, cfg.Quota...)
 	}
@@ -160,118 +151,123 @@ func New(cfg Config) (*Queue, error) {
 	return q, nil
 }
 
-// rules returns the rules of the allocator. All its offers are accepted at once, so it needs no delays, no minimum and
-// no hints.
-func rules() offer.Rules {
-	r := offer.DefaultRules(offer.V1)
-	r.Coalesce, r.Interval, r.OfferLifetime, r.BackoffCap = 0, 0, 0, 0
-	r.MinAllocatable = nil
-	r.TurnRule, r.SplitRevocable, r.CapOffers, r.Hints = false, false, false, false
-	return r
-}
-
-// SetWeights sets the weights of roles. Other roles keep their weights. If one weight is invalid, it changes none.
-func (q *Queue) SetWeights(now offer.Time, ws ...role.Weight) error {
-	if err := q.alloc.SetWeights(q.advance(now), ws); err != nil { // the allocator checks the weights
-		return err
+func newQueue(cfg Config) *Queue {
+	q := &Queue{cfg: cfg, names: newNames(), input: 1}
+	q.agentOf, q.sizeOf, q.teamOf = map[offer.AgentID]*agent{}, map[string]*size{}, map[role.Name]*team{}
+	q.jobs, q.classOf, q.matchOf = map[JobID]*job{}, map[classKey]*class{}, map[string]*match{}
+	q.root = &team{weight: 1}
+	q.stranger = &team{parent: q.root}
+	q.lasts, q.kept.version, q.search.pass = lastsUnderBackfill, 1, 1
+	if cfg.Behind == Wait {
+		q.lasts = lastsUnderWait
 	}
-	for _, w := range ws {
-		must(q.shares.SetWeight(string(w.Role), w.Weight))
-	}
-	q.changed = true
-	return nil
-}
-
-// SetQuota sets guarantees and limits of roles. An empty quota.Config removes a role's quota. If one quota is invalid,
-// it changes none. Running jobs stay, even if they exceed a new limit.
-func (q *Queue) SetQuota(now offer.Time, cs ...quota.Config) error {
-	if err := q.alloc.SetQuota(q.advance(now), cs, true); err != nil {
-		return err
-	}
-	q.changed, q.run.quota, q.run.guarantees = true, false, false
-	for _, r := range q.alloc.Roles() {
-		q.run.guarantees = q.run.guarantees || !r.Guarantee.IsEmpty()
-		q.run.quota = q.run.quota || !r.Guarantee.IsEmpty() || r.Limit.Len() > 0
-	}
-	return nil
+	q.ends.onlySorts, q.tidyAt = true, 1000
+	q.stops.refill()
+	q.waste = waste{q: q, kindOf: map[kindKey]*kind{}}
+	return q
 }
 
 // advance sets the time. It never goes back.
-func (q *Queue) advance(now offer.Time) offer.Time {
-	q.now = max(q.now, now)
-	return q.now
+func (q *Queue) advance(now offer.Time) {
+	if now > q.now {
+		q.remember(now)
+		q.now = now
+		q.input++
+	}
+}
+
+// change begins a call that changes the queue.
+func (q *Queue) change(now offer.Time) {
+	q.advance(now)
+	q.changed = true
+	q.input++
+	q.stops.earn()
+	if len(q.teams) > q.tidyAt {
+		q.tidy(true)
+	}
 }
 
 // Submit adds a job. It starts with the next Poll at the earliest.
 func (q *Queue) Submit(now offer.Time, j Job) error {
-	s, err := q.shapeOf(&j)
+	m, err := q.admit(&j)
 	if err != nil {
 		return fmt.Errorf("submit job %q: %w", j.ID, err)
 	}
-	q.advance(now)
-	q.wait(q.add(j.ID, s))
+	q.change(now)
+	q.enqueue(q.add(&j, m))
 	return nil
 }
 
-// shapeOf checks a new job and returns its shape.
-func (q *Queue) shapeOf(j *Job) (*shape, error) {
-	switch {
-	case j.ID == "":
-		return nil, fmt.Errorf("Job.ID is empty: %w", ErrJob)
-	case j.Role == "":
-		return nil, fmt.Errorf("the job has no role; set Job.Role: %w", ErrJob)
-	case q.jobs[j.ID] != nil:
-		return nil, ErrJobExists
-	case len(q.jobs) >= q.cfg.MaxJobs:
-		return nil, fmt.Errorf("the queue already has %d jobs, and Config.MaxJobs allows no more: %w", len(q.jobs), ErrTooMany)
-	}
-	t, err := q.tenant(j.Role)
-	if err != nil {
-		return nil, err
-	}
-	return t.shape(&q.names, j)
-}
-
-// Finish reports that a running job has ended, with or without success. Its resources are free again.
+// Finish reports that a running job has ended, with or without success. Its resources are free again. If a report can
+// come late, use FinishAttempt.
 func (q *Queue) Finish(now offer.Time, id JobID) error {
-	j, err := q.running(id)
+	j, err := q.runningJob(id)
 	if err != nil {
 		return fmt.Errorf("finish: %w", err)
 	}
-	q.advance(now)
-	q.stop(j)
+	q.change(now)
+	q.end(j.run)
 	q.forget(j)
 	return nil
 }
 
 // Requeue lets a running job wait again, before all others of its role and priority. Use it for jobs that ended because
-// of a fault outside of the job.
+// of a fault outside of the job, and for jobs that you have stopped because Batch.Stop named them.
 func (q *Queue) Requeue(now offer.Time, id JobID) error {
-	j, err := q.running(id)
+	j, err := q.runningJob(id)
 	if err != nil {
 		return fmt.Errorf("requeue: %w", err)
 	}
-	q.advance(now)
+	if j.run.stopping {
+		q.advance(now)
+		q.changed = true
+	} else {
+		q.change(now)
+	}
 	q.again(j)
 	return nil
 }
 
-func (q *Queue) running(id JobID) (*job, error) {
+// FinishAttempt is like Finish, for the start with this Start.Attempt. If the job has lost its agent or was requeued
+// since then, it returns ErrOldAttempt. So a late report cannot free the resources of a later attempt.
+func (q *Queue) FinishAttempt(now offer.Time, id JobID, attempt int) error {
+	if err := q.checkAttempt(id, attempt); err != nil {
+		return fmt.Errorf("finish: %w", err)
+	}
+	return q.Finish(now, id)
+}
+
+// RequeueAttempt is like Requeue, but refuses an old attempt as FinishAttempt does.
+func (q *Queue) RequeueAttempt(now offer.Time, id JobID, attempt int) error {
+	if err := q.checkAttempt(id, attempt); err != nil {
+		return fmt.Errorf("requeue: %w", err)
+	}
+	return q.Requeue(now, id)
+}
+
+func (q *Queue) checkAttempt(id JobID, attempt int) error {
+	if j := q.jobs[id]; j != nil && (j.run == nil || j.attempt != attempt) {
+		return fmt.Errorf("job %q, attempt %d: %w", id, attempt, ErrOldAttempt)
+	}
+	return nil
+}
+
+func (q *Queue) runningJob(id JobID) (*job, error) {
 	j := q.jobs[id]
 	switch {
 	case j == nil:
 		return nil, fmt.Errorf("job %q: %w", id, ErrUnknownJob)
-	case len(j.on) == 0:
+	case j.run == nil:
 		return nil, fmt.Errorf("job %q: %w", id, ErrNotRunning)
 	}
 	return j, nil
 }
 
-// again stops j and lets it wait before all others.
+// again ends the run of j and lets it wait before all others.
 func (q *Queue) again(j *job) {
-	q.stop(j)
+	q.end(j.run)
 	j.front = true
-	q.wait(j)
+	q.enqueue(j)
 }
 
 // Cancel removes a job. If it runs, stop it first, because its resources count as free at once.
@@ -280,145 +276,27 @@ func (q *Queue) Cancel(now offer.Time, id JobID) error {
 	if j == nil {
 		return fmt.Errorf("cancel job %q: %w", id, ErrUnknownJob)
 	}
-	q.advance(now)
-	if len(j.on) > 0 {
-		q.stop(j)
-	} else {
-		j.shape.leave(j)
-		q.count(j.shape.tenant, -1)
-		q.changed = true // others may have waited for it
-		if q.ahead.job == j {
-			q.ahead = ahead{}
-		}
+	q.change(now)
+	switch {
+	case j.run != nil:
+		q.end(j.run)
+	case j.promise != nil:
+		q.withdraw(j.promise)
+	default:
+		q.dequeue(j)
 	}
 	q.forget(j)
 	return nil
 }
 
-// forget removes the record of a job that neither waits nor runs.
-func (q *Queue) forget(j *job) {
-	delete(q.jobs, j.id)
-	j.shape.drop()
-}
-
-// stop frees the resources of j.
-func (q *Queue) stop(j *job) {
-	s := j.shape
-	for _, p := range j.on {
-		g := q.agents[p.agent]
-		if len(g.given) == 0 {
-			q.owing = append(q.owing, g)
-		}
-		g.given = addPiece(g.given, s, int(p.count))
-		q.order.give(g, &s.needs, int64(p.count))
-	}
-	must(q.shares.Release(s.tenant.slot, &s.all))
-	if s.takes > 0 {
-		q.ends.Delete(j)
-	}
-	q.started.remove(j)
-	j.on = nil
-	q.changed = true
-}
-
-// Restore adds a job that already runs, for a new queue after a restart. on names the agent of each member, and since
-// the time of the start. First restore the running jobs in the order of their starts, then submit the waiting ones in
-// their order. Then the queue makes the same decisions as before the restart. You can also restore a job that has
-// ended, without agents. Do this if its role has no more running jobs, to keep the role's place in the order of equal
-// shares.
-func (q *Queue) Restore(now, since offer.Time, j Job, on ...offer.AgentID) error {
-	s, err := q.shapeOf(&j)
-	if err == nil && len(on) != 0 && len(on) != s.count {
-		err = fmt.Errorf("the job has %d members, but %d agents are named; name one agent for each member: %w", s.count, len(on), ErrJob)
-	}
-	var places []place
-	for _, id := range on {
-		i, ok := q.agentAt[id]
-		if !ok {
-			err = errors.Join(err, fmt.Errorf("agent %q: %w", id, offer.ErrUnknownAgent))
-			break
-		}
-		places = addPlace(places, i)
-	}
-	if err != nil {
-		return fmt.Errorf("restore job %q: %w", j.ID, err)
-	}
-	q.advance(now)
-	if len(on) == 0 {
-		must(q.shares.Grant(s.tenant.slot, &s.all))
-		must(q.shares.Release(s.tenant.slot, &s.all))
-		return nil
-	}
-	for _, p := range places {
-		g := q.agents[p.agent]
-		must(q.alloc.Charge(q.now, q.allocation(s, g), s.times(int(p.count))))
-		q.order.take(g, &s.needs, int64(p.count))
-	}
-	q.begin(q.add(j.ID, s), places, since)
-	return nil
-}
-
-// begin records that the members of j run on these places. Their resources were already taken.
-func (q *Queue) begin(j *job, on []place, since offer.Time) {
-	if len(on) == 1 {
-		j.first[0] = on[0]
-		j.on = j.first[:]
-	} else {
-		j.on = append([]place(nil), on...)
-	}
-	j.front, j.since = false, since
-	must(q.shares.Grant(j.shape.tenant.slot, &j.shape.all))
-	q.started.append(j)
-	if j.shape.takes > 0 {
-		q.ends.ReplaceOrInsert(j)
-	}
-}
-
-// Poll does everything that is due at now. It replaces the contents of out by the lost jobs and the jobs that start.
-func (q *Queue) Poll(now offer.Time, out *Batch) {
-	q.advance(now)
-	out.Start, out.Lost = out.Start[:0], out.Lost[:0]
-	for _, id := range q.lost {
-		out.Lost = append(out.Lost, Lost{id})
-	}
-	q.lost = q.lost[:0]
-	if at, ok := q.NextDeadline(); ok && at <= q.now && q.waiting > 0 {
-		q.place(out)
-	}
-	q.changed = false
-}
-
-// NextDeadline returns when the next Poll has something to do. It returns false if nothing will happen before the next
-// call.
-func (q *Queue) NextDeadline() (offer.Time, bool) {
-	switch {
-	case q.changed, len(q.lost) > 0:
-		return q.now, true
-	case q.ahead.job != nil && q.ahead.known && q.waiting > 0:
-		return q.ahead.at, true // if a job runs longer than estimated, other jobs have more time
-	}
-	return 0, false
-}
-
 // Held returns the resources that the running jobs of a role, and of the roles below it, hold.
 func (q *Queue) Held(r role.Name) resource.Quantities {
-	var sum drf.Vec
-	for _, t := range q.roles {
-		if t.role == r || strings.HasPrefix(string(t.role), string(r)+"/") {
-			held, _ := q.shares.Held(t.slot)
-			sum.Add(&held)
-		}
+	t := q.teamOf[r]
+	if t == nil {
+		return resource.Quantities{}
 	}
-	return q.names.quantities(&sum)
+	return q.names.quantities(t.held(nil))
 }
 
-// Counts returns the number of waiting and of running jobs.
-func (q *Queue) Counts() (waiting, running int) { return q.waiting, len(q.jobs) - q.waiting }
-
-// must panics on errors that only a fault of this package can cause: the allocator refuses something that the queue's
-// own books allow.
-func must(err error) {
-	if err != nil {
-		panic(err)
-	}
-}
+// Counts returns the number of waiting and of running jobs. A job that is being stopped still runs.
+func (q *Queue) Counts() (waiting, running int) { return len(q.jobs) - q.running, q.running }

@@ -120,7 +120,7 @@ func TestMembersStartTogetherOrNotAtAll(t *testing.T) {
 	r.submit("y", "b", "cpus:1", count(100))
 	require.Equal(t, []queue.JobID{"x"}, r.poll())
 	require.Len(t, r.out.Start[0].On, 100)
-	require.Equal(t, "waits: of 2 agents 2 are too full", r.Explain("y"))
+	require.Equal(t, "waits: of 2 agents 2 are too full (not enough cpus)", r.Explain("y"))
 	require.Empty(t, r.poll())
 	r.finish("x")
 	require.Equal(t, []queue.JobID{"y"}, r.poll())
@@ -160,7 +160,7 @@ func TestLimitsAndGuarantees(t *testing.T) {
 	require.Equal(t, "cpus:3", r.Held("c").String(), "3 cpus are kept for b")
 	require.Equal(t, "waits: role a has cpus:2 of its limit of cpus:2; 1 job of role a comes before it", r.Explain("a3"))
 	require.Equal(t, "can never start: needs cpus:3, but role a may have at most cpus:2", r.Explain("never"))
-	require.Equal(t, "waits: the free resources are kept for guarantees of other roles", r.Explain("c3"))
+	require.Equal(t, "waits: the free resources are kept for guarantees of other roles (role b is guaranteed cpus:3)", r.Explain("c3"))
 	for i := range 4 {
 		r.submit(queue.JobID(fmt.Sprint("b", i)), "b", "cpus:1")
 	}
@@ -177,7 +177,7 @@ func TestALimitRefusesAllMembers(t *testing.T) {
 	r.submit("three", "a", "cpus:1", count(3))
 	r.submit("other", "b", "cpus:1", count(3))
 	require.ElementsMatch(t, []queue.JobID{"single", "other"}, r.poll())
-	require.Equal(t, "waits: of 2 agents 2 are too full", r.Explain("three"))
+	require.Equal(t, "waits: of 2 agents 2 are too full (not enough cpus)", r.Explain("three"))
 	r.finish("other")
 	require.Empty(t, r.poll())
 	require.Equal(t, "waits: role a has cpus:1 of its limit of cpus:3", r.Explain("three"))
@@ -269,7 +269,7 @@ func TestConstraints(t *testing.T) {
 	r.submit("y", "a", "cpus:1", a100)
 	require.Equal(t, []queue.JobID{"x"}, r.poll())
 	require.Equal(t, "runs on n2", r.Explain("x"))
-	require.Equal(t, "waits: of 2 agents 1 is too full, 1 is excluded by its constraints", r.Explain("y"))
+	require.Equal(t, "waits: of 2 agents 1 is too full (not enough cpus), 1 is excluded by its constraints", r.Explain("y"))
 	r.submit("z", "a", "cpus:1", func(j *queue.Job) {
 		j.Constraints = []offer.ConstraintGroup{{Attributes: []offer.Constraint{{Name: "gpu", Is: offer.Equals, Value: "h100"}}}}
 	})

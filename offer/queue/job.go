@@ -1,0 +1,292 @@
+package queue
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+// JobID identifies a job, from Submit until its end.
+type JobID string
+
+// Job describes a job to place.
+type Job struct {
+	ID   JobID
+	Role role.Name
+	// Needs has the resources of each member: amounts such as cpus:1;mem:512. Ranges and sets, such as ports, are not
+	// supported. gpus:2 means two whole devices of one agent. A fraction of gpus is a plain amount without a device.
+	Needs resource.Resources
+	// Count is the number of members. All of them start at once, on one agent or on several. 0 means 1.
+	Count int
+	// Takes is an estimate of the run time, or 0 if it is unknown. With estimates, short jobs can start before a large
+	// one that waits, and no job runs into planned maintenance.
+	Takes time.Duration
+	// Priority orders the jobs of a role. The highest starts first.
+	Priority int
+	// Constraints limits the job to agents that match one of the groups. Without groups it may use any agent.
+	Constraints []offer.ConstraintGroup
+	// GPUShare is the part of one device that each member needs, from 0.001 to 1, with three decimals. Use it in place
+	// of gpus in Needs. It counts as gpus for roles and quota.
+	GPUShare float64
+	// Protected says that the queue never stops the job. See Reclaim.
+	Protected bool
+}
+
+// job is the record of a waiting or running job.
+type job struct {
+	// While the job waits, node is in its lane. While it runs, node is in Queue.ends if the job has an estimate.
+	node      node
+	id        JobID
+	leaf      *team
+	class     *class
+	lane      *lane  // nil: the job runs, or room is promised to it
+	run       *run   // nil: it waits
+	promise   *run   // the room that it gets when other jobs have stopped
+	claim     *claim // the room that is kept for it
+	priority  int
+	seq       int64 // number in the order of submission
+	submitted offer.Time
+	attempt   int
+	spared    uint64 // the job is not stopped while Queue.input has this value
+	tried     uint64 // no room can be kept for it while Queue.kept.version has this value
+	passed    uint8  // jobs that have started before it, out of turn; up to patience
+	missed    uint8  // how often its expected start has moved to a later time
+	upset     uint8  // how often its kept room went to a job that stopped others
+	front     bool   // the job was lost or requeued, and comes before all that were not
+	late      bool   // the job is in Queue.late
+}
+
+// demand has the values of a job, or the least values of several jobs of one class: the needs of a member, the number
+// of members, the estimate, and 1 if it is known that no room can be kept for the job.
+type demand vec
+
+const demandExtras = 3
+
+func (d demand) needs() vec           { return vec(d[:len(d)-demandExtras]) }
+func (d demand) count() int           { return int(d[len(d)-3]) }
+func (d demand) takes() time.Duration { return time.Duration(d[len(d)-2]) }
+func (d demand) hopeless() bool       { return d[len(d)-1] != 0 }
+
+// total returns what all members need of resource r.
+func (d demand) total(r int) int64 { return times(d.needs().get(r), d.count()) }
+
+// atLeast reports whether d needs all that e needs, and, if long is set, for at least as long.
+func (d demand) atLeast(e demand, long bool) bool {
+	return d.count() >= e.count() && d.needs().holds(e.needs()) && (!long || d.takes() >= e.takes())
+}
+
+func (j *job) demand() demand { return demand(j.node.own) }
+func (j *job) needs() vec     { return j.demand().needs() }
+func (j *job) count() int     { return j.demand().count() }
+
+// turn returns the place of j among the waiting jobs of its role.
+func (j *job) turn() key {
+	if j.front {
+		return key{^int64(j.priority), 0, j.seq}
+	}
+	return key{^int64(j.priority), 1, j.seq}
+}
+
+// before reports whether j comes before k. Both wait in lanes of the same role.
+func (j *job) before(k *job) bool { return j.node.key.before(&k.node.key) }
+
+const (
+	maxMembers = 1_000_000 // the largest Job.Count
+	maxDevices = 1 << 16   // for a job with more gpus, they are a plain amount
+)
+
+// admit returns the match of j, or an error if j is no valid job for q. It changes nothing.
+func (q *Queue) admit(j *Job) (*match, error) {
+	if err := q.check(j); err != nil {
+		return nil, err
+	}
+	return q.matchFor(j.Constraints)
+}
+
+func (q *Queue) check(j *Job) error {
+	switch {
+	case j.ID == "":
+		return fmt.Errorf("Job.ID is empty: %w", ErrJob)
+	case j.Role == "":
+		return fmt.Errorf("the job has no role; set Job.Role: %w", ErrJob)
+	case q.jobs[j.ID] != nil:
+		return ErrJobExists
+	case len(q.jobs) >= q.cfg.MaxJobs:
+		return fmt.Errorf("the queue already has %d jobs, and Config.MaxJobs allows no more: %w", len(q.jobs), ErrTooMany)
+	}
+	if err := q.checkRole(j.Role); err != nil {
+		return err
+	}
+	share := math.Round(float64(j.GPUShare * whole))
+	switch {
+	case j.GPUShare != 0 && !(share >= 1 && share <= whole && math.Abs(share/whole-j.GPUShare) < 1e-7):
+		return fmt.Errorf("has GPUShare %v; it must be from 0.001 to 1, with at most three decimals: %w", j.GPUShare, ErrJob)
+	case j.Needs.IsEmpty() && j.GPUShare == 0:
+		return fmt.Errorf("needs nothing; set Needs, for example to cpus:1: %w", ErrJob)
+	case j.Count < 0 || j.Count > maxMembers:
+		return fmt.Errorf("has Count %d; it must be from 1 to %d: %w", j.Count, maxMembers, ErrJob)
+	case j.Takes < 0:
+		return fmt.Errorf("has Takes %v; set it to 0 if the time is unknown: %w", j.Takes, ErrJob)
+	}
+	for e := range j.Needs.Items() {
+		if e.Kind() != resource.KindScalar || e.IsReserved() || !isPlain(e) {
+			return fmt.Errorf("needs %s; only plain amounts such as cpus:1 are supported: %w", e.Resource(), ErrJob)
+		}
+		if j.GPUShare != 0 && e.Name() == "gpus" {
+			return fmt.Errorf("has both GPUShare and gpus in Needs; set only one of them: %w", ErrJob)
+		}
+	}
+	if len(q.names.list)+j.Needs.Len() > maxNames {
+		return q.names.roomFor(slices.Values(j.Needs.Names()))
+	}
+	return nil
+}
+
+// isPlain reports whether any job can use any part of e.
+func isPlain(e resource.Item) bool {
+	return !e.IsRevocable() && !e.IsShared() && (e.Name() != "disk" || e.Resource().Disk == nil)
+}
+
+// gpuUse says how a job uses gpus.
+type gpuUse uint8
+
+const (
+	noDevices gpuUse = iota // no gpus, or a plain amount
+	wholeDevices
+	sharedDevice
+)
+
+// gpusOf returns how a valid job uses gpus, and the amount of each member.
+func gpusOf(j *Job) (gpuUse, int64) {
+	if j.GPUShare != 0 {
+		return sharedDevice, int64(math.Round(j.GPUShare * whole))
+	}
+	amount := int64(j.Needs.Quantity("gpus"))
+	if amount > 0 && amount%whole == 0 && times(amount, max(j.Count, 1)) <= maxDevices*whole {
+		return wholeDevices, amount
+	}
+	return noDevices, amount
+}
+
+// add creates the record of a valid job. The job neither waits nor runs yet.
+func (q *Queue) add(spec *Job, m *match) *job {
+	var buffer [8]int64
+	d := vec(buffer[:knownNames])
+	for e := range spec.Needs.Items() {
+		i := q.names.of(e.Name())
+		for len(d) <= i {
+			d = append(d, 0)
+		}
+		d[i] += int64(e.Quantity())
+	}
+	use := noDevices
+	if d[gpus] > 0 || spec.GPUShare != 0 {
+		use, d[gpus] = gpusOf(spec)
+	}
+	d = append(d, int64(max(spec.Count, 1)), int64(spec.Takes), 0)
+	q.seq++
+	j := &job{id: spec.ID, leaf: q.leafFor(spec.Role), priority: spec.Priority, seq: q.seq, submitted: q.now}
+	q.adopt(j, d, use, m, spec.Protected)
+	q.waste.see(j)
+	return j
+}
+
+// adopt gives j its values and its class, and enters it.
+func (q *Queue) adopt(j *job, d vec, use gpuUse, m *match, protected bool) {
+	n := len(d)
+	values := make(vec, 2*n)
+	copy(values, d)
+	j.node.own, j.node.least, j.node.job = values[:n:n], values[n:], j
+	j.class = q.classFor(j.demand(), use, m, protected)
+	j.class.jobs++
+	if j.leaf.jobs++; j.leaf.jobs == 1 {
+		q.busyRoles++
+	}
+	q.jobs[j.id] = j
+}
+
+// forget removes the record of a job that neither waits nor runs.
+func (q *Queue) forget(j *job) {
+	delete(q.jobs, j.id)
+	if j.leaf.jobs--; j.leaf.jobs == 0 {
+		q.busyRoles--
+	}
+	if j.class.jobs--; j.class.jobs == 0 {
+		q.dropClass(j.class)
+	}
+}
+
+// match is a list of constraint groups, shared by all jobs that have it. nil allows every agent.
+type match struct {
+	text          string
+	groups        []offer.ConstraintGroup
+	compiled      offer.Match
+	users         int // classes and kinds
+	at            int // index in Queue.matches
+	known, allows set // by the index of the agent
+}
+
+// matchFor returns the match of groups. It changes nothing: a new match is entered by its first user.
+func (q *Queue) matchFor(groups []offer.ConstraintGroup) (*match, error) {
+	if len(groups) == 0 {
+		return nil, nil
+	}
+	var text []byte
+	for _, g := range groups {
+		text = strconv.AppendBool(text, g.AtLeast.IsEmpty() && !g.ReservedOnly && !g.NoRevocable)
+		for _, c := range g.Attributes {
+			text = strconv.AppendQuote(strconv.AppendInt(text, int64(c.By), 10), c.Name)
+			text = strconv.AppendQuote(strconv.AppendInt(text, int64(c.Is), 10), c.Value)
+		}
+	}
+	if m := q.matchOf[string(text)]; m != nil {
+		return m, nil
+	}
+	groups = cloneGroups(groups)
+	compiled, err := offer.NewMatch(groups)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrJob, err)
+	}
+	return &match{text: string(text), groups: groups, compiled: compiled}, nil
+}
+
+func cloneGroups(groups []offer.ConstraintGroup) []offer.ConstraintGroup {
+	groups = slices.Clone(groups)
+	for i := range groups {
+		groups[i].Attributes = slices.Clone(groups[i].Attributes)
+	}
+	return groups
+}
+
+// useMatch changes the number of users of m by n.
+func (q *Queue) useMatch(m *match, n int) {
+	if m == nil {
+		return
+	}
+	if m.users == 0 {
+		m.at, q.matches, q.matchOf[m.text] = len(q.matches), append(q.matches, m), m
+	}
+	if m.users += n; m.users == 0 {
+		q.matches[len(q.matches)-1].at = m.at
+		q.matches = without(q.matches, m.at)
+		delete(q.matchOf, m.text)
+	}
+}
+
+func (m *match) admits(g *agent) bool { return m == nil || m.lookUp(g) }
+
+func (m *match) lookUp(g *agent) bool {
+	if !m.known.has(g.index) {
+		m.known.add(g.index)
+		if m.allows.remove(g.index); m.compiled.Allows(g.spec) {
+			m.allows.add(g.index)
+		}
+	}
+	return m.allows.has(g.index)
+}

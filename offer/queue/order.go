@@ -1,0 +1,253 @@
+package queue
+
+import (
+	"math"
+	"slices"
+)
+
+// rank is the place of a team in the order of shares. It is computed when a search needs it.
+type rank struct {
+	order   []*team // the children with waiting jobs; the first has the next turn
+	outdone []*team // the children whose rank is outdated
+	dirty   bool    // the team is in outdone of its parent
+	listed  bool    // the team is in order of its parent
+
+	share  float64 // the first key of the order: (now + past) / weight
+	turn   uint64  // the second key: served, as it was when the team got its place
+	served uint64  // Queue.services at its last start
+
+	counts       vec     // the holdings that its share is computed from
+	now          float64 // the weighted share of counts
+	plain        float64 // like share, but never rescaled
+	richest      float64 // the largest plain of the children
+	richestKnown bool
+	dominant     int  // the resource that decides its share, or that it waits for
+	rescaled     bool // counts is less than the holdings of the children
+	blocked      bool // a leaf that has no job that fits, during a Poll
+	takes        bool // there is a leaf below with waiting jobs that is not blocked
+}
+
+// shareChanged records that the ranks of t and the teams above it are outdated.
+func (q *Queue) shareChanged(t *team) {
+	for ; t.parent != nil && !t.dirty; t = t.parent {
+		t.dirty, t.parent.outdone = true, append(t.parent.outdone, t)
+	}
+}
+
+// allSharesChanged is for changes of the cluster's total.
+func (q *Queue) allSharesChanged() {
+	q.reorder = true
+	q.root.past.stale = true
+}
+
+// serve records a start, which puts a role behind the others with the same share.
+func (q *Queue) serve(leaf *team) {
+	q.services++
+	for t := leaf; t != nil; t = t.parent {
+		t.served = q.services
+	}
+	q.shareChanged(leaf)
+}
+
+// shareOf returns the share of these holdings, without a weight. Each float operation stands alone, so that no
+// processor fuses two of them.
+func (q *Queue) shareOf(held vec) float64 {
+	if q.cfg.Share == nil {
+		share, _ := q.dominantOf(held)
+		return share
+	}
+	share := q.cfg.Share(q.names.quantities(held), q.totals)
+	if math.IsNaN(share) {
+		return maxShare
+	}
+	return min(max(share, -maxShare), maxShare)
+}
+
+// maxShare keeps sums of shares finite.
+const maxShare = 1e200
+
+// dominantOf returns the largest fraction that held has of any resource, and that resource; -1 if there is none.
+func (q *Queue) dominantOf(held vec) (share float64, dominant int) {
+	dominant = -1
+	for r, amount := range held {
+		if total := q.total.get(r); amount > 0 && total > 0 {
+			if f := float64(amount) / float64(total); f > share {
+				share, dominant = f, r
+			}
+		}
+	}
+	return share, dominant
+}
+
+// weighted returns the number by which t is compared with its siblings, if it has this share now.
+func (t *team) weighted(share float64) float64 { return (share + t.past.mean) / t.weight }
+
+func compareRanks(t, u *team) int {
+	switch {
+	case t.share < u.share:
+		return -1
+	case t.share > u.share:
+		return 1
+	case t.turn < u.turn:
+		return -1
+	case t.turn > u.turn:
+		return 1
+	}
+	return compareNames(t, u)
+}
+
+// settle updates all outdated ranks.
+func (q *Queue) settle() {
+	if q.reorder {
+		q.reorder = false
+		for _, t := range q.teams {
+			q.shareChanged(t)
+		}
+	}
+	if len(q.root.outdone) > 0 {
+		q.settleBelow(q.root)
+	}
+}
+
+func (q *Queue) settleBelow(p *team) {
+	few := len(p.outdone) <= len(p.order)/8+1
+	for _, t := range p.outdone {
+		if few && t.listed {
+			at := 0
+			if p.order[0] != t {
+				at, _ = slices.BinarySearchFunc(p.order, t, compareRanks)
+			}
+			p.order, t.listed = slices.Delete(p.order, at, at+1), false
+		}
+		if len(t.outdone) > 0 {
+			q.settleBelow(t)
+		}
+		q.rate(t)
+		if t.waiting > 0 && !t.listed {
+			at := len(p.order)
+			if few {
+				at, _ = slices.BinarySearchFunc(p.order, t, compareRanks)
+			}
+			p.order = slices.Insert(p.order, at, t)
+		}
+		t.dirty, t.listed = false, t.waiting > 0
+	}
+	if !few {
+		p.order = slices.DeleteFunc(p.order, func(t *team) bool { return !t.listed })
+		slices.SortFunc(p.order, compareRanks)
+	}
+	p.outdone, p.richestKnown = p.outdone[:0], false
+}
+
+// rate computes the keys of t. Those of its children are up to date.
+func (q *Queue) rate(t *team) {
+	var neediest *team
+	for _, k := range t.order {
+		if k.takes {
+			neediest = k
+			break
+		}
+	}
+	t.takes, t.turn, t.rescaled = neediest != nil || t.isLeaf && t.waiting > 0 && !t.blocked, t.served, false
+	alone := len(t.parent.kids) == 1
+	switch {
+	case alone && t.parent == q.root:
+		return
+	case t.isLeaf:
+		t.counts = t.uses(t.counts)
+	default:
+		t.rescale(neediest)
+	}
+	if t.parent != q.root && (!alone || t.parent.parent != q.root) {
+		t.dominant = q.wants(t, neediest)
+	}
+	if alone {
+		return
+	}
+	share := q.shareOf(t.counts)
+	t.now, t.share = share/t.weight, t.weighted(share)
+	if t.plain = t.share; !t.isLeaf && q.cfg.Reclaim&ForShares != 0 {
+		q.scratch = t.uses(q.scratch)
+		if !slices.Equal(q.scratch, t.counts) {
+			t.plain = t.weighted(q.shareOf(q.scratch))
+		}
+	}
+}
+
+// wants returns the dominant resource of t. If t holds nothing, it is that of the job that has the next turn.
+func (q *Queue) wants(t, neediest *team) int {
+	_, r := q.dominantOf(t.counts)
+	if r >= 0 {
+		return r
+	}
+	for neediest != nil && !neediest.isLeaf {
+		t = neediest
+		neediest = t.order[slices.IndexFunc(t.order, func(k *team) bool { return k.takes })]
+	}
+	if neediest != nil {
+		t = neediest
+	}
+	if len(t.lanes) > 0 {
+		_, r = q.dominantOf(t.lanes[0].first().needs())
+	}
+	return r
+}
+
+// rescale sums the holdings of the children of t. A child whose dominant resource is not that of the neediest child
+// counts only up to the share of the neediest. So a sub-role that holds many cpus does not cost its sibling the gpus.
+// This is the rule of drf.WithRescaling, except that children with the same dominant resource count in full: then
+// shares stay exact.
+func (t *team) rescale(neediest *team) {
+	t.counts = t.counts[:0]
+	for _, k := range t.kids {
+		if neediest == nil || k.dominant == neediest.dominant || k.now <= max(neediest.now, 0) {
+			t.counts.addTimes(k.counts, 1)
+			continue
+		}
+		t.rescaled = true
+		ratio := max(neediest.now, 0) / k.now
+		if !(ratio < 1) {
+			ratio = 1
+		}
+		for r, amount := range k.counts {
+			t.counts.add(r, int64(float64(amount)*ratio))
+		}
+	}
+}
+
+// eachLeaf calls yield for the leaves with waiting jobs, in the order of their turns, until it returns false. If needy
+// is set, it visits only leaves below an unmet guarantee.
+func (q *Queue) eachLeaf(needy bool, yield func(*team) bool) {
+	q.settle()
+	q.root.eachLeaf(needy, yield)
+}
+
+func (t *team) eachLeaf(needy bool, yield func(*team) bool) bool {
+	if t.isLeaf {
+		return yield(t)
+	}
+	needy = needy && !t.lacks
+	left := t.needy
+	for _, k := range t.order {
+		if needy {
+			if left == 0 {
+				break
+			}
+			if left -= k.needy; k.needy == 0 {
+				continue
+			}
+		}
+		if !k.eachLeaf(needy, yield) {
+			return false
+		}
+	}
+	return true
+}
+
+// isRescaled reports whether the place of a leaf in the order depends on rescaling.
+func (t *team) isRescaled() bool {
+	for t != nil && !t.rescaled {
+		t = t.parent
+	}
+	return t != nil
+}

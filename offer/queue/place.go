@@ -1,0 +1,397 @@
+package queue
+
+import "slices"
+
+// This file decides whether one job fits, and on which agents.
+
+// passing says whose kept room a job may use.
+type passing uint8
+
+const (
+	obeysAll           passing = iota
+	passesUnguaranteed         // that of other roles' jobs that are not within a guarantee
+	passesAll
+)
+
+// ask is the question whether a job fits. Without job, it is about the least values of several jobs.
+type ask struct {
+	job    *job
+	leaf   *team
+	class  *class
+	demand demand
+	passes passing
+	empty  bool     // would it fit if no job ran?
+	claim  *claim   // with empty: only on the agents that this claim could get
+	among  []*agent // if not nil: only on these agents
+}
+
+func (q *Queue) askFor(j *job, p passing) ask {
+	return ask{job: j, leaf: j.leaf, class: j.class, demand: j.demand(), passes: p}
+}
+
+func (q *Queue) askOfLane(l *lane, p passing) ask {
+	for _, c := range l.leaf.holders {
+		if c.job.lane == l {
+			p = passesAll // one of its jobs may use some kept room
+		}
+	}
+	return ask{leaf: l.leaf, class: l.class, demand: l.least(), passes: p}
+}
+
+// obeys reports whether the job must leave the room of c alone.
+func (a *ask) obeys(c *claim) bool {
+	switch {
+	case !c.binding || a.passes == passesAll || c.job == a.job:
+		return false
+	case a.passes == passesUnguaranteed && c.job.leaf != a.leaf && !c.isGuaranteed():
+		return false
+	}
+	return a.job == nil || a.job.claim == nil || !a.job.claim.binding || !a.job.claim.outranks(c)
+}
+
+func (a *ask) ledger() ledger {
+	if a.empty {
+		return idle
+	}
+	return firm
+}
+
+// refusal returns the allowance that is too small for the job, and the claim that keeps the rest of it. Both are zero
+// if quota allows the job. For a role with reservations, gather checks the free resources of the cluster.
+func (q *Queue) refusal(a *ask) (short allowance, by *claim) {
+	if q.quota.Len() > 0 {
+		reserved := q.reservers > 0 && a.leaf.reserver() != nil
+		if short = q.shortage(a.leaf, a.class, a.demand, a.ledger()); short.team != nil && (short.team != q.root || !reserved) {
+			return short, nil
+		}
+		for t := a.leaf.parent; t != nil && (t != q.root || !reserved); t = t.parent {
+			for _, c := range t.claims {
+				if !a.obeys(c) || c.isOverAfter(q.now, a.demand) {
+					continue
+				}
+				for _, k := range c.spares {
+					if k.team == t && a.demand.total(k.resource)-q.ownPart(a, c, k) > k.amount {
+						return k, c
+					}
+				}
+			}
+		}
+	}
+	if c := q.kept.gate; c != nil && a.obeys(c) {
+		return allowance{}, c
+	}
+	return allowance{}, nil
+}
+
+// ownPart returns how much the job can take without using up k, which is one of the spares of c.
+func (q *Queue) ownPart(a *ask, c *claim, k allowance) (sum int64) {
+	switch {
+	case !k.guarantee:
+		return 0
+	case !q.isBound(a.class):
+		return huge
+	}
+	for t := a.leaf.parent; !c.job.leaf.within(t); t = t.parent {
+		sum += t.missing(firm, k.resource)
+	}
+	return sum
+}
+
+// slot is a number of members on one agent.
+type slot struct {
+	agent *agent
+	count int
+}
+
+// gathering is the state of gather, and its result.
+type gathering struct {
+	found   *job // the job for which slots has room; nil if the last one did not fit
+	slots   []slot
+	missing int      // members without room
+	blocker *claim   // a claim that has kept the job from an agent
+	tight   []*agent // agents that have more room if a claim loses some of its spare members
+	budget  vec      // the unreserved resources that it may still take; empty: any
+	plenty  bool     // more agents could be added to slots, without regard to the others
+	owned   bool     // only reserved resources are needed
+}
+
+// fits reports whether the job of a can start. If so, search.slots has room for it.
+func (q *Queue) fits(a *ask) bool {
+	s := &q.search
+	s.found, s.blocker = nil, nil
+	short, by := q.refusal(a)
+	if s.blocker = by; short.team != nil || by != nil || !q.gather(a) {
+		return false
+	}
+	if !a.empty && a.among == nil {
+		s.found = a.job
+	}
+	return true
+}
+
+// isNever reports whether j could not start even if no job ran.
+func (q *Queue) isNever(j *job) bool {
+	a := q.askFor(j, passesAll)
+	a.empty = true
+	return !q.fits(&a)
+}
+
+// gather looks for agents, in the order of filling. It uses the reservations of the role first, and the spare members
+// of claims last.
+func (q *Queue) gather(a *ask) bool {
+	q.reindex()
+	q.stamp++
+	s := &q.search
+	s.slots, s.tight, s.budget, s.missing = s.slots[:0], s.tight[:0], s.budget[:0], a.demand.count()
+	take := func(g *agent) bool {
+		q.consider(a, g, s.missing, false)
+		return s.missing > 0
+	}
+	s.plenty, s.owned = true, q.reservers > 0 && a.leaf.reserver() != nil
+	if s.owned {
+		s.budget.widen(len(a.demand.needs()))
+		if q.eachAgent(a, true, take); s.missing <= 0 {
+			return true
+		}
+		s.owned, s.plenty = false, q.setBudget(a)
+	}
+	if q.eachAgent(a, false, take); s.missing <= 0 {
+		return true
+	}
+	s.plenty = false
+	for _, g := range s.tight {
+		g.claim.lost = 0
+	}
+	for _, g := range s.tight {
+		if q.consider(a, g, s.missing, true); s.missing <= 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// setBudget sets the unreserved resources that a job of a role with reservations may take, and reports whether they
+// are enough for all of it.
+func (q *Queue) setBudget(a *ask) (enough bool) {
+	var buffer [4]allowance
+	budget := q.search.budget
+	enough = true
+	for r := range budget {
+		budget[r] = huge
+		for _, k := range q.allowances(buffer[:0], a.leaf, r, q.isBound(a.class), a.ledger()) {
+			if k.team == q.root {
+				budget[r] = k.amount
+			}
+		}
+		for _, c := range q.root.claims {
+			for _, k := range c.spares {
+				if k.team != q.root || k.resource != r || !a.obeys(c) || c.isOverAfter(q.now, a.demand) {
+					continue
+				}
+				if budget[r] = min(budget[r], k.amount+q.ownPart(a, c, k)); budget[r] < a.demand.total(r) {
+					q.search.blocker = c
+				}
+			}
+		}
+		enough = enough && budget[r] >= a.demand.total(r)
+	}
+	if enough {
+		q.search.budget = budget[:0]
+	}
+	return enough
+}
+
+// eachAgent calls yield for the agents that may have room for a member, in the order of filling, until it returns
+// false. Agents with reservations for the role come first, and may come again. If owned is set, only they come.
+func (q *Queue) eachAgent(a *ask, owned bool, yield func(*agent) bool) {
+	if a.among != nil {
+		for _, g := range a.among {
+			if !yield(g) {
+				return
+			}
+		}
+		return
+	}
+	for t := a.leaf.parent; t != nil && (t != q.root || !owned); t = t.parent {
+		x := &t.agents
+		if a.empty {
+			x = &t.emptyAgents
+		}
+		if len(x.shelves) > 0 && !x.inOrder(a.demand.needs(), yield) {
+			return
+		}
+	}
+}
+
+// consider adds up to most members on g to search.slots. If spare is set, a claim may lose its spare members.
+func (q *Queue) consider(a *ask, g *agent, most int, spare bool) {
+	s, j, m := &q.search, a.job, &g.room
+	if a.empty {
+		m = &g.empty
+	}
+	switch {
+	case !g.active || !a.class.match.admits(g) || a.claim != nil && !a.claim.mayGet(g):
+		return
+	case g.isDown(q.now, a.demand.takes()) && (!a.empty || g.end.key[0] == int64(never)):
+		return
+	case g.seen != q.stamp:
+		g.seen, g.slot, g.tight = q.stamp, -1, false
+	}
+	have := 0
+	if g.slot >= 0 {
+		have = s.slots[g.slot].count
+	}
+	n := g.unitsOf(m, j, have+most)
+	for r, budget := range s.budget {
+		if need := j.needs()[r]; need > 0 {
+			reserved, _ := g.usable(m, j.leaf, r)
+			n = often(max(reserved, need*int64(have))+budget, need, n)
+		}
+	}
+	if c := g.claim; n > have && c != nil && a.obeys(c) && !c.isOverAfter(q.now, a.demand) {
+		n = q.besideClaim(g, j, n, spare)
+	}
+	if n <= have {
+		return
+	}
+	for r := range s.budget {
+		reserved, _ := g.usable(m, j.leaf, r)
+		need := j.needs()[r]
+		s.budget[r] -= max(need*int64(n), reserved) - max(need*int64(have), reserved)
+	}
+	if g.slot < 0 {
+		g.slot, s.slots = len(s.slots), append(s.slots, slot{agent: g})
+	}
+	s.slots[g.slot].count, s.missing = n, s.missing-(n-have)
+}
+
+// besideClaim returns how many of n members of j fit on g without delaying the job for which it keeps room.
+func (q *Queue) besideClaim(g *agent, j *job, n int, spare bool) int {
+	s, c, lose := &q.search, g.claim, 0
+	if spare {
+		lose = c.spare - c.lost
+	}
+	m := g.unitsBeside(j.needs(), lose, n)
+	if m > 0 && (j.class.gpus != noDevices || len(g.owners) > 0) { // the amounts alone do not tell
+		low := 0
+		for low < m {
+			if mid := (low + m + 1) / 2; g.lossBy(j, mid) <= lose {
+				low = mid
+			} else {
+				m = mid - 1
+			}
+		}
+	}
+	if m < n {
+		s.blocker = c
+		if !g.tight && c.spare > 0 {
+			g.tight, s.tight = true, append(s.tight, g)
+		}
+	}
+	if spare && m > 0 {
+		c.lost += g.lossBy(j, m)
+	}
+	return m
+}
+
+// unitsBeside returns a number of members with these needs, up to most, such that no more fit on g if its claim may
+// lose this many members.
+func (g *agent) unitsBeside(needs vec, lose, most int) int {
+	keep, kept := g.members-lose, g.claim.job.needs()
+	for r, need := range needs {
+		if need > 0 && keep > 0 && kept.get(r) > 0 && len(g.owners) == 0 {
+			most = often(g.later.free.get(r)-int64(keep)*kept[r], need, most)
+		}
+	}
+	return most
+}
+
+// lossBy returns how many members the claim of g loses if n members of j start there.
+func (g *agent) lossBy(j *job, n int) int {
+	parts := g.take(make([]part, 0, 16), j, n, nil)
+	g.room.give(parts, 1)
+	g.later.give(parts, -1)
+	left := g.unitsOf(&g.later, g.claim.job, g.members)
+	g.later.give(parts, 1)
+	return g.members - left
+}
+
+// choose returns the agents of a job that fits. It continues where fits has stopped.
+func (q *Queue) choose(a *ask) []slot {
+	s, count := &q.search, a.demand.count()
+	hasGPUs := func(s slot) bool { return s.agent.size.total[gpus] > 0 }
+	onGPUs := slices.ContainsFunc(s.slots, hasGPUs)
+	switch {
+	case !s.plenty || q.cfg.Fill == Pack || q.cfg.Fill == Spread && count == 1 || q.cfg.Fill == LeastWaste && !onGPUs:
+		return s.slots
+	case q.cfg.Fill == Spread:
+		q.stamp++
+		s.slots = s.slots[:0]
+		q.eachAgent(a, s.owned, func(g *agent) bool {
+			if g.seen != q.stamp && (onGPUs || g.size.total[gpus] == 0) {
+				q.consider(a, g, count, false)
+			}
+			return len(s.slots) < count
+		})
+		return q.distribute(a.job, q.rankOf)
+	}
+	q.stamp++
+	s.slots = s.slots[:0]
+	for t := a.leaf.parent; t != nil && (t != q.root || !s.owned); t = t.parent {
+		t.agents.each(a.demand.needs(), func(g *agent) bool {
+			if g.seen != q.stamp {
+				q.consider(a, g, count, false)
+			}
+			return true
+		})
+	}
+	q.waste.prepare()
+	return q.distribute(a.job, func(g *agent) key { return q.waste.rank(g, a.job) })
+}
+
+// distribute places the members of j one by one, each on the agent of search.slots with the lowest rank.
+func (q *Queue) distribute(j *job, rank func(*agent) key) []slot {
+	s := &q.search
+	if j.count() == 1 {
+		best, least := 0, key{}
+		for i, slot := range s.slots {
+			if k := rank(slot.agent); i == 0 || k.before(&least) {
+				best, least = i, k
+			}
+		}
+		return s.slots[best : best+1]
+	}
+	type choice struct {
+		slot
+		rank key
+		at   int // 1 + its index in chosen
+	}
+	list := make([]choice, len(s.slots))
+	for i, slot := range s.slots {
+		list[i] = choice{slot: slot, rank: rank(slot.agent)}
+	}
+	h := newHeap(list, func(a, b *choice) bool {
+		return a.rank.before(&b.rank) || a.rank == b.rank && a.agent.spec.ID < b.agent.spec.ID
+	})
+	var chosen []slot
+	var parts [][]part
+	for range j.count() {
+		c := &h.items[0]
+		if c.at == 0 {
+			chosen, parts = append(chosen, slot{agent: c.agent}), append(parts, nil)
+			c.at = len(chosen)
+		}
+		chosen[c.at-1].count++
+		parts[c.at-1] = c.agent.take(parts[c.at-1], j, 1, nil)
+		if q.touch(c.agent); chosen[c.at-1].count == c.count {
+			h.pop()
+		} else {
+			c.rank = rank(c.agent)
+			h.sink(0)
+		}
+	}
+	for i, slot := range chosen {
+		slot.agent.room.give(parts[i], 1)
+	}
+	return chosen
+}

@@ -1,0 +1,140 @@
+package queue
+
+import "github.com/proffer-go/proffer/offer"
+
+// Poll does everything that is due at now. It replaces the contents of out by the lost jobs, the jobs that start, and
+// the jobs to stop.
+func (q *Queue) Poll(now offer.Time, out *Batch) {
+	q.advance(now)
+	out.Start, out.Lost, out.Stop = out.Start[:0], out.Lost[:0], out.Stop[:0]
+	at, due := q.NextDeadline()
+	for _, id := range q.lost {
+		out.Lost = append(out.Lost, Lost{id})
+	}
+	q.lost = q.lost[:0]
+	if due && at <= q.now && len(q.jobs) > q.running {
+		q.decide()
+		q.report(out)
+	}
+	q.changed = false
+}
+
+// decide starts and stops jobs until nothing more can be done at this time.
+func (q *Queue) decide() {
+	// 1. See what the time has changed. Room that was kept only for the last Poll is open again.
+	q.search.pass++
+	q.endWindows()
+	q.beginStops()
+	q.suspendClaims()
+
+	// 2. Start the jobs for which others were stopped.
+	q.keepPromises()
+
+	for progress := true; progress; {
+		// 3. Start the jobs whose kept room has come free, and the jobs that have waited for too long.
+		q.tendClaims()
+
+		// 4. Start the first job that fits, after keeping room for the jobs before it. If there is none:
+		// 5. start a job within its guarantee in room that is kept for others. If there is none:
+		// 6. stop jobs for one that waits.
+		progress = q.startNext() || q.startGuaranteed() || q.reclaim() || q.handOverClaims()
+	}
+
+	// 7. Prepare the next Poll.
+	q.dropSuspended()
+	q.unblockAll()
+	q.review()
+}
+
+// report writes the decisions of a Poll to out.
+func (q *Queue) report(out *Batch) {
+	for i, r := range q.begun {
+		q.begun[i], r.fresh = nil, false
+		j := r.job
+		if j.run != r {
+			continue // its room went to a job that may stop it
+		}
+		if len(q.ids)+j.count() > cap(q.ids) {
+			q.ids = make([]offer.AgentID, 0, max(j.count(), 256))
+		}
+		from := len(q.ids)
+		q.ids = r.agents(q.ids)
+		out.Start = append(out.Start, Start{Job: j.id, On: q.ids[from:len(q.ids):len(q.ids)], Attempt: j.attempt, Devices: r.devices()})
+	}
+	q.begun = q.begun[:0]
+	out.Stop, q.stops.named = append(out.Stop, q.stops.named...), q.stops.named[:0]
+}
+
+// NextDeadline returns when the next Poll has something to do. It returns false if nothing will happen before the next
+// call.
+func (q *Queue) NextDeadline() (offer.Time, bool) {
+	if q.changed || len(q.lost) > 0 {
+		return q.now, true
+	}
+	if len(q.jobs) == q.running {
+		return 0, false
+	}
+	at := min(q.kept.due.time(), q.windows.time(), q.stops.young.time(), q.stops.retry, q.nextTick())
+	if at == never {
+		return 0, false
+	}
+	return max(at, q.now), true
+}
+
+// startNext starts the first job that fits, or keeps room for a job before it. It reports whether it did either.
+func (q *Queue) startNext() bool {
+	if q.root.waiting == 0 || q.kept.gate != nil {
+		return false
+	}
+	for st := range stages {
+		j := q.firstFit(st)
+		if j == nil {
+			continue
+		}
+		if !q.keepAhead(j, st) && !(st == byShares && q.blockFailed(j.leaf)) {
+			q.start(q.askFor(j, obeysAll))
+		}
+		return true
+	}
+	return false
+}
+
+// startGuaranteed starts a job that is within its role's guarantee, in room that is kept for a job that is not.
+func (q *Queue) startGuaranteed() bool {
+	if q.root.needy == 0 || !q.keepsUnguaranteed() {
+		return false
+	}
+	var j *job
+	q.eachLeaf(true, func(t *team) bool {
+		j = q.firstGuaranteed(t)
+		return j == nil
+	})
+	if j != nil {
+		q.start(q.askFor(j, passesUnguaranteed))
+	}
+	return j != nil
+}
+
+// start starts a job that fits.
+func (q *Queue) start(a ask) {
+	if q.search.found != a.job {
+		q.fits(&a)
+	}
+	q.launch(&a, q.choose(&a))
+}
+
+// launch starts a job on these agents.
+func (q *Queue) launch(a *ask, slots []slot) {
+	j := a.job
+	r := newRun(j)
+	for _, s := range slots {
+		q.occupy(r, s.agent, s.count, nil)
+	}
+	q.noteStart(a, r)
+	if j.lane != nil {
+		q.dequeue(j)
+	}
+	j.attempt++
+	q.begin(r, q.now)
+	r.fresh, q.begun, q.search.found = true, append(q.begun, r), nil
+}

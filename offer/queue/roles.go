@@ -1,0 +1,250 @@
+package queue
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/role"
+)
+
+// roles has the tree of roles.
+type roles struct {
+	root      *team
+	stranger  *team // a leaf that has no quota and is not in the tree
+	teamOf    map[role.Name]*team
+	teams     []*team // all but the root, parents before their children
+	leaves    []*team
+	busyRoles int    // leaves with jobs
+	services  uint64 // counts starts, for the order of equal shares
+	reorder   bool   // all shares are outdated
+	scratch   vec
+	tidyAt    int // look for unused teams when there are more than this
+
+	guarantees   int          // roles with a guarantee
+	reservers    int          // the sum of team.owns
+	sharedLimits int          // claims under limits that several roles share
+	doubts       int          // changes of agents and quota since the last Poll
+	free         [ledgers]vec // the unreserved resources of active agents that each ledger counts as free
+
+	changedUse []*team // teams whose past.rate is outdated
+}
+
+// team is a node in the tree of roles. The jobs of a role are in a leaf below its node, beside its sub-roles. All sums
+// include the teams below.
+type team struct {
+	parent  *team
+	waiting int // jobs in lanes
+	needy   int // teams with waiting jobs and an unmet guarantee, here and below
+	lacks   bool
+	rank
+	line // only of a leaf
+
+	name   role.Name
+	isLeaf bool
+	leaf   *team // the leaf with the role's own jobs, or nil
+	kids   []*team
+	weight float64
+
+	taken    vec // by running jobs and promises
+	stopping vec // the part of taken that is being stopped
+	promised vec // the part of taken that is only promised
+	account
+	past past
+
+	stoppedBy []*team // the siblings that have stopped its jobs
+	stoppedAt uint64  // while Queue.input had this value
+
+	owns                int // agents that list the team as an owner of reservations
+	agents, emptyAgents index
+}
+
+// maxTeams limits the roles without jobs that are known by quota, reservations and past use.
+const maxTeams = 100_000
+
+// within reports whether t is top or below it.
+func (t *team) within(top *team) bool {
+	for t != nil && t != top {
+		t = t.parent
+	}
+	return t != nil
+}
+
+// use returns what counts as the holdings of t: a stopping job has left already, and a promise is kept already.
+func (t *team) use(r int) int64 { return t.taken.get(r) - t.stopping.get(r) }
+
+// uses returns use for all resources, in the memory of v.
+func (t *team) uses(v vec) vec {
+	v = append(v[:0], t.taken...)
+	v.addTimes(t.stopping, -1)
+	return v
+}
+
+// held returns what the running jobs of t hold, in the memory of v.
+func (t *team) held(v vec) vec {
+	v = append(v[:0], t.taken...)
+	v.addTimes(t.promised, -1)
+	return v
+}
+
+// reserver returns the nearest team at or above t that has reservations, or nil.
+func (t *team) reserver() *team {
+	for t != nil && t.owns == 0 {
+		t = t.parent
+	}
+	return t
+}
+
+// checkRole returns an error if the queue can take no job of this role.
+func (q *Queue) checkRole(r role.Name) error {
+	t := q.teamOf[r]
+	switch {
+	case t != nil && t.leaf != nil && t.leaf.jobs > 0:
+		return nil
+	case q.busyRoles >= q.cfg.MaxRoles:
+		return fmt.Errorf("%d roles already have jobs, and Config.MaxRoles allows no more: %w", q.busyRoles, ErrTooMany)
+	case t != nil && t.leaf != nil:
+		return nil
+	}
+	if err := (role.Bounds{}).Check(r); err != nil {
+		return fmt.Errorf("%w: %w", ErrJob, err)
+	}
+	return nil
+}
+
+// roomForRole returns an error if r is no valid name for a reservation, quota or weight, or if there are too many.
+func (q *Queue) roomForRole(r role.Name) error {
+	if q.teamOf[r] == nil && len(q.teamOf)-len(q.leaves) >= maxTeams {
+		return fmt.Errorf("%d known roles: %w", len(q.teamOf), offer.ErrTooMany)
+	}
+	return role.Bounds{}.Check(r)
+}
+
+// teamFor returns the node of a role. It creates the node if necessary.
+func (q *Queue) teamFor(r role.Name) *team {
+	if t := q.teamOf[r]; t != nil {
+		return t
+	}
+	parent := q.root
+	if name, ok := r.Parent(); ok {
+		parent = q.teamFor(name)
+	}
+	t := q.newTeam(parent, r)
+	t.weight, q.teamOf[r] = q.weights.Of(r), t
+	return t
+}
+
+func (q *Queue) newTeam(parent *team, r role.Name) *team {
+	t := &team{parent: parent, name: r, weight: 1}
+	t.past.at = q.now
+	parent.kids, q.teams = append(parent.kids, t), append(q.teams, t)
+	if len(parent.kids) == 2 { // an only child has no share
+		q.shareChanged(parent.kids[0])
+	}
+	q.shareChanged(t)
+	return t
+}
+
+// leafFor returns the leaf for the jobs of a role. It creates the leaf if necessary.
+func (q *Queue) leafFor(r role.Name) *team {
+	if t := q.teamOf[r]; t != nil && t.leaf != nil {
+		return t.leaf
+	}
+	if len(q.leaves) >= q.cfg.MaxRoles {
+		q.dropIdle()
+	}
+	t := q.teamFor(r)
+	t.leaf = q.newTeam(t, r)
+	t.leaf.isLeaf, t.leaf.laneOf = true, map[*class]*lane{}
+	q.leaves = append(q.leaves, t.leaf)
+	q.inferOwnPast(t)
+	return t.leaf
+}
+
+// dropIdle removes the roles without jobs. Then the order among equal shares starts anew for them. Of the roles with
+// past use, it removes only the half that has used the least.
+func (q *Queue) dropIdle() {
+	var pasts []float64
+	for _, t := range q.leaves {
+		if t.jobs == 0 {
+			pasts = append(pasts, q.pastAt(t, q.now))
+		}
+	}
+	if len(pasts) == 0 {
+		return
+	}
+	slices.Sort(pasts)
+	for _, t := range q.leaves {
+		if t.jobs == 0 && q.pastAt(t, q.now) <= pasts[(len(pasts)-1)/2] {
+			t.parent.leaf = nil
+		}
+	}
+	q.tidy(false)
+}
+
+// tidy removes the teams that nothing refers to. keepPast says that past use is a reason to keep one.
+func (q *Queue) tidy(keepPast bool) {
+	q.settle()
+	gone := func(t *team) bool { return t.parent == nil }
+	for _, t := range slices.Backward(q.teams) {
+		t.kids = slices.DeleteFunc(t.kids, gone)
+		switch {
+		case t.isLeaf && t.parent.leaf != t:
+			t.parent = nil
+		case !t.isLeaf && len(t.kids) == 0 && t.owns == 0 && t.guarantee == nil && t.limit == nil && !(keepPast && q.pastAt(t, q.now) > 0):
+			t.parent = nil
+			delete(q.teamOf, t.name)
+		}
+	}
+	q.root.kids, q.teams, q.leaves = slices.DeleteFunc(q.root.kids, gone), slices.DeleteFunc(q.teams, gone), slices.DeleteFunc(q.leaves, gone)
+	q.tidyAt = 2*len(q.teams) + 1000
+	q.allSharesChanged()
+}
+
+// SetWeights sets the weights of roles. Other roles keep their weights. If one weight is invalid, it changes none.
+func (q *Queue) SetWeights(now offer.Time, ws ...role.Weight) error {
+	next, err := q.weights.Update(ws)
+	for _, w := range ws {
+		err = cmp.Or(err, role.Bounds{}.Check(w.Role))
+	}
+	if err == nil && next.Len() > maxTeams {
+		err = fmt.Errorf("%d roles with a weight: %w", next.Len(), offer.ErrTooMany)
+	}
+	if err != nil {
+		return fmt.Errorf("set weights: %w", err)
+	}
+	q.change(now)
+	q.weights = next
+	for _, w := range ws {
+		if t := q.teamOf[w.Role]; t != nil {
+			t.weight = next.Of(w.Role)
+			q.shareChanged(t)
+		}
+	}
+	return nil
+}
+
+// Order returns the roles with waiting jobs. The role whose turn it is comes first.
+func (q *Queue) Order() []role.Name {
+	var list []role.Name
+	q.eachLeaf(false, func(t *team) bool {
+		list = append(list, t.name)
+		return true
+	})
+	for _, p := range q.stops.promises {
+		if t := p.job.leaf; t.waiting == 0 && !slices.Contains(list, t.name) {
+			list = append(list, t.name)
+		}
+	}
+	return list
+}
+
+func compareNames(t, u *team) int { return strings.Compare(string(t.name), string(u.name)) }
+
+// own changes the number of agents with a reservation of t by n.
+func (q *Queue) own(t *team, n int) {
+	t.owns += n
+	q.reservers += n
+}

@@ -1,0 +1,241 @@
+package queue
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+)
+
+// runs has the running jobs of a queue.
+type runs struct {
+	oldest, youngest *run // a list in the order of the starts
+	running          int
+	starts           int64 // counts runs and promises
+	begun            []*run
+	lost             []JobID
+	ends             tree // the jobs with an estimate, by their expected end
+
+	// A job that has run this long, and twice its estimate, is expected to run for ever. No job waits for its room.
+	// It is at least twice the longest run that has ended, of the runs that no estimate explains.
+	lasts time.Duration
+}
+
+// The first values of runs.lasts. Users of Wait care more about the order than about idle agents.
+const (
+	lastsUnderBackfill = time.Hour
+	lastsUnderWait     = 24 * time.Hour
+)
+
+// run is an attempt of a job. A promise is a run that has not begun.
+type run struct {
+	job        *job
+	places     []place
+	seq        int64
+	since      offer.Time
+	prev, next *run
+	at         int // index in line.runs
+
+	fresh    bool // it began in this Poll, so the program does not know of it yet
+	wasFront bool
+	lifted   bool // a trial has taken it off the books
+	stopping bool
+	promised bool
+	doubted  bool // a promise whose agents or quota have changed
+	young    bool // victim is in stops.young
+	victim   *node
+	stopFor  JobID
+	ties     *ties
+
+	onePlace [1]place // memory for the usual case
+	twoParts [2]part
+}
+
+// place has some members of a job on one agent.
+type place struct {
+	agent *agent
+	run   *run
+	count int32
+	at    int32 // index in agent.places
+	parts []part
+	left  []part // the parts that become free when the run ends; the others are promised to a job
+}
+
+func newRun(j *job) *run {
+	r := &run{job: j}
+	r.places = r.onePlace[:0]
+	return r
+}
+
+// occupy puts n members of a new run on g.
+func (q *Queue) occupy(r *run, g *agent, n int, devices [][]int) {
+	var parts []part
+	if len(r.places) == 0 {
+		parts = r.twoParts[:0]
+	}
+	parts = g.take(parts, r.job, n, devices)
+	r.places = append(r.places, place{agent: g, run: r, count: int32(n), parts: parts, left: parts})
+	q.touch(g)
+}
+
+// list enters a run or promise whose places are complete.
+func (q *Queue) list(r *run) {
+	q.starts++
+	r.seq = q.starts
+	r.attach()
+	q.book(r, 1)
+	q.serve(r.job.leaf)
+}
+
+func (r *run) attach() {
+	for i := range r.places {
+		p := &r.places[i]
+		p.at, p.agent.places = int32(len(p.agent.places)), append(p.agent.places, p)
+	}
+}
+
+// unlist undoes list, and frees the room.
+func (q *Queue) unlist(r *run) {
+	for i := range r.places {
+		p := &r.places[i]
+		g := p.agent
+		g.places[len(g.places)-1].at = p.at
+		g.places = without(g.places, int(p.at))
+		g.room.give(p.left, 1)
+		q.gained(g)
+	}
+	q.book(r, -1)
+	q.shareChanged(r.job.leaf)
+	q.ease(r.job.leaf)
+	q.noteEnd(r)
+}
+
+// begin records that a job runs. Its room is taken already.
+func (q *Queue) begin(r *run, since offer.Time) {
+	j := r.job
+	r.since, r.wasFront = since, j.front
+	j.front, j.passed, j.missed, j.upset = false, 0, 0, 0
+	q.list(r)
+	q.link(r)
+	q.useChanged(j.leaf)
+}
+
+// link adds r to the lists of running jobs.
+func (q *Queue) link(r *run) {
+	j := r.job
+	j.run = r
+	q.running++
+	if r.prev = q.youngest; r.prev != nil {
+		r.prev.next = r
+	} else {
+		q.oldest = r
+	}
+	q.youngest = r
+	r.at, j.leaf.runs = len(j.leaf.runs), append(j.leaf.runs, r)
+	if q.tracksEnd(j) {
+		q.expect(r)
+	}
+	q.addVictim(r)
+}
+
+func (q *Queue) tracksEnd(j *job) bool { return j.class.estimated && q.cfg.Behind == Backfill }
+
+// end frees the resources of a running job.
+func (q *Queue) end(r *run) {
+	j, t := r.job, r.job.leaf
+	q.unlist(r)
+	q.useChanged(t)
+	q.dropVictim(r)
+	if r.stopping {
+		q.stopped(r)
+	}
+	if q.tracksEnd(j) {
+		q.ends.remove(&j.node)
+	}
+	t.runs[len(t.runs)-1].at = r.at
+	t.runs = without(t.runs, r.at)
+	if r.prev != nil {
+		r.prev.next = r.next
+	} else {
+		q.oldest = r.next
+	}
+	if r.next != nil {
+		r.next.prev = r.prev
+	} else {
+		q.youngest = r.prev
+	}
+	j.run, r.prev, r.next = nil, nil, nil
+	q.running--
+	takes := j.demand().takes()
+	for r.since.Add(q.lasts/2) < q.now && r.since.Add(takes).Add(takes) <= q.now && q.lasts <= math.MaxInt64/2 {
+		q.lasts *= 2
+		q.hopeAgain()
+		q.doubtClaims()
+	}
+}
+
+// overdue is for jobs that run longer than estimated. Such a job is expected to end 1/overdue of its estimate late.
+// Each time that it does not, this delay doubles.
+const overdue = 10
+
+// expectedEnd returns when a job with an estimate is expected to end. This is after now.
+func (q *Queue) expectedEnd(r *run) offer.Time {
+	takes := r.job.demand().takes()
+	due := r.since.Add(takes)
+	end := due
+	for late := takes/overdue + 1; end <= q.now; late *= 2 {
+		if end = due.Add(late); late > math.MaxInt64/2 {
+			return never
+		}
+	}
+	return end
+}
+
+// expect puts r into Queue.ends.
+func (q *Queue) expect(r *run) {
+	n := &r.job.node
+	n.key = key{int64(q.expectedEnd(r)), r.seq}
+	q.ends.insert(n)
+}
+
+// updateEnds moves the jobs in Queue.ends that should have ended.
+func (q *Queue) updateEnds() {
+	for q.ends.due(q.now) {
+		n := q.ends.first
+		q.ends.remove(n)
+		q.expect(n.job.run)
+	}
+}
+
+// lastsFrom returns the time from which r is expected to run for ever.
+func (q *Queue) lastsFrom(r *run) offer.Time {
+	takes := r.job.demand().takes()
+	return max(r.since.Add(q.lasts), r.since.Add(takes).Add(takes))
+}
+
+// agents appends the agent of each member.
+func (r *run) agents(list []offer.AgentID) []offer.AgentID {
+	for _, p := range r.places {
+		for range p.count {
+			list = append(list, p.agent.spec.ID)
+		}
+	}
+	return list
+}
+
+// devices returns the devices of each member, or nil.
+func (r *run) devices() [][]int {
+	if r.job.class.gpus == noDevices {
+		return nil
+	}
+	var all []int
+	for _, p := range r.places {
+		for _, part := range p.parts {
+			if part.source == onDevice {
+				all = append(all, int(part.at))
+			}
+		}
+	}
+	return slices.Collect(slices.Chunk(all, len(all)/r.job.count()))
+}

@@ -1,0 +1,342 @@
+package queue
+
+import (
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+)
+
+// Reclaim says for what running jobs may be stopped. Combine the values with |.
+//
+// Jobs are stopped only if a waiting job can then start, and none that it does not need. The lowest priority is stopped
+// first, then the latest start. A job is never stopped if it is Protected, or before Config.MinRun has passed.
+type Reclaim uint8
+
+const (
+	// ForGuarantees lends unused guarantees to jobs that can be stopped. A job within its role's guarantee may stop jobs
+	// of roles that hold more than theirs.
+	ForGuarantees Reclaim = 1 << iota
+	// ForShares lets a job stop jobs of a role with a larger share. Its own role's share with the job must be at most
+	// that role's share without them. Guarantees stay met.
+	ForShares
+	// ForPriority lets a job stop jobs of its own role that have a lower priority.
+	ForPriority
+
+	rules = 3
+)
+
+// Stop names a running job that the program must stop. It is named once, and holds its resources until the program
+// calls Requeue (it was stopped) or Finish (it ended first).
+type Stop struct {
+	Job     JobID
+	For     JobID // the job that gets the room
+	Attempt int   // of Job
+}
+
+// stops has what a queue knows about stops.
+type stops struct {
+	stopping []*run
+	promises []*run
+	named    []Stop // in this Poll
+	young    tree   // running jobs before the end of MinRun, by that time
+	victims  int    // jobs in line.victims
+
+	rounds    [rules]round
+	polls     int64
+	newcomers []*job     // jobs that have begun to wait since the last Poll
+	retry     offer.Time // when to look at what this Poll has left out
+	steps     int        // counts the work of attempts
+}
+
+// round is a look at all roles, for one rule.
+//
+// An attempt that fails can cost as much as the cluster has jobs. So a large queue spreads a round over several Polls:
+// each call earns some credit, and failed attempts spend it. A new job always gets its own attempt at once.
+type round struct {
+	number uint64
+	open   bool
+	began  int64 // polls + starts at its beginning
+	credit int
+}
+
+const (
+	smallQueue   = 2000 // jobs; up to it, every Poll completes its rounds
+	earned       = 40   // steps for each call
+	maxCredit    = 100_000
+	maxNewcomers = 16
+	retryAfter   = time.Second
+)
+
+func (s *stops) earn() {
+	for i := range s.rounds {
+		s.rounds[i].credit = min(s.rounds[i].credit+earned, maxCredit)
+	}
+}
+
+func (s *stops) refill() {
+	for i := range s.rounds {
+		s.rounds[i].credit = maxCredit
+	}
+	s.retry = never
+}
+
+func (q *Queue) hasCredit(rule int) bool {
+	return len(q.jobs) <= smallQueue || q.stops.rounds[rule].credit > 0
+}
+
+// welcome records that j waits.
+func (s *stops) welcome(q *Queue, j *job) {
+	switch {
+	case q.cfg.Reclaim == 0:
+	case len(s.newcomers) < maxNewcomers:
+		s.newcomers = append(s.newcomers, j)
+	default:
+		j.leaf.looked = [rules]uint64{}
+	}
+}
+
+// addVictim records that r can be stopped, now or later.
+func (q *Queue) addVictim(r *run) {
+	if q.cfg.Reclaim == 0 || r.job.class.protected || r.stopping {
+		return
+	}
+	if r.victim == nil {
+		r.victim = &node{job: r.job}
+	}
+	ripe := r.since.Add(q.cfg.MinRun)
+	if r.young = q.cfg.MinRun > 0 && ripe > q.now; r.young {
+		r.victim.key = key{int64(ripe), r.seq}
+		q.stops.young.insert(r.victim)
+		return
+	}
+	r.victim.key = r.victimKey()
+	r.job.leaf.victims.insert(r.victim)
+	q.stops.victims++
+}
+
+func (r *run) victimKey() key { return key{int64(r.job.priority), ^int64(r.since), -r.seq} }
+
+func (q *Queue) dropVictim(r *run) {
+	switch {
+	case r.victim == nil:
+	case r.young:
+		q.stops.young.remove(r.victim)
+	default:
+		r.job.leaf.victims.remove(r.victim)
+		q.stops.victims--
+	}
+	r.victim = nil
+}
+
+// ripen lets the jobs be stopped that have run for MinRun.
+func (q *Queue) ripen() {
+	for s := &q.stops; s.young.due(q.now); {
+		n := s.young.first
+		s.young.remove(n)
+		q.addVictim(n.job.run)
+	}
+}
+
+// beginStops begins a Poll.
+func (q *Queue) beginStops() {
+	s := &q.stops
+	if !q.changed { // the program has time
+		s.refill()
+	}
+	s.retry = never
+	s.polls++
+	q.ripen()
+}
+
+// reclaim stops jobs for one waiting job, and reports whether it found one.
+func (q *Queue) reclaim() bool {
+	s := &q.stops
+	if q.root.waiting == 0 || s.victims == 0 {
+		s.newcomers = s.newcomers[:0]
+		return false
+	}
+	complete := true
+	for rule := range rules {
+		if q.cfg.Reclaim&(1<<rule) == 0 {
+			continue
+		}
+		r := &s.rounds[rule]
+		for (r.open || r.began != s.polls+q.starts) && q.hasCredit(rule) {
+			if q.continueRound(rule) {
+				return true
+			}
+		}
+		complete = complete && !r.open && r.began == s.polls+q.starts
+	}
+	for !complete && len(s.newcomers) > 0 {
+		j := s.newcomers[0]
+		s.newcomers = slices.Delete(s.newcomers, 0, 1)
+		if j.lane != nil && (q.cfg.Behind != Wait || j == j.leaf.lanes[0].first()) && q.stopByAnyRule(j, false) {
+			return true
+		}
+	}
+	if s.newcomers = s.newcomers[:0]; !complete {
+		s.retry = q.now.Add(retryAfter)
+	}
+	return false
+}
+
+// continueRound looks at roles until a job stops others, the round is complete or the credit is spent. It reports the
+// first case.
+func (q *Queue) continueRound(rule int) (stopped bool) {
+	s := &q.stops
+	r := &s.rounds[rule]
+	if !r.open {
+		r.number, r.began = r.number+1, s.polls+q.starts
+	}
+	r.open = false
+	q.eachLeaf(1<<rule == ForGuarantees, func(t *team) bool {
+		if t.looked[rule] == r.number {
+			return true
+		}
+		before := s.steps
+		if r.open = !q.hasCredit(rule); r.open {
+			return false
+		}
+		if stopped = q.stopInRole(t, 1<<rule); stopped {
+			r.open = true
+			return false
+		}
+		t.looked[rule], r.credit = r.number, max(r.credit-1-(s.steps-before), -maxCredit)
+		return true
+	})
+	return stopped
+}
+
+// stopInRole stops jobs for the first job of a leaf for which a rule allows that, and reports whether there is one.
+func (q *Queue) stopInRole(t *team, rule Reclaim) bool {
+	if q.cfg.Behind == Wait {
+		first, next := t.lanes[0].first(), t.firstHopeful(nil, anyLane, anyJob)
+		return q.stopBy(first, rule) == madeRoom || next != nil && next != first && q.stopBy(next, rule) == madeRoom
+	}
+	lowest := t.victims.first
+	var failed []*job // a job that needs more than one of them fails, too
+	for _, heads := range []bool{true, false} {
+		for _, l := range t.lanes {
+			outranks := func(j *job) bool { return rule != ForPriority || lowest != nil && j.priority > lowest.job.priority }
+			if !outranks(l.first()) {
+				break
+			}
+			pass := func(v vec) bool {
+				q.stops.steps++
+				return !slices.ContainsFunc(failed, func(f *job) bool { return f.failsFor(l, demand(v), q.windows.root != nil) }) &&
+					q.isEntitled(t, l.class, demand(v), rule)
+			}
+			n := l.jobs.first
+			if !heads {
+				n = n.findAfter(pass)
+			} else if !pass(n.own) {
+				continue
+			}
+			for ; n != nil && outranks(n.job); n = n.findAfter(pass) {
+				switch q.stopBy(n.job, rule) {
+				case madeRoom:
+					return true
+				case noRoom:
+					failed = append(failed, n.job)
+				}
+				if heads {
+					break
+				}
+			}
+		}
+	}
+	return false
+}
+
+// failsFor reports whether the later jobs of l with these values can stop nobody, if f cannot.
+func (f *job) failsFor(l *lane, d demand, long bool) bool {
+	c := l.class
+	return f.class.match == c.match && f.class.protected == c.protected && (f.class.gpus == c.gpus || f.needs()[gpus] == 0) &&
+		(f.lane == l || f.priority >= l.first().priority) && d.atLeast(f.demand(), long)
+}
+
+// stopFor stops jobs for j, if that is allowed and the credit is enough.
+func (q *Queue) stopFor(j *job) bool { return q.stops.victims > 0 && q.stopByAnyRule(j, true) }
+
+func (q *Queue) stopByAnyRule(j *job, onCredit bool) bool {
+	s := &q.stops
+	for rule := range rules {
+		if q.cfg.Reclaim&(1<<rule) == 0 || onCredit && !q.hasCredit(rule) {
+			continue
+		}
+		before := s.steps
+		if q.stopBy(j, 1<<rule) == madeRoom {
+			return true
+		}
+		if r := &s.rounds[rule]; onCredit {
+			r.credit = max(r.credit-(s.steps-before), -maxCredit)
+		}
+	}
+	return false
+}
+
+// outcome is the result of an attempt to stop jobs.
+type outcome uint8
+
+const (
+	noRoom   outcome = iota
+	madeRoom         // or it is on its way
+	noNeed           // the job does not wait for running jobs
+)
+
+// stopBy stops jobs for j by one rule.
+func (q *Queue) stopBy(j *job, rule Reclaim) outcome {
+	q.settle()
+	if !q.isEntitled(j.leaf, j.class, j.demand(), rule) || q.isNever(j) {
+		return noRoom
+	}
+	h := hunt{rule: rule}
+	result := h.run(q, j)
+	if result == madeRoom {
+		q.promise(j, &h)
+	}
+	return result
+}
+
+// isEntitled reports whether a rule may let a job of leaf t stop others. If not, it lets no larger job do so.
+func (q *Queue) isEntitled(t *team, c *class, d demand, rule Reclaim) bool {
+	if rule == ForPriority {
+		return true
+	}
+	if short := q.shortage(t, c, d, firm); short.team != nil && short.team != q.root && short.team.hasOneLeaf() {
+		return false // the jobs of other roles do not count under this limit
+	}
+	if rule == ForGuarantees {
+		return t.guarantor(d) != nil
+	}
+	for ; t != q.root; t = t.parent {
+		if len(t.parent.kids) > 1 && t.plain < t.parent.richestKid() && q.shareWith(t, d, 1) <= t.parent.richestKid() {
+			return true
+		}
+	}
+	return false
+}
+
+// richestKid returns the largest share of the children of t.
+func (t *team) richestKid() float64 {
+	if !t.richestKnown {
+		t.richest, t.richestKnown = t.kids[0].plain, true
+		for _, k := range t.kids[1:] {
+			if k.plain > t.richest {
+				t.richest = k.plain
+			}
+		}
+	}
+	return t.richest
+}
+
+// shareWith returns the weighted share of t with a job if sign is 1, and without it if sign is -1.
+func (q *Queue) shareWith(t *team, d demand, sign int64) float64 {
+	q.scratch = t.uses(q.scratch)
+	for r := range d.needs() {
+		q.scratch.add(r, sign*d.total(r))
+	}
+	return t.weighted(q.shareOf(q.scratch))
+}

@@ -1,0 +1,104 @@
+package queue
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// tally counts the agents by the reason why a job cannot use them.
+type tally struct {
+	all, inactive, excluded, tooSmall, down, tooFull int
+
+	count       int // the members of the job
+	fit         int // those that fit
+	fitDown     int // those that would fit in addition without maintenance,
+	fitInactive int // and on agents that are not active
+	lacking     vec // for each resource, the agents that lack it for one more member
+	largest     vec // the most that an agent has for the job
+}
+
+// tally counts the agents for j, as they are or as if they were empty.
+func (q *Queue) tally(j *job, empty bool) tally {
+	t := tally{all: len(q.agentOf), count: j.count(), lacking: make(vec, len(j.needs())), largest: make(vec, len(j.needs()))}
+	for _, g := range q.agents {
+		if g == nil {
+			continue
+		}
+		m := &g.room
+		if empty {
+			m = &g.empty
+		}
+		n, allowed := g.unitsOf(m, j, t.count), j.class.match.admits(g)
+		switch {
+		case !g.active:
+			if t.inactive++; allowed {
+				t.fitInactive += n
+			}
+			continue
+		case !allowed:
+			t.excluded++
+			continue
+		case !g.couldHold(j):
+			t.tooSmall++
+		case n == 0:
+			t.tooFull++
+		case g.isDown(q.now, j.demand().takes()) && (!empty || g.end.key[0] == int64(never)):
+			t.down, t.fitDown = t.down+1, t.fitDown+n
+		default:
+			t.fit += n
+		}
+		counts := empty || n < g.unitsOf(&g.empty, j, t.count)
+		for r, need := range j.needs() {
+			reserved, open := g.usable(m, j.leaf, r)
+			t.largest[r] = max(t.largest[r], reserved+open)
+			if counts && (reserved+open < times(need, n+1) || r == gpus && j.class.gpus != noDevices && g.deviceUnits(m, need) <= n) {
+				t.lacking[r]++
+			}
+		}
+	}
+	return t
+}
+
+// shortest returns the resource that the most agents lack.
+func (t *tally) shortest() int { return slices.Index(t.lacking, slices.Max(t.lacking)) }
+
+// text returns a text such as "of 3 agents 2 are too full (not enough cpus), 1 is excluded by its constraints".
+func (t *tally) text(q *Queue) string {
+	var short []string
+	for r, n := range t.lacking {
+		if n > 0 {
+			short = append(short, q.names.list[r])
+		}
+	}
+	lack := ""
+	if len(short) > 0 {
+		lack = " (not enough " + strings.Join(short, " or ") + ")"
+	}
+	var parts []string
+	add := func(n int, what string) {
+		switch {
+		case n == 1:
+			parts = append(parts, "1 is "+what)
+		case n > 1:
+			parts = append(parts, fmt.Sprintf("%d are %s", n, what))
+		}
+	}
+	if add(t.tooFull, "too full"+lack); t.tooFull > 0 {
+		lack = ""
+	}
+	add(t.down, "down for maintenance before it would end")
+	add(t.tooSmall, "too small")
+	add(t.excluded, "excluded by its constraints")
+	add(t.inactive, "not active")
+	room := fmt.Sprintf("there is room for %d of its %d members%s", t.fit, t.count, lack)
+	switch {
+	case len(parts) == 0:
+		return room
+	case t.all == 1:
+		return "the only agent " + strings.TrimPrefix(parts[0], "1 ")
+	case t.fit > 0:
+		parts = append(parts, "and "+room)
+	}
+	return fmt.Sprintf("of %d agents %s", t.all, strings.Join(parts, ", "))
+}

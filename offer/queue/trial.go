@@ -1,0 +1,148 @@
+package queue
+
+import "github.com/proffer-go/proffer/offer"
+
+// trial finds out whether a waiting job would fit if some running jobs were gone. It takes them off the books, and puts
+// them back at the end. The indexes do not notice, so nothing may search them in between.
+type trial struct {
+	q      *Queue
+	job    *job
+	allows func(*agent) bool // nil: the trial is only about limits
+	quota  bool              // quota must allow the job, too
+	books  bool              // the sums of roles follow the lifts
+	number uint64
+	fit    int      // the members that fit on seen
+	seen   []*agent // the agents that it has looked at and may use
+	cut    bool     // there may be other agents with room
+	lifted []*run
+}
+
+// agentTrial is what the latest trial knows of an agent.
+type agentTrial struct {
+	number  uint64
+	usable  bool
+	units   int
+	pending []victim // jobs that may be stopped here, but were not yet enough for a member
+}
+
+// newTrial begins a trial. Only one can be under way.
+func (q *Queue) newTrial(j *job, allows func(*agent) bool, quota bool) *trial {
+	q.reindex()
+	q.stamp++
+	t := &q.trial
+	*t = trial{q: q, job: j, allows: allows, number: q.stamp, seen: t.seen[:0], lifted: t.lifted[:0]}
+	t.quota = quota && (j.leaf.topLimit() != nil || q.isBound(j.class))
+	t.books = t.quota
+	if allows != nil {
+		a := q.askFor(j, passesAll)
+		q.eachAgent(&a, false, func(g *agent) bool {
+			t.count(g)
+			t.cut = t.fit >= j.count() && len(t.seen) > j.count()+maxTies
+			return !t.cut
+		})
+	}
+	return t
+}
+
+// mayUse reports whether the job may use g.
+func (t *trial) mayUse(g *agent) bool {
+	if g.trial.number != t.number {
+		g.trial = agentTrial{number: t.number, usable: t.allows != nil && g.couldHold(t.job) && t.allows(g)}
+		if g.trial.usable {
+			t.seen = append(t.seen, g)
+		}
+	}
+	return g.trial.usable
+}
+
+// count updates the members that fit on g.
+func (t *trial) count(g *agent) {
+	if t.mayUse(g) {
+		n := g.unitsOf(&g.room, t.job, 2*maxMembers)
+		t.fit, g.trial.units = t.fit+n-g.trial.units, n
+	}
+}
+
+// isOnUsable reports whether r has a member on an agent that the job may use.
+func (t *trial) isOnUsable(r *run) bool {
+	for i := range r.places {
+		if t.mayUse(r.places[i].agent) {
+			return true
+		}
+	}
+	return false
+}
+
+// move takes r off the books if sign is 1, and puts it back if sign is -1.
+func (t *trial) move(r *run, sign int64) {
+	r.lifted = sign > 0
+	for i := range r.places {
+		p := &r.places[i]
+		p.agent.room.give(p.left, sign)
+		t.count(p.agent)
+	}
+	if t.books {
+		t.q.book(r, -sign)
+	}
+}
+
+func (t *trial) lift(r *run) {
+	t.lifted = append(t.lifted, r)
+	t.move(r, 1)
+}
+
+// putBack undoes all but the first n lifts.
+func (t *trial) putBack(n int) {
+	for i, r := range t.lifted[n:] {
+		if t.lifted[n+i] = nil; r.lifted {
+			t.move(r, -1)
+		}
+	}
+	t.lifted = t.lifted[:n]
+}
+
+// short returns the allowance that is too small for the job. Its team is nil if there is none.
+func (t *trial) short() allowance {
+	if !t.quota {
+		return allowance{}
+	}
+	q, j := t.q, t.job
+	short := q.shortage(j.leaf, j.class, j.demand(), firm)
+	if short.team == q.root && (t.allows == nil || j.leaf.reserver() != nil && t.fitsWithReservations()) {
+		return allowance{}
+	}
+	return short
+}
+
+func (t *trial) fitsWithReservations() bool {
+	a := t.q.askFor(t.job, passesAll)
+	a.among = t.seen
+	return t.fit >= t.job.count() && t.q.fits(&a)
+}
+
+// done reports whether the job fits now.
+func (t *trial) done() bool {
+	return (t.allows == nil || t.fit >= t.job.count()) && t.short().team == nil
+}
+
+// couldHelp reports whether estimates say that a member of the job of c fits on g by the time of c.
+func (q *Queue) couldHelp(g *agent, c *claim) bool {
+	if !g.couldHold(c.job) || !c.mayGet(g) {
+		return false
+	}
+	by := never
+	if c.timed {
+		by = c.at
+	}
+	move := func(sign int64) {
+		for _, p := range g.places {
+			if j := p.run.job; j.run != nil && j.class.estimated && offer.Time(j.node.key[0]) <= by {
+				g.room.give(p.left, sign)
+			}
+		}
+	}
+	q.updateEnds()
+	move(1)
+	defer move(-1)
+	return g.unitsOf(&g.room, c.job, 1) > 0
+}

@@ -47,7 +47,7 @@ func TestCompletion(t *testing.T) {
 		require.Empty(t, completed(t, line), line)
 	}
 	require.Equal(t, []string{"--work-dir"}, completed(t, "agent --insecure --listen a:1 --wo"))
-	require.Equal(t, []string{"agent"}, completed(t, "help agent")[:1])
+	require.Equal(t, []string{"salvage"}, completed(t, "help salv"))
 }
 
 // The scripts work in the shells that this machine has.

@@ -3,8 +3,11 @@
 package command
 
 import (
+	"bytes"
+	"fmt"
 	"net/http"
 	"os"
+	"os/user"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -27,7 +30,7 @@ func filesOfManual(t *testing.T) map[string]string {
 	return files
 }
 
-// A cluster starts with the files of the manual as they stand there, and the calls that take a machine out work on it.
+// A cluster starts with the files of the manual as they stand there, and its job and the steps that take a machine out work on it.
 func TestManualOfOperators(t *testing.T) {
 	page, err := os.ReadFile("../../docs/operating.md")
 	require.NoError(t, err)
@@ -40,8 +43,10 @@ func TestManualOfOperators(t *testing.T) {
 	}
 	files := filesOfManual(t)
 	require.Len(t, files, 3)
+	me, err := user.Current()
+	require.NoError(t, err)
 	for name, text := range files {
-		write(name, here(text))
+		write(name, strings.ReplaceAll(here(text), `"users":{"values":["ann"]}`, fmt.Sprintf(`"users":{"values":[%q]}`, me.Username)))
 	}
 	write("credentials", regexp.MustCompile(`(?m)(^\w+ SECRET\n)+`).FindString(string(page))+"ops SECRET\n")
 	for _, name := range []string{"cert.pem", "key.pem"} {
@@ -57,8 +62,18 @@ func TestManualOfOperators(t *testing.T) {
 	require.True(t, lines.Scan())
 	id := strings.Fields(lines.Text())[1]
 
+	typed := regexp.MustCompile(`(?m)^proffer ((?:run|drain|undrain) .*)`).FindAllStringSubmatch(string(page), -1)
+	require.Len(t, typed, 3)
+	t.Setenv("PROFFER_TLS_CA", ca.ca())
+	var out, told bytes.Buffer
+	for i, who := range []string{"ann", "ops", "ops"} {
+		t.Setenv("PROFFER_CREDENTIALS", write("own", who+" SECRET"))
+		require.Zero(t, run(strings.Fields(strings.ReplaceAll(typed[i][1], "agent-1.example.com", id)), nil, &out, &told), told.String())
+	}
+	require.True(t, strings.HasPrefix(out.String(), "hello\n"), out.String())
+
 	calls := curl.FindAllStringSubmatch(string(page), -1)
-	require.Len(t, calls, 2)
+	require.Len(t, calls, 1)
 	for _, call := range calls {
 		require.Eventually(t, func() bool { // 503: the change before is being written
 			r, err := http.NewRequest(http.MethodPost, url+"/api/v1", strings.NewReader(fill(call[1], map[string]string{"AGENT": id})))

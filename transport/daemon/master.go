@@ -155,7 +155,7 @@ func (c *nodes) startMaster(ctx context.Context, cfg MasterConfig, l net.Listene
 	node.Store(n)
 	c.master = n
 	c.run("the master", n.Run)
-	page := console.New(n, api, console.Options{MayRead: c.mayRead(c.userOf)})
+	page := console.New(n, api, console.Options{Authorize: c.rules()})
 	c.closeLast(page.Close)
 	c.serveHTTP(c.certificate.listen(l), c.protect(mesosv1.Access.Protect, c.withHealth(c.withLinks(page, self))))
 	for !n.Leading() {

@@ -12,10 +12,9 @@ import (
 
 // found has the tasks of earlier schedulers, until their jobs adopt them.
 type found struct {
-	adopting  bool                 // there may have been an earlier scheduler
 	searching bool                 // the first sweep is not over: no job may start, because it may run already
 	jobs      map[string]*foundJob // by base
-	waiting   map[string]*job      // by base: the jobs that have not started yet
+	waiting   map[string]*job      // by base: the jobs that have not started yet; nil: there was no earlier scheduler
 	next      offer.Time           // no entry of jobs expires earlier
 }
 
@@ -32,7 +31,7 @@ const submitWait = 2 * time.Minute
 func (s *Scheduler) strange(t msg.TaskStatus) {
 	base, _ := splitTaskID(t.Task)
 	j, f := s.found.waiting[base], s.found.jobs[base]
-	if !s.found.adopting || t.Agent == "" || j == nil && s.ids.mayHaveUsed(base) {
+	if s.found.waiting == nil || t.Agent == "" || j == nil && s.ids.mayHaveUsed(base) {
 		s.killStray(t)
 		return
 	}

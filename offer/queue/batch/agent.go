@@ -21,6 +21,7 @@ type agent struct {
 	spec offer.AgentSpec // without Total
 
 	offers    []msg.Offer
+	oldest    offer.Time                            // of the offers
 	free      resource.Resources                    // the part of offers that launches does not use
 	launches  []msg.TaskInfo                        // to be sent with the answer
 	running   map[msg.ExecutorID]bool               // executors of the framework
@@ -75,6 +76,9 @@ func (l *line) addOffer(now offer.Time, o msg.Offer) *agent {
 		g.spec = offer.AgentSpec{ID: o.Agent, Hostname: o.Hostname, Region: o.Domain.Region, Zone: o.Domain.Zone,
 			Attributes: o.Attributes, Window: o.Window}
 	}
+	if len(g.offers) == 0 {
+		g.oldest = now
+	}
 	g.offers, l.offered[o.Agent] = append(g.offers, o), g
 	g.free = g.free.Add(o.Resources.Unallocate())
 	g.declined = resource.Quantities{}
@@ -82,9 +86,7 @@ func (l *line) addOffer(now offer.Time, o msg.Offer) *agent {
 	for _, id := range o.Executors {
 		g.running[id] = true
 	}
-	if len(g.jobs) == 0 { // otherwise an executor may have started after the offer was made
-		maps.DeleteFunc(g.executors, func(id msg.ExecutorID, _ resource.Resources) bool { return !g.running[id] })
-	}
+	g.forgetExecutors()
 	seen := g.used.Add(g.offered())
 	if seen.Contains(g.size) {
 		g.reached = now
@@ -93,6 +95,20 @@ func (l *line) addOffer(now offer.Time, o msg.Offer) *agent {
 	g.change()
 	l.fresh = true
 	return g
+}
+
+// forgetExecutors forgets the executors that have ended. That of a job may have started after the offer was made.
+func (g *agent) forgetExecutors() {
+	if len(g.executors) == 0 {
+		return
+	}
+	needed := maps.Clone(g.running)
+	for j := range g.jobs {
+		if e := j.task.Executor; e != nil {
+			needed[e.ID] = true
+		}
+	}
+	maps.DeleteFunc(g.executors, func(id msg.ExecutorID, _ resource.Resources) bool { return !needed[id] })
 }
 
 // offered returns the amounts of g.free that matter to jobs.
@@ -199,7 +215,7 @@ func (g *agent) sync(now offer.Time) {
 	if !rest.Equal(g.placeholder) {
 		// The estimate says that the next offer may come at any time. So no job that fills a gap takes kept room.
 		needs, _ := scalars(rest)
-		_ = q.Restore(now, now, queue.Job{ID: placeholderID(id), Role: g.line.role, Needs: needs, Takes: time.Millisecond}, id)
+		_ = q.Restore(now, now, queue.Job{ID: placeholderID(id), Role: g.line.role, Needs: needs, Takes: time.Millisecond, Protected: true}, id)
 		g.placeholder = rest
 	}
 }

@@ -97,10 +97,11 @@ func (s *Scheduler) askForGPUs(l *line) {
 // hint returns the hint for the waiting jobs, or the zero value for none.
 //
 // A hint has one size, and hides all room of other sizes. So jobs that differ get a hint only when none of them makes
-// progress. Then their shapes take turns, so that a master can keep room for each.
+// progress. Then their shapes take turns, so that a master can keep room for each. The same holds for jobs that need
+// less than their size, because their executor may run already, or because they may stop others.
 func (s *Scheduler) hint(l *line) offer.Hint {
 	a := &l.asked
-	if len(l.shapes) == 1 && len(l.executors) == 0 {
+	if len(l.shapes) == 1 && len(l.executors) == 0 && s.cfg.Queue.Reclaim == 0 {
 		// An offer that is cut to a hint does not show the agent's gpus.
 		if l.gpus == 0 && s.host != nil && s.host.Framework().Capabilities.GPUResources && !l.due(s.now, a.since.Add(lookAround)) {
 			return offer.Hint{}
@@ -109,7 +110,11 @@ func (s *Scheduler) hint(l *line) offer.Hint {
 			return sh.hint()
 		}
 	}
-	if s.host == nil || !l.due(s.now, a.progress.Add(stuckAfter)) {
+	// Without a hint, a master offers no more than a fair share at a time. A short attempt holds up other jobs only briefly.
+	if c := &l.collecting; c.until != 0 && c.until.Sub(c.began) <= shortAttempt && l.stopAt == 0 && len(l.executors) == 0 {
+		return c.gang.hint()
+	}
+	if s.host == nil || l.stopAt != 0 || !l.due(s.now, a.progress.Add(stuckAfter)) {
 		a.turn, a.turnEnds = 0, 0
 		return offer.Hint{}
 	}

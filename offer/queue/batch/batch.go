@@ -38,11 +38,11 @@ type Config struct {
 	// Ended is called once for every job that has ended, with the decisive status: the first one that was not
 	// TASK_FINISHED, or else TASK_FINISHED. It runs like a callback of the driver, and may submit and cancel jobs.
 	Ended func(id queue.JobID, last msg.TaskStatus)
-	// Queue has the settings for the queue of each role. Its weights and quota are ignored, because the master has its
-	// own.
+	// Queue has the settings for the queue of each role. Those about fairness between roles are ignored, because the
+	// master decides that. With Reclaim ForPriority, a job is killed for one with a higher priority, and then waits again.
 	Queue queue.Config
 	// AtMostOnce forbids a second run of a job. If the fate of a job is unknown, it ends with the status that says so,
-	// such as TASK_LOST. Only a launch that certainly did not start anything is repeated.
+	// such as TASK_LOST. Only a launch that certainly did not start anything is repeated, and no job is stopped.
 	AtMostOnce bool
 	// AwaitUnreachable is how long a task on an unreachable agent may take to come back. Then its job counts as lost.
 	AwaitUnreachable time.Duration
@@ -110,6 +110,10 @@ func New(cfg Config) (*Scheduler, error) {
 		sweep:   sweep{next: never},
 		found:   found{jobs: map[string]*foundJob{}, waiting: map[string]*job{}, next: never},
 	}
+	cfg.Queue.Share, cfg.Queue.HalfLife = nil, 0
+	if cfg.Queue.Reclaim &= queue.ForPriority; cfg.AtMostOnce {
+		cfg.Queue.Reclaim = 0
+	}
 	cfg.Queue.MaxJobs = math.MaxInt32 // a queue also has placeholders, so Submit checks the limit
 	s.cfg = cfg
 	return s, nil
@@ -160,6 +164,9 @@ func (s *Scheduler) submit(spec queue.Job, task msg.TaskInfo) error {
 	j.number, s.jobs[j.ID] = s.submitted, j
 	j.line.add(s.now, j)
 	s.expect(j)
+	if s.driver != nil && !s.connected && j.line.members == j.Count && s.hasRole(j.Role) {
+		_ = s.driver.Revive(j.Role) // the driver keeps it for the next subscription
+	}
 	return nil
 }
 

@@ -13,33 +13,30 @@ import (
 // are valid, so an error means that the driver has ended.
 
 // Registered stores the driver. After a restart it looks for the tasks of earlier schedulers.
-func (s *Scheduler) Registered(d framework.Driver, id offer.FrameworkID, _ msg.MasterInfo) {
-	s.handle(func() {
-		first := s.driver == nil
-		s.driver, s.id, s.wakeAt = d, id, never
-		s.host, _ = d.(framework.HostDriver)
-		restarted := s.host != nil && s.host.Framework().ID != ""
-		if first {
-			s.ids.unknownPast = restarted
-			s.found.searching = restarted || s.host == nil
-			s.found.adopting = s.found.searching
-		}
-		s.connect(!first || s.found.searching)
-	})
+func (s *Scheduler) Registered(d framework.Driver, _ offer.FrameworkID, _ msg.MasterInfo) {
+	s.handle(func() { s.connect(d) })
 }
 
 // Reregistered asks for the state of all tasks, because launches, kills and updates may have been lost.
-func (s *Scheduler) Reregistered(framework.Driver, msg.MasterInfo) {
-	s.handle(func() { s.connect(true) })
+func (s *Scheduler) Reregistered(d framework.Driver, _ msg.MasterInfo) {
+	s.handle(func() { s.connect(d) })
 }
 
-func (s *Scheduler) connect(sweep bool) {
+// connect begins a subscription. Offers and updates call it, too, because a program that embeds the Scheduler may have a
+// Registered or Reregistered of its own.
+func (s *Scheduler) connect(d framework.Driver) {
+	first := s.driver == nil
 	s.disconnect()
-	s.connected = true
-	if !s.found.adopting {
-		s.found.waiting = nil
+	s.driver, s.connected, s.wakeAt = d, true, never
+	s.host, _ = d.(framework.HostDriver)
+	if first {
+		s.ids.unknownPast = s.host != nil && s.host.Framework().ID != ""
+		s.found.searching = s.ids.unknownPast || s.host == nil
+		if !s.found.searching {
+			s.found.waiting = nil
+		}
 	}
-	if sweep {
+	if !first || s.found.searching {
 		s.beginSweep()
 	}
 }
@@ -64,13 +61,12 @@ func (s *Scheduler) disconnect() {
 // ResourceOffers starts jobs on the offers. It declines the rest, unless it collects them for a job with several members.
 func (s *Scheduler) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	s.handle(func() {
-		if s.driver == nil { // the program has a Registered of its own
-			s.driver, s.connected = d, true
-			s.host, _ = d.(framework.HostDriver)
+		if !s.connected {
+			s.connect(d)
 		}
-		s.connected = true
 		var unwanted []msg.Offer
 		for _, o := range offers {
+			s.id = o.Framework
 			if at, exists := s.lineAt(o.Role); exists {
 				s.offers[o.ID] = s.lines[at].addOffer(s.now, o)
 			} else {
@@ -88,8 +84,13 @@ func (s *Scheduler) OfferRescinded(_ framework.Driver, id msg.OfferID) {
 
 // StatusUpdate handles the end of a member. If a member fails, the others are killed. If it was lost, the job waits
 // again.
-func (s *Scheduler) StatusUpdate(_ framework.Driver, t msg.TaskStatus) {
-	s.handle(func() { s.update(t) })
+func (s *Scheduler) StatusUpdate(d framework.Driver, t msg.TaskStatus) {
+	s.handle(func() {
+		if s.driver == nil || !s.connected && t.Reason != msg.ReasonMasterDisconnected {
+			s.connect(d)
+		}
+		s.update(t)
+	})
 }
 
 // AgentLost forgets an agent, and asks for the state of its tasks.

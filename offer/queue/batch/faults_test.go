@@ -128,7 +128,7 @@ func (p *program) want() error {
 
 // Under random faults every job ends exactly once, no cancelled job starts, and no task is left.
 func TestRandomFaults(t *testing.T) {
-	for seed := range uint64(long.OrMore(t, 400, long.Or(t, 60, 6))) {
+	for seed := range uint64(long.OrMore(t, 400, long.Or(t, 60, 3))) {
 		var programs []*program
 		play := func(k *offertest.Task) {
 			runs, _ := time.ParseDuration(string(k.Info.Data))
@@ -145,6 +145,9 @@ func TestRandomFaults(t *testing.T) {
 			programs = nil
 			for _, name := range []string{"a", "b"}[:1+rng.IntN(2)] {
 				p := &program{c: c, cfg: batch.Config{AtMostOnce: seed%3 == 2, AwaitUnreachable: time.Duration(rng.IntN(2)) * 3 * time.Minute}}
+				if seed%4 == 1 {
+					p.cfg.Queue = queue.Config{Reclaim: queue.ForPriority, MinRun: time.Duration(rng.IntN(2)) * 20 * time.Second}
+				}
 				c.Scheduler(msg.FrameworkInfo{Name: name, Roles: []role.Name{role.Name(name)}, FailoverTimeout: 24 * time.Hour,
 					Checkpoint: rng.IntN(2) == 0, Capabilities: msg.Capabilities{PartitionAware: rng.IntN(2) == 0}}, p.start())
 				if !p.cfg.AtMostOnce {

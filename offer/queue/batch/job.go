@@ -36,6 +36,7 @@ type run struct {
 	last    *msg.TaskStatus // the decisive status; nil: all ended members have finished
 	again   bool            // the job waits again after all members have ended
 	killed  bool            // the scheduler wants all members to end
+	stopped bool            // for a job with a higher priority
 	adopted bool            // an earlier scheduler started it
 }
 
@@ -53,6 +54,9 @@ type member struct {
 }
 
 func newJob(spec queue.Job, task msg.TaskInfo) (*job, error) {
+	if spec.GPUShare != 0 {
+		return nil, errGPUShare
+	}
 	size, err := needsOf(spec.Needs)
 	if err != nil {
 		return nil, err
@@ -186,6 +190,8 @@ const maxRelaunches = 3
 func (s *Scheduler) runsAgain(m *member, t msg.TaskStatus) bool {
 	r, j := m.run, m.run.job
 	switch {
+	case r.stopped:
+		return true
 	case s.cfg.AtMostOnce && j.Count > 1: // another member may have started
 		return false
 	case t.State == msg.TaskError && m.joins && j.relaunch < maxRelaunches:

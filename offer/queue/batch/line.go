@@ -36,6 +36,8 @@ type line struct {
 	executors map[msg.ExecutorID]*executorUse
 	shared    map[msg.ExecutorID]*executorUse // those with several members
 
+	stopAt     offer.Time // when the queue's stops count; 0: it wants none
+	pollAt     offer.Time // when a job may be old enough for a stop; 0: none
 	launched   offer.Time // a job last started then
 	asked      asked
 	collecting collecting
@@ -198,8 +200,9 @@ func (l *line) explain(now offer.Time, id queue.JobID) string {
 	defer endCredit(credited)
 	l.sync(now)
 	why := l.queue.Explain(id)
-	if needs, ok := strings.CutPrefix(why, "can never start: "); ok { // later offers may be larger
-		return "waits for larger offers: " + needs
+	if l.queue.Why(id).Never { // later offers may be larger
+		_, lacks, _ := strings.Cut(why, ": ")
+		return "waits for larger offers: " + lacks
 	}
 	return why
 }

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue"
@@ -12,10 +14,13 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
+// longestHold is how long an offer stays open. By default a master rescinds it after a minute, and then offers less.
+const longestHold = 55 * time.Second
+
 // useOffers starts the jobs of a line, and answers its offers.
 func (s *Scheduler) useOffers(l *line) {
 	l.age(s.now)
-	if l.fresh && l.members > 0 && len(l.offered) > 0 && !s.found.searching {
+	if !s.found.searching && (s.mayStop(l) || l.fresh && l.members > 0 && len(l.offered) > 0) {
 		s.poll(l)
 		s.shareExecutors(l)
 	}
@@ -29,8 +34,11 @@ func (s *Scheduler) useOffers(l *line) {
 			_ = framework.Answer(s.driver, framework.Reply{Tasks: g.launches}, offers...)
 			l.asked.refused = l.asked.refused || !g.free.IsEmpty()
 			g.launches = nil
-		case wanted(g):
-			continue
+		case wanted(g) || l.stopAt != 0:
+			if !l.due(s.now, g.oldest.Add(longestHold)) {
+				continue
+			}
+			_ = framework.Answer(s.driver, framework.Reply{RefuseFor: offer.NoRefusal}, offers...)
 		default:
 			declined = append(declined, offers...)
 		}
@@ -79,6 +87,7 @@ func (s *Scheduler) poll(l *line) {
 	for _, id := range slices.Backward(failed) {
 		_ = l.queue.Requeue(s.now, id)
 	}
+	s.stop(l)
 }
 
 // shareExecutors starts the jobs that fit only because their executor is paid for once on an agent. The queue counts the

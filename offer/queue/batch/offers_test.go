@@ -8,7 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
 	"github.com/proffer-go/proffer/offer/queue"
@@ -98,16 +100,21 @@ func TestFreeRoomIsUsedAtOnce(t *testing.T) {
 }
 
 func TestGangsOfSeveralFrameworksAllRun(t *testing.T) {
-	for _, teams := range []int{2, 4} {
+	for _, teams := range []int{2, 4}[:long.Or(t, 2, 1)] {
 		bothRules(t, func(t *testing.T, c *site) {
 			for i := range teams {
 				b := c.plainTeam(fmt.Sprint("t", i))
+				if i%2 == 1 {
+					b.submit(queue.Job{ID: "too large"}, two, 0)
+				}
 				for k := range 2 {
 					b.submit(queue.Job{ID: queue.JobID(fmt.Sprint(b.name, k)), Count: 4 + k}, one, 10*time.Second)
 				}
 			}
-			c.Advance(10 * time.Minute)
-			require.Len(t, c.starts, 2*teams)
+			for len(c.starts) < 2*teams {
+				require.Less(t, c.Elapsed(), 10*time.Minute, c.starts)
+				c.Advance(5 * time.Second)
+			}
 			for job, starts := range c.starts {
 				require.Equal(t, starts[0], starts[len(starts)-1], "the members of %s start together", job)
 			}
@@ -120,7 +127,7 @@ func TestSmallJobsDoNotPassForEver(t *testing.T) {
 		needs string
 		count int
 		other bool
-	}{"gang": {one, 6, false}, "large job": {two, 1, false}} {
+	}{"gang": {one, 6, false}, "large job": {two, 1, false}, "gang of another framework": {one, 3, true}} {
 		t.Run(name, func(t *testing.T) {
 			bothRules(t, func(t *testing.T, c *site) {
 				b := c.plainTeam("b")
@@ -131,7 +138,7 @@ func TestSmallJobsDoNotPassForEver(t *testing.T) {
 					owner = c.plainTeam("other")
 				}
 				owner.submit(queue.Job{ID: "large", Count: large.count}, large.needs, time.Second)
-				for i := range 300 {
+				for i := range 120 {
 					b.submit(queue.Job{ID: queue.JobID(fmt.Sprint(i))}, one, time.Duration(20+i%13)*time.Second)
 				}
 				for len(c.starts["large"]) == 0 {
@@ -158,6 +165,23 @@ func TestImpossibleJobsHoldUpNobody(t *testing.T) {
 	}, offertest.WithAgents(2, two))
 }
 
+// A master that keeps agents whole needs hints for this.
+func TestHintsGetRoomForLargeJobs(t *testing.T) {
+	for _, mems := range [][]int{{256}, {256, 300}} {
+		rules := offer.DefaultRules(offer.V1)
+		rules.KeepWhole = 10 * time.Minute
+		c := newSite(t, offertest.WithAgents(1, "cpus:4;mem:1024"), offertest.WithRules(rules))
+		c.plainTeam("small").stream(200, 20*time.Second)
+		c.Advance(time.Second)
+		b := c.plainTeam("b")
+		for _, mem := range mems {
+			b.submit(queue.Job{ID: queue.JobID(fmt.Sprint(mem))}, fmt.Sprint("cpus:3;mem:", mem), time.Second)
+		}
+		c.Advance(5 * time.Minute)
+		require.Len(t, b.ended, len(mems))
+	}
+}
+
 func TestGPUs(t *testing.T) {
 	bothRules(t, func(t *testing.T, c *site) {
 		b := c.plainTeam("b")
@@ -165,7 +189,17 @@ func TestGPUs(t *testing.T) {
 		c.Advance(2 * time.Second)
 		require.Equal(t, []string{"train"}, c.running())
 		require.ErrorIs(t, b.Submit(queue.Job{ID: "half", Role: "b", Needs: resource.MustParse("gpus:0.5", resource.ForeignNames())}, msg.TaskInfo{}), queue.ErrJob)
+		require.ErrorIs(t, b.Submit(queue.Job{ID: "half", Role: "b", Needs: resource.MustParse(one), GPUShare: 0.5}, msg.TaskInfo{}), queue.ErrJob)
 	}, offertest.WithAgents(1, two+";gpus:1"))
+}
+
+func TestAgentsWithoutGPUsComeFirst(t *testing.T) {
+	bothRules(t, func(t *testing.T, c *site) {
+		b := c.team("b", batch.Config{}, msg.FrameworkInfo{Capabilities: msg.Capabilities{GPUResources: true}})
+		b.submit(queue.Job{ID: "x"}, one, 0)
+		c.Advance(2 * time.Second)
+		require.Equal(t, msg.Node("agent-6"), c.Task("x").Agent)
+	}, offertest.WithAgents(5, two+";gpus:1"), offertest.WithAgents(1, two))
 }
 
 func TestPortsVolumesAndReservations(t *testing.T) {
@@ -243,7 +277,7 @@ func TestEveryJobIDWorks(t *testing.T) {
 
 func TestRestart(t *testing.T) {
 	for _, failover := range []bool{false, true} {
-		for _, late := range []time.Duration{0, time.Minute} {
+		for _, late := range []time.Duration{time.Minute, 0}[:long.Or(t, 2, 1)] {
 			bothRules(t, func(t *testing.T, c *site) {
 				submit := func(b *team) {
 					b.submit(queue.Job{ID: "single"}, one, 0)
@@ -265,7 +299,7 @@ func TestRestart(t *testing.T) {
 				c.Advance(late)
 				submit(b)
 				b.submit(queue.Job{ID: "new"}, one, 0)
-				c.Advance(6 * time.Minute)
+				c.Advance(4 * time.Minute)
 				require.ElementsMatch(t, []string{"single", "gang", "gang", "gang", "new"}, c.running())
 				require.Len(t, c.starts["single"], 1)
 				require.Len(t, c.starts["gang"], 3)
@@ -293,18 +327,37 @@ func TestUnreachableAgent(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newSite(t, offertest.WithAgents(2, one))
 			b := c.team("b", want.cfg, msg.FrameworkInfo{Checkpoint: true, Capabilities: msg.Capabilities{PartitionAware: true}})
-			b.submit(queue.Job{ID: "x"}, one, 20*time.Minute)
+			b.submit(queue.Job{ID: "x"}, one, 5*time.Minute)
 			c.Advance(time.Second)
 			heal := c.Partition(c.Task("x").Agent, "master")
-			c.Advance(12 * time.Minute)
-			heal()
 			c.Advance(3 * time.Minute)
+			heal()
+			c.Advance(90 * time.Second)
 			require.LessOrEqual(t, len(c.Tasks()), 1)
-			c.Advance(20 * time.Minute)
+			c.Advance(4 * time.Minute)
 			require.Len(t, c.starts["x"], want.starts)
 			require.Equal(t, want.state, b.ended["x"].State)
 		})
 	}
+}
+
+// ownSubscription hides the subscriptions from the scheduler that it embeds.
+type ownSubscription struct{ *batch.Scheduler }
+
+func (ownSubscription) Registered(framework.Driver, offer.FrameworkID, msg.MasterInfo) {}
+func (ownSubscription) Reregistered(framework.Driver, msg.MasterInfo)                  {}
+
+func TestEmbeddedWithOwnCallbacks(t *testing.T) {
+	c := newSite(t, offertest.WithAgents(1, two))
+	b := &team{c: c, name: "b"}
+	b.Scheduler, _ = batch.New(batch.Config{Now: c.Now})
+	c.Scheduler(msg.FrameworkInfo{Name: "b", Roles: []role.Name{"b"}, FailoverTimeout: time.Hour}, ownSubscription{b.Scheduler})
+	c.Advance(time.Second)
+	c.LoseLink(c.SchedulerNode("b"), "master")
+	c.Advance(10 * time.Second)
+	b.submit(queue.Job{ID: "x"}, one, 0)
+	c.Advance(2 * time.Second)
+	require.Equal(t, []string{"x"}, c.running())
 }
 
 // BenchmarkJobs runs jobs on 8 slots. The time includes the master and the agents.

@@ -1,0 +1,54 @@
+package batch
+
+import "time"
+
+// The queue may stop jobs for one with a higher priority. But it does not see free room that is not offered just now. So
+// its first wish only makes the line ask for all offers and keep them. The jobs that it still names after that are killed.
+
+// stopDelay is the time in which a master offers all that is free.
+const stopDelay = 2 * time.Second
+
+// mayStop reports whether the queue must be asked although no offer has come.
+func (s *Scheduler) mayStop(l *line) bool {
+	if s.cfg.Queue.Reclaim == 0 || l.members == 0 {
+		l.stopAt = 0
+		return false
+	}
+	if l.stopAt != 0 && l.due(s.now, l.stopAt) || l.pollAt != 0 && l.due(s.now, l.pollAt) {
+		l.fresh = true
+	}
+	return l.fresh
+}
+
+// stop handles the stops of the latest Poll.
+func (s *Scheduler) stop(l *line) {
+	if s.cfg.Queue.Reclaim == 0 {
+		return
+	}
+	confirmed := s.host == nil || l.stopAt != 0 && l.stopAt <= s.now
+	for _, stop := range l.out.Stop {
+		switch r := s.jobs[stop.Job].run; {
+		case r == nil: // its launch has failed, so it waits again already
+		case !confirmed:
+			st, _ := l.queue.Status(stop.Job)
+			_ = l.queue.Cancel(s.now, stop.Job)
+			_ = l.queue.RestoreStatus(s.now, st) // as running
+		case !r.killed:
+			r.stopped = true
+			s.kill(r)
+		}
+	}
+	switch {
+	case confirmed:
+		l.stopAt = 0
+	case len(l.out.Stop) > 0 && l.stopAt == 0:
+		l.stopAt = s.now.Add(stopDelay)
+		l.due(s.now, l.stopAt)
+		l.asked.reviveWithin(0)
+	}
+	l.pollAt = 0
+	if at, ok := l.queue.NextDeadline(); ok && s.cfg.Queue.MinRun > 0 {
+		l.pollAt = max(at, s.now.Add(time.Second))
+		l.due(s.now, l.pollAt)
+	}
+}

@@ -1,0 +1,59 @@
+package pool
+
+import (
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
+)
+
+// SetWeights sets the weights of roles; see queue.Queue.SetWeights.
+func (p *Pool) SetWeights(ws ...role.Weight) error {
+	return p.change(func(now offer.Time) error { return p.queue.SetWeights(now, ws...) })
+}
+
+// SetQuota sets guarantees and limits of roles; see queue.Queue.SetQuota.
+func (p *Pool) SetQuota(cs ...quota.Config) error {
+	return p.change(func(now offer.Time) error { return p.queue.SetQuota(now, cs...) })
+}
+
+// SetPastUse restores the result of PastUse after a restart.
+func (p *Pool) SetPastUse(us ...queue.PastUse) error {
+	return p.change(func(now offer.Time) error { return p.queue.SetPastUse(now, us...) })
+}
+
+// PastUse returns what queue.Config.HalfLife remembers of each role.
+func (p *Pool) PastUse() []queue.PastUse {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.queue.PastUse(p.now())
+}
+
+// Held returns the resources that the running jobs of a role, and of the roles below it, hold.
+func (p *Pool) Held(r role.Name) resource.Quantities {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.queue.Held(r)
+}
+
+// Explain says in one sentence why a job does not start, or where it runs.
+func (p *Pool) Explain(id queue.JobID) string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.queue.Explain(id)
+}
+
+// Why is like Explain, for programs.
+func (p *Pool) Why(id queue.JobID) queue.Reason {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.queue.Why(id)
+}
+
+// Jobs lists the running jobs, then the waiting ones.
+func (p *Pool) Jobs() []queue.Status {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.queue.Jobs()
+}

@@ -24,10 +24,10 @@ var jobsPageTemplate = template.Must(template.New("jobs").Parse(jobsPageText))
 
 // jobsPage collects the data for the page about a replay.
 type jobsPage struct {
-	began         time.Duration // the first submission
-	ended         time.Duration // since then
-	used, waiting series        // processors
-	waits         []int         // jobs in each of waitClasses
+	began               time.Duration // the first submission
+	ended               time.Duration // since then
+	used, waiting, lost series        // processors
+	waits               []int         // jobs in each of waitClasses
 }
 
 // waitClasses are the upper limits of the classes of waiting times. The last class has no limit.
@@ -52,10 +52,14 @@ func newJobsPage(t *workload.Trace) *jobsPage {
 
 // started records the start of a job.
 func (p *jobsPage) started(s workload.Start) {
-	at, count := s.At-p.began, float64(s.Job.Count)
+	at, count := s.At-p.began, s.Job.CPUs()
 	p.used.add(at, at+s.Runs, count)
-	p.waiting.add(s.Job.Submitted-p.began, at, count)
+	p.waiting.add(max(s.Job.Submitted, s.Requeued)-p.began, at, count)
 	p.ended = max(p.ended, at+s.Runs)
+	if s.Stopped {
+		p.lost.add(at, at+s.Runs, count)
+		return
+	}
 	for i, c := range waitClasses {
 		if s.At-s.Job.Submitted <= c.most {
 			p.waits[i]++
@@ -88,28 +92,57 @@ type tick struct {
 func (m tick) Down() float64 { return 100 - m.At }
 
 // write writes the page.
-func (p *jobsPage) write(file string, o jobsOptions, r *workload.Result) error {
+func (p *jobsPage) write(o jobsOptions, t *workload.Trace, r *workload.Result) error {
 	name := filepath.Base(o.trace)
 	if name == "-" {
 		name = "Standard input"
 	}
+	data := map[string]any{"Trace": name, "CPUs": amountText(r.CPUs), "Rules": rulesText(o.Queue, t), "Figures": o.figures(t, r), "Roles": roleBars(r)}
+	if t.Endless {
+		bars := []bar{{"cpus", 100 * r.Utilisation, percentText(r.Utilisation)}}
+		if r.GPUs > 0 {
+			bars = append(bars, bar{"gpus", 100 * r.GPUUtilisation, percentText(r.GPUUtilisation)})
+		}
+		data["Allocated"] = bars
+	} else {
+		charts := []chart{p.chart("Processors in use", &p.used, r.CPUs), p.chart("Processors that waiting jobs need", &p.waiting, 0)}
+		if r.Stops > 0 {
+			charts = append(charts, p.chart("Processors whose work was lost in a stop", &p.lost, 0))
+		}
+		data["Charts"], data["Waits"] = charts, p.waitBars(r.Jobs)
+	}
 	var text bytes.Buffer
-	err := jobsPageTemplate.Execute(&text, map[string]any{
-		"Trace":   name,
-		"CPUs":    amountText(r.CPUs),
-		"Behind":  behindTexts[o.Queue.Behind],
-		"Figures": jobsFigures(r),
-		"Charts": []chart{
-			p.chart("Processors in use", &p.used, r.CPUs),
-			p.chart("Processors that waiting jobs need", &p.waiting, 0),
-		},
-		"Waits": p.waitBars(r.Jobs),
-		"Roles": roleBars(r),
-	})
-	if err != nil {
+	if err := jobsPageTemplate.Execute(&text, data); err != nil {
 		return err
 	}
-	return os.WriteFile(file, text.Bytes(), 0o644)
+	return os.WriteFile(o.html, text.Bytes(), 0o644)
+}
+
+// rulesText describes the settings of the queue.
+func rulesText(cfg queue.Config, t *workload.Trace) string {
+	text := behindTexts[cfg.Behind]
+	if t.Endless {
+		text = "Jobs never end. A job that does not fit at once is dropped."
+	}
+	var reasons []string
+	for _, name := range []string{"guarantees", "shares", "priority"} {
+		if cfg.Reclaim&reclaims[name] != 0 {
+			reasons = append(reasons, name)
+		}
+	}
+	if len(reasons) > 0 {
+		text += " Jobs are stopped for " + strings.Join(reasons, " and ") + "."
+	}
+	if cfg.HalfLife > 0 {
+		text += " Past use counts, with a half-life of " + spanText(cfg.HalfLife) + "."
+	}
+	switch cfg.Fill {
+	case queue.Spread:
+		text += " A job goes to the emptiest machine."
+	case queue.LeastWaste:
+		text += " A job goes where it takes the least from later jobs with gpus."
+	}
+	return text
 }
 
 // chart draws a series with top as the upper end of the scale; 0: the largest value.

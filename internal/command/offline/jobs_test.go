@@ -85,6 +85,8 @@ func TestJobsMisused(t *testing.T) {
 	}{
 		{[]string{"jobs"}, "", "proffer jobs: name one trace, not 0; - reads standard input\n"},
 		{[]string{"jobs", "--behind", "x", "-"}, "", "proffer jobs: --behind \"x\": want wait, estimates or pass\n"},
+		{[]string{"jobs", "--fill", "x", "-"}, "", "proffer jobs: --fill \"x\": want pack, spread or least-waste\n"},
+		{[]string{"jobs", "-"}, "cpus\n1\n", "proffer jobs: CSV does not say which machines there are: name them with --machines FILE, or with --agents and --resources\n"},
 		{[]string{"jobs", "-"}, "", "proffer jobs: the file has no job that ran: not a trace in the Standard Workload Format\n"},
 		{[]string{"jobs", "-"}, "1 2 3\n", "proffer jobs: line 1: not a trace in the Standard Workload Format: the line has 3 numbers, but a job needs 18\n"},
 		{[]string{"jobs", "-"}, strings.TrimPrefix(smallTrace, "; MaxProcs: 5\n"),
@@ -95,4 +97,33 @@ func TestJobsMisused(t *testing.T) {
 		require.Equal(t, c.say, errors.String())
 		require.Empty(t, out.String())
 	}
+}
+
+func TestJobsWithStops(t *testing.T) {
+	machines, page := filepath.Join(t.TempDir(), "machines.csv"), filepath.Join(t.TempDir(), "page.html")
+	require.NoError(t, os.WriteFile(machines, []byte("name;cpus;gpus;rack\r\nm;4;1;r1\r\n"), 0o600))
+	const jobs = "user,submitted,ran,cpus,gpus\nann,0,100,4,0.5\nbob,30,10,4,0\n"
+	var out, errors bytes.Buffer
+	require.Zero(t, run([]string{"jobs", "-", "--machines", machines, "--roles", "user", "--reclaim", "guarantees,priority", "--guarantee", "bob=cpus:4",
+		"--half-life", "24h", "--fill", "least-waste", "--html", page}, strings.NewReader(jobs), &out, &errors), errors.String())
+	require.Contains(t, out.String(), "stops             1\nlost work         120 cpu-seconds, 15 gpu-seconds\n")
+	require.Contains(t, out.String(), "ann                   90.9 %")
+	require.Contains(t, errors.String(), `machines.csv: ignored columns: "rack"`)
+	written, err := os.ReadFile(page)
+	require.NoError(t, err)
+	for _, text := range []string{"120 cpu-seconds", "work was lost", "stopped for guarantees and priority", "half-life of 1 d"} {
+		require.Contains(t, string(written), text)
+	}
+}
+
+func TestJobsThatNeverEnd(t *testing.T) {
+	var out, errors bytes.Buffer
+	require.Zero(t, run([]string{"jobs", "-", "--resources", "cpus:4;gpus:1", "--html", filepath.Join(t.TempDir(), "page.html")},
+		strings.NewReader("cpus,gpus\n1,0.5\n1,0.75\n1,0.25\n"), &out, &errors), errors.String())
+	require.Equal(t, `jobs              2, which never end
+dropped           1, which did not fit
+cpus allocated    50.0 %
+gpus allocated    75.00 %
+at 100 % load     50.00 % of the gpus
+`, out.String())
 }

@@ -1,5 +1,5 @@
 // Package workload replays recorded jobs of real machines on a queue. It shows how long the jobs would have waited with
-// package queue. It reads the Standard Workload Format. The Parallel Workloads Archive has many such traces.
+// package queue. It reads the Standard Workload Format, which the Parallel Workloads Archive uses, and CSV.
 package workload
 
 import (
@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/proffer-go/proffer/internal/usertext"
 )
 
 // ErrTrace is wrapped by every error about an invalid trace. The error names the line.
@@ -25,10 +27,11 @@ type Job struct {
 	Submitted time.Duration // since the start of the trace
 	Ran       time.Duration
 	Asked     time.Duration // requested time; 0: unknown
-	Count     int           // processors
+	Count     int           // members; each is one processor, unless there are Details
 	User      int64         // -1: unknown, also for Group and Queue
 	Group     int64
 	Queue     int64
+	Details   *Details // nil in the Standard Workload Format
 }
 
 // Trace is a list of jobs, in the order of their submission.
@@ -36,6 +39,9 @@ type Trace struct {
 	Processors int // of the machine; 0: unknown
 	Jobs       []Job
 	Skipped    int // lines of jobs without a run time or processors, which never ran
+	// Endless is true for CSV without run times. Then jobs never end, and a job that does not fit at once is dropped.
+	Endless bool
+	Notes   []string // say which parts of the file were ignored
 }
 
 // The fields of a line, counted from 0 (https://www.cs.huji.ac.il/labs/parallel/workload/swf.html).
@@ -50,7 +56,7 @@ const (
 	requested
 	asked
 	_
-	_
+	status
 	user
 	group
 	_
@@ -64,18 +70,93 @@ const (
 // longest is the largest time in a trace, in seconds: about 30 years.
 const longest = 1_000_000_000
 
-// Read reads a trace, as text or compressed with gzip.
+// Values of the status field. A job that was preempted has a line for each part of its run, and may also have a line for
+// the whole.
+const (
+	firstPartStatus = 2 // it will be continued; 3 and 4 are last parts
+	lastPartStatus  = 4
+	cancelled       = 5
+)
+
+// Read reads a trace in the Standard Workload Format or as CSV. It may be compressed with gzip.
+//
+// CSV has a header with some of these columns, and at least one of the amounts:
+//
+//	name
+//	cpus, mem, disk, gpus  the needs of a member; mem and disk in MiB; gpus below 1 are a share of one device
+//	count                  members
+//	models                 allowed models of gpus, separated by |
+//	submitted              seconds, or a date and time such as 2024-05-31 13:00:00
+//	ran, asked             run time and its estimate: seconds, 1h30m or 1:30:00; the columns start and end can replace ran
+//	role, user, group, queue
+//	priority
+//	protected              yes or no
 func Read(r io.Reader) (*Trace, error) {
-	in := bufio.NewReader(r)
+	in, err := open(r)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrTrace, err)
+	}
+	read := readStandard
+	if head, _ := in.Peek(in.Size()); looksLikeCSV(string(head)) {
+		read = readJobs
+	}
+	t, err := read(in)
+	if err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(t.Jobs, func(a, b Job) int { return cmp.Compare(a.Submitted, b.Submitted) })
+	return t, nil
+}
+
+// open unpacks gzip and decodes UTF-16.
+func open(r io.Reader) (*bufio.Reader, error) {
+	const headSize = 64 << 10
+	in := bufio.NewReaderSize(r, headSize)
 	if head, _ := in.Peek(2); bytes.Equal(head, []byte{0x1f, 0x8b}) {
 		unpacked, err := gzip.NewReader(in)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrTrace, err)
+			return nil, err
 		}
-		defer unpacked.Close()
-		in = bufio.NewReader(unpacked)
+		in = bufio.NewReaderSize(unpacked, headSize)
 	}
-	t, lines := &Trace{}, bufio.NewScanner(in)
+	head, err := in.Peek(headSize)
+	switch {
+	case err != nil && err != io.EOF:
+		return nil, err
+	case bytes.HasPrefix(head, []byte("PK\x03\x04")), bytes.HasPrefix(head, []byte("\xd0\xcf\x11\xe0")):
+		return nil, errors.New("the file is a spreadsheet or a zip archive; save it as CSV, or unpack it")
+	case !usertext.Wide(head):
+		return in, nil
+	}
+	text, err := readText(in)
+	return bufio.NewReaderSize(strings.NewReader(text), headSize), err
+}
+
+// looksLikeCSV judges by the first line that is not a comment of the Standard Workload Format.
+func looksLikeCSV(head string) bool {
+	for line := range strings.Lines(plainLines(head)) {
+		if line = strings.TrimSpace(line); line == "" || line[0] == ';' {
+			continue
+		}
+		if strings.Trim(line, "0123456789+-.eE \t") == "" {
+			return false
+		}
+		_, _, found := findHeader(plainLines(head), jobColumns)
+		return found || len(strings.Fields(line)) < fields && strings.ContainsAny(line, ",;|")
+	}
+	return false
+}
+
+// standard reads the Standard Workload Format.
+type standard struct {
+	Trace
+	parts   map[int64]*Job // by number: the sum of the parts so far
+	skipped map[int64]int  // by number: lines of whole jobs that count in Skipped
+	order   []int64        // of the first parts
+}
+
+func readStandard(in io.Reader) (*Trace, error) {
+	t, lines := &standard{parts: map[int64]*Job{}, skipped: map[int64]int{}}, bufio.NewScanner(in)
 	for line := 1; lines.Scan(); line++ {
 		text := strings.TrimSpace(strings.TrimPrefix(lines.Text(), "\ufeff"))
 		if comment, ok := strings.CutPrefix(text, ";"); ok {
@@ -92,11 +173,11 @@ func Read(r io.Reader) (*Trace, error) {
 	if err := lines.Err(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrTrace, err)
 	}
+	t.joinParts()
 	if len(t.Jobs) == 0 {
 		return nil, fmt.Errorf("the file has no job that ran: %w", ErrTrace)
 	}
-	slices.SortStableFunc(t.Jobs, func(a, b Job) int { return cmp.Compare(a.Submitted, b.Submitted) })
-	return t, nil
+	return &t.Trace, nil
 }
 
 // header reads a line of the header such as "; MaxProcs: 100". If a trace only has the number of nodes, each node
@@ -111,7 +192,7 @@ func (t *Trace) header(text string) {
 	}
 }
 
-func (t *Trace) job(text string) error {
+func (t *standard) job(text string) error {
 	words := strings.Fields(text)
 	if len(words) < fields {
 		return fmt.Errorf("the line has %d numbers, but a job needs %d", len(words), fields)
@@ -131,18 +212,66 @@ func (t *Trace) job(text string) error {
 	if count <= 0 {
 		count = v[requested]
 	}
-	if count <= 0 || v[ran] < 0 || v[submitted] < 0 {
+	isPart := v[status] >= firstPartStatus && v[status] <= lastPartStatus
+	if !isPart && (count <= 0 || v[ran] < 0 || v[submitted] < 0 || v[status] == cancelled && v[ran] == 0) {
 		t.Skipped++
+		t.skipped[v[number]]++
 		return nil
 	}
 	if count > maxCount {
 		return fmt.Errorf("the job has %d processors; the maximum is %d", count, maxCount)
 	}
-	t.Jobs = append(t.Jobs, Job{
+	j := Job{
 		Number: v[number], Submitted: seconds(v[submitted]), Ran: seconds(v[ran]), Asked: seconds(max(v[asked], 0)),
 		Count: int(count), User: v[user], Group: v[group], Queue: v[queued],
-	})
+	}
+	if isPart {
+		return t.addPart(j)
+	}
+	t.Jobs = append(t.Jobs, j)
 	return nil
+}
+
+// addPart adds a part to the earlier ones of its job. Mostly, only the first part has a time of submission.
+func (t *standard) addPart(part Job) error {
+	j := t.parts[part.Number]
+	if j == nil {
+		t.parts[part.Number], t.order = &part, append(t.order, part.Number)
+		return nil
+	}
+	if j.Submitted < 0 || part.Submitted >= 0 && part.Submitted < j.Submitted {
+		j.Submitted = part.Submitted
+	}
+	if part.Ran >= 0 {
+		j.Ran = max(j.Ran, 0) + part.Ran
+	}
+	j.Asked, j.Count = max(j.Asked, part.Asked), max(j.Count, part.Count)
+	if j.Ran > seconds(longest) {
+		return fmt.Errorf("the parts of job %d take more than %d s, which is the maximum", j.Number, longest)
+	}
+	return nil
+}
+
+// joinParts adds the jobs that have parts, but no usable line for the whole.
+func (t *standard) joinParts() {
+	for _, j := range t.Jobs {
+		delete(t.parts, j.Number)
+	}
+	for _, n := range t.order {
+		j := t.parts[n]
+		if j == nil {
+			continue
+		}
+		t.Skipped -= min(t.skipped[n], 1)
+		if j.Count <= 0 || j.Ran < 0 || j.Submitted < 0 {
+			t.Skipped++
+		} else {
+			t.Jobs = append(t.Jobs, *j)
+		}
+	}
+	if len(t.order) > 0 { // equal times are in the order of the numbers, as in the file
+		slices.SortStableFunc(t.Jobs, func(a, b Job) int { return cmp.Compare(a.Number, b.Number) })
+	}
 }
 
 // maxCount is the largest number of members that package queue allows for a job.

@@ -1,0 +1,255 @@
+package workload
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+// Details has the fields of a job that only CSV has.
+type Details struct {
+	Name      string
+	Needs     resource.Resources // of each member
+	GPUShare  float64
+	Models    []string // it needs an agent whose attribute "model" is one of these; empty: any agent
+	Priority  int
+	Protected bool
+	// The columns of these names, with _ for spaces; "": unknown.
+	Role, User, Group, Queue role.Name
+}
+
+// amountNames are the columns that become resources.
+var amountNames = []string{"cpus", "mem", "disk", "gpus"}
+
+var amountColumns = []columnSpec{
+	{numberKind, "cpus cpu cores ncpus numcpus vcpus processors alloccpus"},
+	{sizeKind, "mem memory ram reqmem"},
+	{sizeKind, "disk"},
+	{numberKind, "gpus gpu ngpus numgpus numgpu"},
+}
+
+var jobColumns = append([]columnSpec{
+	{textKind, "name id job jobid jobname"},
+	{numberKind, "count members"},
+	{textKind, "models model gpumodel gpumodels"},
+	{timeKind, "submitted submit submittime submittedat arrival"},
+	{timeKind, "ran runs runtime duration elapsed"},
+	{timeKind, "start started starttime"},
+	{timeKind, "end ended endtime"},
+	{timeKind, "asked takes estimate timelimit"},
+	{textKind, "role team"},
+	{textKind, "user"},
+	{textKind, "group account"},
+	{textKind, "queue partition"},
+	{numberKind, "priority"},
+	{textKind, "protected"},
+}, amountColumns...)
+
+var machineColumns = append([]columnSpec{
+	{textKind, "name id host hostname node machine agent"},
+	{numberKind, "count"},
+	{textKind, "model models gpumodel"},
+}, amountColumns...)
+
+// modelAttribute is the attribute of an agent that names the model of its gpus.
+const modelAttribute = "model"
+
+func readJobs(r io.Reader) (*Trace, error) {
+	table, err := readTable(r, jobColumns)
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(table.checkNotDays("submitted"), table.checkNotDays("start"), table.checkNotDays("end")); err != nil {
+		return nil, err
+	}
+	for _, name := range []string{"role", "user", "group", "queue"} {
+		table.noteSimilarNames(name)
+	}
+	t := &Trace{Notes: table.notes, Endless: !table.has("ran") && !table.has("end")}
+	if !table.has("ran") && table.has("end") && !table.has("start") {
+		return nil, errorf("the column %q gives no run time without a column start; add that, or a column ran", table.columns["end"].title)
+	}
+	var times []float64 // of submission
+	var skipped []int   // lines
+	dates := 0
+	for i, row := range table.rows {
+		c := &cells{table: table, row: row}
+		at, dated := c.submitted()
+		j := c.job()
+		if j.Number = int64(i + 1); dated {
+			dates++
+		}
+		switch {
+		case c.err != nil:
+			return nil, c.err
+		case at < 0 || j.Ran < 0 && !t.Endless || j.Count == 0 || j.Details.Needs.IsEmpty() && j.Details.GPUShare == 0:
+			skipped = append(skipped, row.line)
+		case dated != (dates > 0) || dated && dates == 1 && len(times) > 0:
+			return nil, errorf("line %d: some times of submission are dates and some are not; write all in the same way", row.line)
+		default:
+			j.Ran = max(j.Ran, 0)
+			t.Jobs, times = append(t.Jobs, j), append(times, at)
+		}
+	}
+	if len(t.Jobs) == 0 {
+		return nil, errorf("the file has no job that needs something and ran")
+	}
+	if t.Skipped = len(skipped); t.Skipped > 0 {
+		t.Notes = append(t.Notes, "skipped "+linesText(skipped)+": a job needs resources and times")
+	}
+	first := slices.Min(times)
+	for i, at := range times {
+		if at-first > longest {
+			return nil, errorf("the submissions span more than %d s, which is the maximum; name a smaller unit in the header, such as submitted (ms)", longest)
+		}
+		t.Jobs[i].Submitted = milliseconds(at - first)
+	}
+	return t, nil
+}
+
+// submitted returns the time of submission. Without it the start counts, and without both all jobs come at once.
+func (c *cells) submitted() (seconds float64, dated bool) {
+	for _, name := range []string{"submitted", "start"} {
+		if c.has(name) {
+			return c.moment(name)
+		}
+	}
+	return 0, false
+}
+
+func (c *cells) job() Job {
+	d := &Details{
+		Name: c.text("name"), Priority: c.whole("priority", 0, math.MinInt32, math.MaxInt32), Protected: c.yes("protected"),
+		Role: c.role("role"), User: c.role("user"), Group: c.role("group"), Queue: c.role("queue"),
+	}
+	d.Needs, d.GPUShare = c.amounts(true)
+	if c.given("models") {
+		for _, m := range strings.FieldsFunc(c.text("models"), func(c rune) bool { return c == '|' || c == ',' || c == ';' }) {
+			d.Models = append(d.Models, modelName(m))
+		}
+	}
+	j := Job{Details: d, Count: c.whole("count", 1, 0, maxCount), User: -1, Group: -1, Queue: -1}
+	j.Asked = c.duration("asked", max(c.seconds("asked"), 0))
+	if c.has("ran") {
+		j.Ran = c.duration("ran", max(c.seconds("ran"), -1))
+		return j
+	}
+	start, _ := c.moment("start")
+	end, _ := c.moment("end")
+	switch j.Ran = -1; {
+	case start < 0 || end < 0:
+	case end < start:
+		c.fail("end", "it is before the start")
+	default:
+		j.Ran = c.duration("end", end-start)
+	}
+	return j
+}
+
+func modelName(text string) string { return strings.ToUpper(trim(text)) }
+
+// amounts returns the resources of a row. If shares are allowed, gpus below 1 are returned apart.
+func (c *cells) amounts(shares bool) (r resource.Resources, gpuShare float64) {
+	var list []resource.Resource
+	for _, name := range amountNames {
+		x := c.number(name, 0)
+		amount, err := resource.ScalarFromFloat(x)
+		switch {
+		case err != nil:
+			c.fail(name, "%v", err)
+		case x > 0 && amount == 0:
+			c.fail(name, "the least amount is 0.001")
+		case name != "gpus" || amount%resource.Whole(1) == 0:
+			list = append(list, resource.Resource{Name: name, Scalar: amount})
+		case shares && amount < resource.Whole(1):
+			gpuShare = amount.Float()
+		case shares:
+			c.fail(name, "write whole devices, or a share below 1")
+		default:
+			c.fail(name, "write whole devices")
+		}
+	}
+	r, err := resource.New(list...)
+	if err != nil && c.err == nil {
+		c.err = errorf("line %d: %w", c.line, err)
+	}
+	return r, gpuShare
+}
+
+// role returns a cell as the name of a role.
+func (c *cells) role(name string) role.Name {
+	if c.text(name) == "" {
+		return ""
+	}
+	r := role.Name(strings.Join(strings.FieldsFunc(c.text(name), func(c rune) bool { return unicode.IsSpace(c) || c == '\\' }), "_"))
+	if err := r.Validate(); err != nil && c.given(name) {
+		c.fail(name, "%v", err)
+	} else if err != nil {
+		return ""
+	}
+	return r
+}
+
+// maxMachines limits the machines of a file.
+const maxMachines = 1_000_000
+
+// ReadMachines reads agents from CSV, which may be compressed with gzip. Its header has some of the columns name, cpus, mem,
+// disk, gpus, model (of the gpus) and count (of such machines). The notes say which parts of the file were ignored.
+func ReadMachines(r io.Reader) (machines []offer.AgentSpec, notes []string, err error) {
+	in, err := open(r)
+	if err != nil {
+		return nil, nil, csvError{err}
+	}
+	table, err := readTable(in, machineColumns)
+	if err != nil {
+		return nil, nil, err
+	}
+	lines := map[offer.AgentID]int{}
+	for _, row := range table.rows {
+		c := &cells{table: table, row: row}
+		m, count := c.machine(), c.whole("count", 1, 0, maxMachines)
+		if len(machines)+count > maxMachines {
+			return nil, nil, errorf("line %d: the maximum is %d machines", row.line, maxMachines)
+		}
+		for i, name := 1, m.ID; i <= count; i++ {
+			if count > 1 {
+				m.ID = offer.AgentID(fmt.Sprintf("%s-%d", name, i))
+			}
+			if other, twice := lines[m.ID]; twice {
+				c.fail("name", "line %d has this name, too; give each machine its own", other)
+			}
+			machines, lines[m.ID] = append(machines, m), row.line
+		}
+		if c.err != nil {
+			return nil, nil, c.err
+		}
+	}
+	if len(machines) == 0 {
+		return nil, nil, errorf("the file has no machine")
+	}
+	return machines, table.notes, nil
+}
+
+func (c *cells) machine() offer.AgentSpec {
+	m := offer.AgentSpec{ID: offer.AgentID(c.text("name"))}
+	if m.ID == "" {
+		m.ID = offer.AgentID(fmt.Sprintf("line-%07d", c.line))
+	}
+	m.Total, _ = c.amounts(false)
+	if c.given("model") {
+		var err error
+		m.Attributes, err = resource.NewAttributes(resource.Attribute{Name: modelAttribute, Kind: resource.KindText, Text: modelName(c.text("model"))})
+		if err != nil {
+			c.fail("model", "%v", err)
+		}
+	}
+	return m
+}

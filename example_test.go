@@ -19,6 +19,9 @@ type scheduler struct {
 	launched bool
 }
 
+// Reregistered asks for the states of its tasks, because updates can get lost with a connection.
+func (*scheduler) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcile() }
+
 func (s *scheduler) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
 		var reply framework.Reply // this one declines

@@ -24,6 +24,9 @@ type once struct {
 	launched bool
 }
 
+// Reregistered asks for the states of its tasks, because updates can get lost with a connection.
+func (*once) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcile() }
+
 func (o *once) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, x := range offers {
 		var reply framework.Reply

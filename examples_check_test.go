@@ -1,0 +1,16 @@
+package proffer_test
+
+import (
+	"testing"
+
+	"github.com/proffer-go/proffer/internal/exampletest"
+	"github.com/proffer-go/proffer/offer/offertest"
+)
+
+// The scheduler of the example makes none of the common mistakes, whatever fails.
+func TestExampleSchedulerUnderFaults(t *testing.T) {
+	exampletest.Check(t, func(c *offertest.Cluster) func() error {
+		c.Scheduler(exampletest.Info, &scheduler{})
+		return nil
+	})
+}

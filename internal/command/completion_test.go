@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/long"
 )
 
 // completed returns the words that the last word of a line can become.
@@ -52,6 +54,7 @@ func TestCompletion(t *testing.T) {
 
 // The scripts work in the shells that this machine has.
 func TestCompletionInShells(t *testing.T) {
+	long.Only(t, "starts three shells")
 	dir := t.TempDir()
 	self, err := os.Executable()
 	require.NoError(t, err)

@@ -170,6 +170,7 @@ func TestMasterRefusesAgents(t *testing.T) {
 
 // An agent in a process of its own joins proffer local. Unlike the agents of that process, it needs a rule.
 func TestAgentJoinsLocal(t *testing.T) {
+	long.Only(t, "starts three daemons")
 	t.Parallel()
 	dir := t.TempDir()
 	write := func(name, text string) string {

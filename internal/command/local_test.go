@@ -25,6 +25,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -275,6 +276,7 @@ func TestLocalServesAFramework(t *testing.T) {
 
 // The same from Python, with its standard library alone.
 func TestLocalServesPython(t *testing.T) {
+	long.Only(t, "starts Python")
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		t.Skip("there is no python3")

@@ -28,6 +28,8 @@
 //
 //	cmd/proffer   offer/offertest              the command, thin; a cluster for tests, properties for policies
 //	   ↓
+//	transport/daemon                           a real master, agent or local cluster in your program
+//	   ↓
 //	offer/agent/process  transport/mesosv1     tasks as processes; the HTTP API of Mesos
 //	   ↓
 //	transport/inproc     detect                the reference transport; what this host has
@@ -47,7 +49,7 @@
 //	resource → role                            values
 //
 // Beside them stand transport/transporttest and offer/registry/registrytest, the suites that every transport and every store
-// passes, and resource/resourcetest, generators.
+// passes, resource/resourcetest, generators, and offer/queue/pool, the job queue for programs with goroutines.
 //
 // From offer/registry down to role, offer/scenario, offer/queue, and the three machines, everything is pure: no goroutine, clock,
 // lock, random source, socket, file or logger. Equal state and equal input give equal output, byte for byte. Hosts own the rest.

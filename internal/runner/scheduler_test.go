@@ -139,3 +139,32 @@ func TestASlowReaderSlowsTheRun(t *testing.T) {
 	require.Len(t, o.ends, 1500)
 	require.True(t, o.Done())
 }
+
+// Whenever an agent or a master restarts, launches that were on their way are repeated, and no command fails.
+func TestRestartsFailNoCommand(t *testing.T) {
+	for moment := time.Duration(0); moment < 40*time.Millisecond; moment += time.Duration(long.Or(t, 1, 3)) * time.Millisecond {
+		for _, agent := range []bool{true, false} {
+			starts := map[int]int{}
+			c := offertest.New(t, offertest.WithAgents(1, "cpus:2;mem:128"), offertest.WithLatency(3*time.Millisecond, 3*time.Millisecond),
+				offertest.WithRules(offer.DefaultRules(offer.V1)), offertest.WithTasks(func(task *offertest.Task) {
+					starts[indexOf(task)]++
+					offertest.RunFor(time.Millisecond)(task)
+				}))
+			c.Advance(5 * time.Second)
+			o := start(t, c, 3, "cpus:1;mem:64")
+			if c.Advance(moment); agent {
+				c.CrashAgent("agent-1")
+				c.Advance(time.Second)
+				c.RestartAgent("agent-1")
+			} else {
+				c.KillLeader()
+				c.StartMaster()
+			}
+			c.Advance(2 * time.Minute)
+			require.Equal(t, map[int]int{0: 1, 1: 1, 2: 1}, starts, moment)
+			for i := range 3 {
+				require.Equal(t, msg.TaskFinished, o.ends[i][0].State, moment)
+			}
+		}
+	}
+}

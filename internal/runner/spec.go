@@ -73,9 +73,9 @@ func (s *Spec) idPrefix(unique string) string {
 	return strings.Trim(word[:min(len(word), 40)]+"-"+unique, "-")
 }
 
-// inDirectory is a script that runs its other arguments in the directory $1, because a task cannot name a directory. The shell does not
+// inDirectory is a script that runs its other arguments in the directory $0, because a task cannot name a directory. The shell does not
 // interpret the arguments.
-const inDirectory = `cd -- "$1" || { echo "$0: --here needs a file system that this agent shares with the caller" >&2; exit 1; }; shift; exec "$@"`
+const inDirectory = `cd "$0" && exec "$@"`
 
 // commandInfo returns the command with this index, for a task that has these resources.
 func (s *Spec) commandInfo(index int, has resource.Resources) *msg.CommandInfo {
@@ -97,7 +97,7 @@ func (s *Spec) commandInfo(index int, has resource.Resources) *msg.CommandInfo {
 		}
 	}
 	if s.Dir != "" {
-		args = append([]string{"/bin/sh", "-c", inDirectory, "proffer run", s.Dir}, args...)
+		args = append([]string{"/bin/sh", "-c", inDirectory, s.Dir}, args...)
 	}
 	return &msg.CommandInfo{Value: args[0], Arguments: args, Env: env}
 }

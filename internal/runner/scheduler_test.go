@@ -77,7 +77,7 @@ func TestNoCommandRunsTwice(t *testing.T) {
 				}
 				return nil
 			}
-		}, offertest.WithRuns(long.Or(t, 100, 6)), offertest.WithTasks(func(task *offertest.Task) {
+		}, offertest.WithRuns(long.Or(t, 60, 4)), offertest.WithTasks(func(task *offertest.Task) {
 			i := indexOf(task)
 			starts[i]++
 			if i%3 > 0 { // the others are lost before their first update

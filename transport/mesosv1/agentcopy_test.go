@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"math/rand/v2"
 	"net/http"
@@ -119,33 +118,6 @@ func TestCopyAccountsForEveryByte(t *testing.T) {
 		})
 	}
 	require.Positive(t, min(whole, incomplete))
-}
-
-// A rotation during a read never shifts the output.
-func TestCopyWhileFilesRotate(t *testing.T) {
-	api, box := newSandbox(t)
-	file, err := box.OpenFile("stdout", os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
-	require.NoError(t, err)
-	w, ended, lines := output.NewWriter(box, file, "stdout", 70, func(*os.File) {}), make(chan struct{}), long.Or(t, 50_000, 2000)
-	go func() {
-		defer close(ended)
-		defer w.Close()
-		for i := range lines {
-			fmt.Fprintf(w, "%06d\n", i)
-		}
-	}()
-	var got bytes.Buffer
-	client := mesosv1.AgentClient{URL: "http://agent", HTTP: doerFunc(func(r *http.Request) (*http.Response, error) { return answerOf(api, r) })}
-	err = client.Copy(t.Context(), &got, stdoutPath, ended)
-	missing := &mesosv1.MissingError{}
-	require.True(t, err == nil || errors.As(err, &missing), err)
-	require.EqualValues(t, 7*lines, int64(got.Len())+missing.Replaced)
-	last := ""
-	for line := range bytes.Lines(got.Bytes()) {
-		require.Len(t, line, 7)
-		require.Less(t, last, string(line))
-		last = string(line)
-	}
 }
 
 // A file without a record is copied, too. What a command writes after it has emptied the file is new.

@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -30,13 +31,13 @@ import (
 
 // runLab is a cluster for proffer run.
 type runLab struct {
-	t     *testing.T
+	t     testing.TB
 	url   string
 	agent offer.AgentID
 }
 
 // startRunLab starts a cluster in this process, with one agent.
-func startRunLab(t *testing.T) runLab {
+func startRunLab(t testing.TB) runLab {
 	d, err := daemon.StartLocal(t.Context(), daemon.LocalConfig{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V1)},
 		Worker: daemon.Worker{Resources: "cpus:4;mem:1024;disk:100;gpus:2;ports:[21000-21009]", Attributes: "rack:a;level:10", MaxOutput: 1 << 20}})
 	require.NoError(t, err)
@@ -211,4 +212,16 @@ func TestRunSurvivesRestarts(t *testing.T) {
 	status, out, told := end(false)
 	require.Zero(t, status, told)
 	require.Equal(t, strings.Repeat("before\nafter\n", 3), out)
+}
+
+// BenchmarkRunArray runs b.N commands on 8 slots of a local cluster, and compares that with xargs. Use -benchtime 200x or 10000x.
+func BenchmarkRunArray(b *testing.B) {
+	l, start := startRunLab(b), time.Now()
+	require.NoError(b, exec.CommandContext(b.Context(), "sh", "-c", fmt.Sprintf("seq %d | xargs -P8 -n1 true", b.N)).Run())
+	xargs := time.Since(start)
+	b.ResetTimer()
+	status, _, told := l.run(fmt.Sprintf("--cpus 0.5 --mem 64 --array 1-%d", b.N), "true")
+	b.StopTimer()
+	require.Zero(b, status, told)
+	b.ReportMetric(float64(b.Elapsed())/float64(xargs), "times-xargs")
 }

@@ -25,6 +25,9 @@
 // distinguish nil from empty values, nor different spellings of the same number in an attribute, because no machine
 // depends on them. Errors in inputs are read back as text, so errors.Is does not work for them. No machine needs it.
 //
+// A header also has the revision of the machines; without one it is 1. For an earlier revision, the Reader sets the field
+// Revision of the configuration. The machine then behaves as it did, with the faults that were corrected since.
+//
 // Memory: a Writer does not keep its arguments, and the results of a Reader belong to the caller. No type of this
 // package is safe for concurrent use.
 package replay

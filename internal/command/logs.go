@@ -9,8 +9,10 @@ import (
 	"path"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
@@ -33,10 +35,7 @@ func (o *operator) logs(name string, follow bool) error {
 	if len(found) == 1 && found[0].ID == "" { // a framework without a task that runs
 		id := string(found[0].Framework)
 		if found[0].State == stateWaiting && follow {
-			err = o.watch(func(state master.StateResult) (bool, error) {
-				rows = taskRows(state, master.WaitingResult{})
-				return !slices.ContainsFunc(findTasks(rows, id), func(t taskRow) bool { return t.State == stateWaiting }), nil
-			})
+			rows, err = o.awaitTask(found[0].Framework)
 		}
 		found = findTasks(slices.DeleteFunc(rows, func(t taskRow) bool { return t.ID == "" }), id)
 		if err == nil && len(found) == 0 {
@@ -54,7 +53,27 @@ func (o *operator) logs(name string, follow bool) error {
 	return o.copyOutput(found[0], follow && !found[0].Ended)
 }
 
-// copyOutput copies the two files of a task. Unless follow is set, it ends with what they have now.
+// returnPatience is how long logs waits for a framework that a new master does not know yet.
+const returnPatience = time.Minute
+
+// awaitTask waits until a framework has a task or has ended, and returns the rows of that moment.
+func (o *operator) awaitTask(id offer.FrameworkID) (rows []taskRow, err error) {
+	var unknownSince time.Time
+	err = o.watch(func(state master.StateResult) (bool, error) {
+		rows = slices.DeleteFunc(taskRows(state, master.WaitingResult{}), func(t taskRow) bool { return t.Framework != id })
+		switch _, known := frameworkRows(state.Frameworks)[id]; {
+		case known:
+			unknownSince = time.Time{}
+			return len(rows) != 1 || rows[0].ID != "", nil
+		case unknownSince.IsZero():
+			unknownSince = time.Now()
+		}
+		return time.Since(unknownSince) > returnPatience, nil
+	})
+	return rows, err
+}
+
+// copyOutput copies the two files of a task. Without follow, it stops at their current ends.
 func (o *operator) copyOutput(t taskRow, follow bool) error {
 	if t.agent.ID == "" {
 		return fmt.Errorf("the output of %s is on agent %s, which is not registered now", t.ID, t.Agent)

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/http"
@@ -111,6 +112,8 @@ func askMaster[R master.Result](o *operator, call msg.OperatorCall) (R, error) {
 		case status != 0:
 			refused, _ := errors.AsType[*mesosv1.StatusError](err)
 			err = fmt.Errorf("the master answers %w", refused)
+		case errors.As(err, new(x509.UnknownAuthorityError)):
+			err = fmt.Errorf("%w; name the authority's certificate by --tls-ca or PROFFER_TLS_CA", err)
 		case errors.Is(err, syscall.ECONNREFUSED):
 			err = fmt.Errorf("%w; name a running master by --master or PROFFER_MASTER, or start one with proffer local", err)
 		}

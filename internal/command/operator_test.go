@@ -8,10 +8,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"net/http/httptest"
 	"os"
 	"os/user"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -19,11 +21,14 @@ import (
 
 	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/master/acl"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/transport/daemon"
+	"github.com/proffer-go/proffer/transport/host"
+	"github.com/proffer-go/proffer/transport/httplink"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
@@ -242,7 +247,7 @@ func TestChangesOfOperatorsAddUp(t *testing.T) {
 
 func TestOperatorsAreToldWhatIsWrong(t *testing.T) {
 	l := newLab(t, 2)
-	host := rowsOf[agentRow](l, "agents")[0].Host
+	machine := rowsOf[agentRow](l, "agents")[0].Host
 	l.do("reserve S0 db disk:30")
 	l.do("volume create S0 db data 20")
 	before := l.do("agents") + l.do("roles") + l.do("volume list")
@@ -255,7 +260,7 @@ func TestOperatorsAreToldWhatIsWrong(t *testing.T) {
 		l.fails("ann", line, cli.ExitUsage, why)
 	}
 	for line, why := range map[string]string{
-		"drain " + host: "fits 2", "drain S7": "proffer agents", "reserve S0 lab cpus:9": "only cpus:8", "unreserve S0 db disk:20": "only disk:10",
+		"drain " + machine: "fits 2", "drain S7": "proffer agents", "reserve S0 lab cpus:9": "only cpus:8", "unreserve S0 db disk:20": "only disk:10",
 		"quota lab --limit cpu:1": "the usual names", "quota lab --guarantee cpus:99": "force", "volume destroy S0 db data": "--yes",
 		"volume create S0 plain x 1": "create_volumes",
 	} {
@@ -287,4 +292,26 @@ func TestAChangeSurvivesACrashRightAfterItsAnswer(t *testing.T) {
 		require.NoError(t, agent.Process.Kill())
 		require.Error(t, agent.Wait())
 	}
+}
+
+// A new master does not know a waiting run until its scheduler is back.
+func TestLogsWaitForARunOverAFailover(t *testing.T) {
+	run := master.FrameworkReport{Info: msg.FrameworkInfo{ID: "f", Name: "proffer run job", Roles: []role.Name{"lab"}}}
+	waits := master.StateResult{Frameworks: master.FrameworksResult{Frameworks: []master.FrameworkRow{{FrameworkReport: run}}}}
+	runs := waits
+	runs.Tasks.Tasks = []master.TaskReport{{Framework: "f", ID: "t", Agent: "a", State: msg.TaskRunning}}
+	var asked atomic.Int32
+	api := mesosv1.Wrap(httplink.New(httplink.Config{}), mesosv1.Options{Ask: func(context.Context, string, msg.OperatorCall) (master.Result, error) {
+		return []master.StateResult{waits, {}, runs}[min(asked.Add(1), 3)-1], nil
+	}})
+	node, err := host.OpenMaster(t.Context(), api, master.Config{})
+	require.NoError(t, err)
+	defer node.Close()
+	server := httptest.NewServer(api)
+	defer server.Close()
+	o := operator{Call: &cli.Call{Ctx: t.Context()}, master: &mesosv1.Client{URL: server.URL}}
+	rows, err := o.awaitTask("f")
+	require.NoError(t, err)
+	require.Len(t, rows, 1)
+	require.Equal(t, msg.TaskID("t"), rows[0].ID)
 }

@@ -30,7 +30,7 @@ func (r roleRow) cells() []string {
 	return []string{string(r.Role), decimal(r.Weight), fmt.Sprintf("%.0f%%", 100*r.Share), r.Used.String(), r.Guarantee.String(), r.Limit.String(), r.Reserved.String()}
 }
 
-// printRoles prints all roles, or only the one that changed names. The master does not list a role that has only defaults, or that the
+// printRoles prints all roles, or only the role of changed. The master does not list a role that has only defaults, or that the
 // caller may not see. Then changed itself is printed.
 func (o *operator) printRoles(changed offer.RoleReport) error {
 	all, err := askMaster[master.RolesResult](o, msg.GetRoles{})

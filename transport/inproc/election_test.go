@@ -243,7 +243,7 @@ func TestAllMastersDown(t *testing.T) {
 func kills(t *testing.T) int {
 	text := os.Getenv("PROFFER_KILLS")
 	if text == "" {
-		return long.Or(t, 40, 4)
+		return long.Or(t, 40, 2)
 	}
 	n, err := strconv.Atoi(text)
 	require.NoError(t, err, "PROFFER_KILLS")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -18,12 +19,17 @@ import (
 	"github.com/proffer-go/proffer/transport/host"
 )
 
+func quietPlan() Plan {
+	return NewPlan(Config{Seed: 3, Duration: 3 * time.Minute, Quiet: 4 * time.Minute, Work: 60, Faults: -1})
+}
+
+var unbroken = sync.OnceValue(func() *Violation { return quietPlan().Run(context.Background(), Options{}).Violation })
+
 // broken runs a quiet plan, breaks something on purpose, and returns the violation.
 func broken(t *testing.T, sabotage func(*world)) *Violation {
 	t.Helper()
-	p := NewPlan(Config{Seed: 3, Duration: 3 * time.Minute, Quiet: 4 * time.Minute, Work: 60, Faults: -1})
-	require.Nil(t, p.Run(context.Background(), Options{}).Violation, "without it, all is well")
-	v := p.Run(context.Background(), Options{sabotage: sabotage}).Violation
+	require.Nil(t, unbroken(), "without it, all is well")
+	v := quietPlan().Run(context.Background(), Options{sabotage: sabotage}).Violation
 	require.NotNil(t, v, "nobody noticed")
 	require.NotEmpty(t, v.Text)
 	require.Contains(t, Invariants(), v.Invariant)

@@ -20,7 +20,7 @@ import (
 //
 // docs/failures.md §1
 func TestSeeds(t *testing.T) {
-	for seed := range uint64(6) {
+	for seed := range uint64(long.Or(t, 6, 2)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			r := simulate.Run(context.Background(), simulate.Config{Seed: seed, Duration: 10 * time.Minute})

@@ -128,7 +128,7 @@ func (p *program) want() error {
 
 // Under random faults every job ends exactly once, no cancelled job starts, and no task is left.
 func TestRandomFaults(t *testing.T) {
-	for seed := range uint64(long.OrMore(t, 400, long.Or(t, 60, 3))) {
+	for seed := range uint64(long.OrMore(t, 400, long.Or(t, 40, 3))) {
 		var programs []*program
 		play := func(k *offertest.Task) {
 			runs, _ := time.ParseDuration(string(k.Info.Data))

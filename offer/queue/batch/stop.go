@@ -29,10 +29,9 @@ func (s *Scheduler) stop(l *line) {
 	for _, stop := range l.out.Stop {
 		switch r := s.jobs[stop.Job].run; {
 		case r == nil: // its launch has failed, so it waits again already
-		case !confirmed:
-			st, _ := l.queue.Status(stop.Job)
+		case !confirmed: // take the stop back
 			_ = l.queue.Cancel(s.now, stop.Job)
-			_ = l.queue.RestoreStatus(s.now, st) // as running
+			_ = l.queue.Restore(s.now, r.since, r.job.Job, r.on()...)
 		case !r.killed:
 			r.stopped = true
 			s.kill(r)

@@ -45,8 +45,9 @@ type Pool struct {
 // call is a call of Do.
 type call struct {
 	job         queue.Job
-	turn        chan struct{} // gets a value for each start
-	start       queue.Start   // On is nil while the job waits
+	turn        chan struct{}    // gets a value for each start
+	start       queue.Start      // On is nil while the job waits
+	one         [1]offer.AgentID // memory for start.On
 	cancel      context.CancelCauseFunc
 	interrupted bool // the pool has ended this attempt's context
 }
@@ -175,7 +176,7 @@ func (p *Pool) change(f func(now offer.Time) error) error {
 	for _, s := range p.out.Start {
 		c := p.calls[s.Job]
 		c.start = s
-		c.start.On, c.start.Devices = slices.Clone(s.On), slices.Clone(s.Devices) // the next Poll reuses their memory
+		c.start.On, c.start.Devices = append(c.one[:0], s.On...), slices.Clone(s.Devices) // the next Poll reuses their memory
 		for i, devices := range s.Devices {
 			c.start.Devices[i] = slices.Clone(devices)
 		}

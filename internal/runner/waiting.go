@@ -132,7 +132,7 @@ func besideOthers(spec *Spec) string {
 	return ""
 }
 
-// checkAgent gives an unreachable command up if its machine is silent, too. A machine that answers or refuses the connection is alive: its
+// checkAgent gives an unreachable command up if its machine is silent, too. A machine that answers, even with an error, is alive: its
 // agent may be in an upgrade, and the command runs on. since identifies the status that has started the checks.
 func (s *session) checkAgent(c *Command, since offer.Time) {
 	current := func() bool {
@@ -144,10 +144,11 @@ func (s *session) checkAgent(c *Command, since offer.Time) {
 	agent, err := s.agent(c.On)
 	name := outputPath(c, "stdout")
 	go func() {
-		if err == nil {
+		alive := err == nil
+		if alive {
 			_, _, err = agent.ReadFile(s.ctx, name, 1<<62)
+			alive = !errors.Is(err, mesosv1.ErrSilent) && !errors.Is(err, syscall.EHOSTUNREACH) && !errors.Is(err, syscall.ENETUNREACH)
 		}
-		alive := err == nil || errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, mesosv1.ErrNoFile) || errors.As(err, new(*mesosv1.StatusError))
 		s.soon(func() {
 			if alive {
 				s.driver.After(nextAgentCheck, func() { s.checkAgent(c, since) })

@@ -1,5 +1,4 @@
-// Package sandbox knows the files in an agent's work directory: where sandboxes are, who may enter them, and what the agent notes about
-// them.
+// Package sandbox knows the files in an agent's work directory: the paths and modes of sandboxes, and the notes about them.
 //
 //	frameworks/F/executors/E/runs/C          the sandbox of an executor's run
 //	frameworks/F/executors/E/runs/C/tasks/T  the sandbox of a task in a group
@@ -41,7 +40,7 @@ func WorkDir(dir string) (string, bool) {
 	return dir, true
 }
 
-// MakePath makes the missing directories of a path, with the mode Passage whatever the umask is.
+// MakePath makes the missing directories of a path, with the mode Passage. It ignores the umask.
 func MakePath(dir string) error { return makeDir(dir, Passage) }
 
 // MakePrivate is like MakePath, but the last directory is Private. If it exists, it is closed to other users.

@@ -90,3 +90,19 @@ func TestCloseOlderSandboxes(t *testing.T) {
 		require.Equal(t, map[int][]int{ann: {ann}, bob: {bob}}[uid], readers(filepath.Join(work, dir, "stdout")), dir)
 	}
 }
+
+// A running task keeps a volume that an older release had also given to a later user.
+func TestKeepVolume(t *testing.T) {
+	work := workDir(t)
+	volume, run := filepath.Join(work, "volume"), filepath.Join(work, "run")
+	for dir, uid := range map[string]int{volume: bob, run: ann} {
+		require.NoError(t, os.Mkdir(dir, 0o755))
+		require.NoError(t, os.Chown(dir, uid, 0))
+	}
+	if _, err := syscall.Getxattr(volume, "system.posix_acl_access", nil); err == syscall.EOPNOTSUPP {
+		t.Skip("this file system has no access control lists")
+	}
+	sandbox.KeepVolume(volume, run)
+	require.NoError(t, sandbox.MakeVolume(volume))
+	require.Equal(t, []int{ann, bob}, readers(put(t, volume, "data")))
+}

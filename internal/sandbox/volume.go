@@ -36,6 +36,27 @@ func GiveVolume(dir string, uid, gid int, shared bool) error {
 	return nil
 }
 
+// KeepVolume lets the users of a running executor's sandbox keep their access to one of its volumes. An older release left volumes open to
+// everybody, and gave them only to their latest user.
+func KeepVolume(dir, run string) {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return
+	}
+	boxes := []string{run}
+	if own, err := os.Lstat(run); err == nil && Owner(own) == os.Geteuid() { // so no other user can have made these
+		tasks, _ := os.ReadDir(filepath.Join(run, Tasks))
+		for _, t := range tasks {
+			boxes = append(boxes, filepath.Join(run, Tasks, t.Name()))
+		}
+	}
+	for _, name := range boxes {
+		if box, err := os.Lstat(name); err == nil && Owner(box) > 0 && Owner(box) != Owner(info) && !slices.Contains(guests(dir), Owner(box)) {
+			setGuests(dir, append(guests(dir), Owner(box)))
+		}
+	}
+}
+
 // MakeVolume makes the directory of a volume, or closes an existing one to users who do not share it.
 func MakeVolume(dir string) error {
 	if err := makeDir(dir, Private); err != nil {

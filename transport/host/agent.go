@@ -154,6 +154,9 @@ func (n *AgentNode) carryOut() bool {
 	for _, e := range rd.Sends {
 		n.exits.sent(e)
 	}
+	if rd.Adopt != nil {
+		n.keepVolumes()
+	}
 	for _, v := range rd.Volumes {
 		n.work(v)
 	}

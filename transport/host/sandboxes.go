@@ -70,7 +70,9 @@ func (n *AgentNode) sweepSandboxes() {
 // interval is a small part of the age.
 func (s *sandboxes) watch() {
 	s.each(sandbox.Close)
-	sandbox.CloseRest(s.root)
+	if s.n.do(context.Background(), func() {}) == nil { // the node has read its checkpoint, and normally run keepVolumes
+		sandbox.CloseRest(s.root)
+	}
 	for due := time.Now().Add(firstSweep); s.age > 0; {
 		if now := time.Now(); !now.Before(due) {
 			s.sweep(now)

@@ -129,6 +129,22 @@ func makeParents(box *os.Root, name string) error {
 	return box.MkdirAll(dir, 0o755)
 }
 
+// keepVolumes runs before the volumes of an earlier run are closed, so that running tasks do not lose them. It covers the volumes in the
+// work directory.
+func (n *AgentNode) keepVolumes() {
+	if !n.hasSandboxes() {
+		return
+	}
+	for _, s := range n.machine.Runs() {
+		for v := range s.Allowance.Resources.PersistentVolumes().All() {
+			if v.Disk.Source == nil {
+				role := strings.ReplaceAll(string(v.Owner()), "/", " ")
+				sandbox.KeepVolume(filepath.Join(n.workDir, "volumes", "roles", role, v.Disk.Persistence.ID), filepath.FromSlash(s.Directory))
+			}
+		}
+	}
+}
+
 // NoVolumes does nothing and returns no error. It is for agents whose executors use no files.
 type NoVolumes struct{}
 

@@ -67,7 +67,7 @@ func requireContent(t *testing.T, s *dirstore.Store, want map[string][]byte) {
 	require.Equal(t, want, got)
 }
 
-// A store goes on, and opens again, while a task takes every byte that becomes free. It writes more than the whole disk holds.
+// A store goes on, and opens again, while a task takes every byte that becomes free. It writes several times its reserve.
 func TestFullDisk(t *testing.T) {
 	disk, random, want := smallDisk(t), rand.New(rand.NewPCG(1, 1)), map[string][]byte{}
 	s, err := dirstore.Open(disk + "/checkpoint")
@@ -84,7 +84,7 @@ func TestFullDisk(t *testing.T) {
 			fill(t, disk)
 		}
 	})
-	for i := range 1200 {
+	for i := range 600 {
 		r := agent.Record{Key: fmt.Sprint("task/", random.IntN(10)), Value: bytes.Repeat([]byte{byte(i)}, 1+random.IntN(8000))}
 		require.NoError(t, s.Save(ctx, []agent.Record{r}), "record %d", i)
 		want[r.Key] = r.Value

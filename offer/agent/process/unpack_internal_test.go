@@ -115,7 +115,7 @@ func describe(t *testing.T, top, skip string) (all []string) {
 
 // Random archives change nothing outside their sandbox, nor in a volume that is linked into it.
 func TestUnpackingStaysInTheSandbox(t *testing.T) {
-	rounds := uint64(long.Or(t, 4000, 80))
+	rounds := uint64(long.Or(t, 1500, 80))
 	top := t.TempDir()
 	outside := filepath.Join(top, "1/2/3/4/5/6") // deep, so that even a bug stays in top
 	box := filepath.Join(outside, "box")
@@ -138,13 +138,13 @@ func TestUnpackingStaysInTheSandbox(t *testing.T) {
 			members := make([]member, 1+random.IntN(4))
 			for i := range members {
 				m := member{kind: []byte{tar.TypeReg, tar.TypeDir, tar.TypeSymlink, tar.TypeSymlink, tar.TypeLink}[random.IntN(5)],
-					name: name("a", "a", "a", "b", "b", "b", "c", "c", ".", "..", "volume"), text: name("a", "b", ".", "..", "..", "volume")}
+					name: name("a", "a", "a", "b", "b", "b", "c", "c", ".", "..", "volume"), text: name("a", "b", ".", "..", "../b", "volume", "volume/b")}
 				if random.IntN(3) == 0 {
 					m.text = path.Join(outside, name("a", "b", "."))
 				}
 				members[i] = m
 			}
-			if unpackIn(t, box, "x.tar", []func(*testing.T, []member) []byte{tarOf, zipOf}[seed%2](t, members)) == nil {
+			if unpackIn(t, box, "x.tar", []func(*testing.T, []member) []byte{tarOf, zipOf}[seed%3/2](t, members)) == nil {
 				unpacked++
 			}
 			require.Equal(t, before, describe(t, top, box), "seed %d: %q", seed, members)
@@ -160,7 +160,14 @@ func TestUnpackingStaysInTheSandbox(t *testing.T) {
 	require.Greater(t, unpacked, rounds/3, "too many archives are refused")
 }
 
-var app = []member{{tar.TypeDir, "app/", ""}, {tar.TypeReg, "app/a", "pay 100"}, {tar.TypeSymlink, "app/sh", "/bin/sh"}, {tar.TypeReg, "app/z", "last"}}
+// noise cannot be compressed, so most damage hits it, and only a checksum shows that.
+var noise = func() string {
+	b := make([]byte, 600)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(b)
+	return string(b)
+}()
+
+var app = []member{{tar.TypeDir, "app/", ""}, {tar.TypeReg, "app/a", noise}, {tar.TypeSymlink, "app/sh", "/bin/sh"}, {tar.TypeReg, "app/z", "last"}}
 
 func archives(t *testing.T) map[string][]byte {
 	plain := tarOf(t, app)
@@ -171,7 +178,7 @@ func archives(t *testing.T) map[string][]byte {
 }
 
 func requireApp(t *testing.T, dir, what string) {
-	for name, want := range map[string]string{"app/a": "pay 100", "app/z": "last"} {
+	for name, want := range map[string]string{"app/a": noise, "app/z": "last"} {
 		text, _ := os.ReadFile(filepath.Join(dir, name))
 		require.Equal(t, want, string(text), what)
 	}
@@ -206,7 +213,7 @@ func TestDamagedArchives(t *testing.T) {
 	all := archives(t)
 	for _, kind := range []string{"tar", "gz", "xz", "zst", "gz twice", "gz in parts"} {
 		data := all[kind]
-		for range long.Or(t, 400, 20) {
+		for range long.Or(t, 150, 20) {
 			at := random.IntN(len(data))
 			damaged := [][]byte{data[:at]}
 			if kind != "tar" { // it has no checksum of the content

@@ -127,7 +127,7 @@ func needsFlags(f *cli.Flags) (read func(role.Name) (resource.Resources, error))
 	}
 }
 
-// volumeNeed returns a need for the volume with this id, whatever its size is.
+// volumeNeed returns a need for the volume with this id. Its size is ignored.
 func volumeNeed(r role.Name, id string) (resource.Resources, error) {
 	if r == role.Default {
 		return resource.Resources{}, errors.New("a volume belongs to a role; name it with --role")

@@ -64,6 +64,7 @@ func TestRunOnAMaster(t *testing.T) {
 	told.Reset()
 	require.Equal(t, cli.ExitFail, run([]string{"run", "--master", s.master, "--", "true"}, nil, io.Discard, &told))
 	require.Contains(t, told.String(), "401 Unauthorized")
+	require.Contains(t, told.String(), "--credentials")
 	s.end(t, syscall.SIGTERM)
 	told.Reset()
 	require.Equal(t, cli.ExitFail, run([]string{"run", "--master", s.master, "--", "true"}, nil, io.Discard, &told))

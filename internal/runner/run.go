@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"strings"
 	"syscall"
 	"time"
@@ -14,11 +16,13 @@ import (
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/transport"
 	"github.com/proffer-go/proffer/transport/host"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
-// Exit statuses of a run, besides those of its command.
+// The exit statuses that do not come from a command.
 const (
 	exitFail        = 1
 	exitInterrupted = 130
@@ -68,7 +72,24 @@ func Run(ctx, atOnce context.Context, cfg Config) (status int, err error) {
 		return exitInterrupted, nil
 	}
 	s.abandon()
+	if errors.Is(err, host.ErrAborted) {
+		s.err = s.withCure(cmp.Or(s.err, err), err)
+	}
 	return s.verdict(), cmp.Or(s.err, err)
+}
+
+// withCure adds a hint to the error with which the master or the transport has ended the session. cause has its type.
+func (s *session) withCure(err, cause error) error {
+	refused, _ := errors.AsType[*mesosv1.StatusError](cause)
+	switch {
+	case refused != nil && refused.Code == http.StatusUnauthorized:
+		return errors.New("the master answers 401 Unauthorized: name a file with a valid credential by --credentials or PROFFER_CREDENTIALS")
+	case errors.As(cause, new(x509.UnknownAuthorityError)):
+		return fmt.Errorf("%w; name the authority's certificate by --tls-ca or PROFFER_TLS_CA", err)
+	case s.framework == "" && s.cfg.Role == role.Default && !errors.Is(cause, transport.ErrPermanent):
+		return fmt.Errorf("%w; name your role with --role", err)
+	}
+	return err
 }
 
 // session is a run with its surroundings. Only the scheduler's goroutine uses it: other goroutines call soon.
@@ -124,7 +145,7 @@ func (s *session) interrupt() {
 	s.advance()
 }
 
-// outputFailed stops the run, because nobody would see its output.
+// outputFailed stops the run, because its output would be lost.
 func (s *session) outputFailed(err error) {
 	if errors.Is(err, syscall.EPIPE) {
 		s.closedPipe = true

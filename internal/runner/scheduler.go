@@ -190,7 +190,7 @@ func (s *Scheduler) Stop() {
 	}
 }
 
-// Counts returns the number of commands that will still be launched, and of those that were launched and have not ended.
+// Counts returns how many commands wait for their launch, and how many were launched and have not ended.
 func (s *Scheduler) Counts() (waiting, launched int) {
 	waiting = len(s.jobs) - len(s.tasks)
 	if !s.stopped {

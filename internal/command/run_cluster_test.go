@@ -158,7 +158,7 @@ func TestRunSaysWhoHasKilledIt(t *testing.T) {
 }
 
 func TestRunSaysWhyItWaits(t *testing.T) {
-	long.Only(t, "a run asks after two seconds")
+	long.Only(t, "waits two seconds for a reason")
 	for flags, want := range map[string]string{
 		"--role dev":              `still waiting: role "dev" is at its limit of cpus:2`,
 		"--cpus 3":                "still waiting: other tasks use the resources",
@@ -183,7 +183,7 @@ func TestRunSaysWhyItWaits(t *testing.T) {
 
 // docs/failures.md §6: commands and their output survive an upgrade of their agent, and a crash of the master.
 func TestRunSurvivesRestarts(t *testing.T) {
-	long.Only(t, "it restarts daemons")
+	long.Only(t, "restarts daemons")
 	dir := t.TempDir()
 	start := func(args ...string) (*server, []string) {
 		s, lines := startProffer(t, args...)

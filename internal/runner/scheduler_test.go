@@ -125,7 +125,7 @@ func TestAgentsWithoutGPUsComeFirst(t *testing.T) {
 
 // While nobody reads the output, only a bounded number of commands ends.
 func TestASlowReaderSlowsTheRun(t *testing.T) {
-	long.Only(t, "it runs 1,500 tasks")
+	long.Only(t, "runs 1,500 tasks")
 	c := offertest.New(t, offertest.WithAgents(1, "cpus:100;mem:10000"), offertest.WithTasks(offertest.RunFor(time.Second)))
 	o := start(t, c, 1500, "cpus:1;mem:64")
 	o.hold = true

@@ -200,8 +200,10 @@ func (g *agent) sync(now offer.Time) {
 	}
 	switch {
 	case gone:
-		_ = q.RemoveAgent(now, id)
-		g.added = false
+		if g.added {
+			_ = q.RemoveAgent(now, id)
+			g.added = false
+		}
 		if g.most.IsEmpty() {
 			delete(g.line.agents, id)
 		}

@@ -104,7 +104,7 @@ func (s *Scheduler) AgentLost(_ framework.Driver, id offer.AgentID) {
 			for len(g.offers) > 0 {
 				s.dropOffer(g.offers[0].ID)
 			}
-			s.askAbout(g)
+			s.loseMembers(g)
 			g.lose()
 		}
 	})

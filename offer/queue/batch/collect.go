@@ -16,16 +16,18 @@ import (
 // everything back and wants no offers for a while. The times are random, so that one framework is left collecting alone.
 // Every second attempt is twice as long as the last such one, so that the gang outlasts the tasks of others at last.
 type collecting struct {
-	gang    *shape     // nil: no gang could start
-	attempt int        // failed ones since a gang last started
-	began   offer.Time // of the latest attempt
-	until   offer.Time // its end; 0: it is over
-	quiet   offer.Time // the line wants no offers before this time
-	rested  offer.Time // the next attempt does not begin before this time
+	gang     *shape     // nil: no gang could start
+	outdated bool       // gang must be chosen again
+	attempt  int        // failed ones since a gang last started
+	began    offer.Time // of the latest attempt
+	until    offer.Time // its end; 0: it is over
+	quiet    offer.Time // the line wants no offers before this time
+	rested   offer.Time // the next attempt does not begin before this time
 }
 
 const (
 	shortAttempt = 4 * time.Second
+	fewGangs     = 8               // more shapes of gangs are looked through once a second, and not after every event
 	doublings    = 8               // the longest attempt takes up to 17 minutes
 	leastQuiet   = 2 * time.Second // two runs of an allocator with Mesos's rules
 	mostQuiet    = 20 * time.Second
@@ -34,8 +36,12 @@ const (
 // collect begins and ends attempts. It returns a test for the agents whose offers stay open.
 func (s *Scheduler) collect(l *line) (wanted func(*agent) bool) {
 	c := &l.collecting
-	if l.fresh || c.gang != nil && c.gang.jobs == 0 {
-		c.gang = l.possibleGang()
+	c.outdated = c.outdated || l.fresh
+	if c.gang != nil && c.gang.jobs == 0 {
+		c.gang, c.outdated = nil, true
+	}
+	if c.outdated && (len(l.gangs) <= fewGangs || l.due(s.now, l.gangsSeen.Add(time.Second))) {
+		c.gang, c.outdated, l.gangsSeen = l.possibleGang(), false, s.now
 	}
 	switch {
 	case c.gang == nil || s.host == nil || s.found.searching:

@@ -109,6 +109,14 @@ func (s *Scheduler) begin(j *job, on []*agent, stamp string) *run {
 // Only the agent's update says how the task ended, such as its exit status.
 const updateWait = 30 * time.Second
 
+// goodbyeWait is how long the scheduler waits for the loss of an agent, after one of its tasks was killed without a reason.
+// An agent that shuts down first kills its tasks, and then leaves. Their jobs are lost, and have not ended.
+const goodbyeWait = 5 * time.Second
+
+func killedByOthers(t msg.TaskStatus) bool {
+	return t.State == msg.TaskKilled && t.Reason == "" && (t.Healthy == nil || *t.Healthy)
+}
+
 // update handles a status.
 func (s *Scheduler) update(t msg.TaskStatus) {
 	m := s.members[t.Task]
@@ -131,6 +139,11 @@ func (s *Scheduler) update(t msg.TaskStatus) {
 		}
 	case hasResult(t) && reconciled && s.host != nil:
 		s.delay(m, t, updateWait)
+	case killedByOthers(t) && !m.run.killed && !s.cfg.AtMostOnce && s.host != nil:
+		if m.pending.UUID != t.UUID {
+			delete(s.delayed.members, m.id)
+		}
+		s.delay(m, t, goodbyeWait)
 	case unreachable(t) && s.cfg.AwaitUnreachable > 0 && !m.run.killed:
 		s.delay(m, t, s.cfg.AwaitUnreachable)
 	default:

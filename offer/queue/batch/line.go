@@ -39,6 +39,7 @@ type line struct {
 	stopAt     offer.Time // when the queue's stops count; 0: it wants none
 	pollAt     offer.Time // when a job may be old enough for a stop; 0: none
 	launched   offer.Time // a job last started then
+	gangsSeen  offer.Time // the gangs were last looked through then
 	asked      asked
 	collecting collecting
 }

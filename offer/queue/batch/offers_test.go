@@ -341,6 +341,56 @@ func TestUnreachableAgent(t *testing.T) {
 	}
 }
 
+func TestJobsOutliveTheirAgents(t *testing.T) {
+	for name, remove := range map[string]func(*site, msg.Node, offer.AgentID){
+		"shutdown": func(c *site, name msg.Node, _ offer.AgentID) { c.StopAgent(name) },
+		"drain": func(c *site, _ msg.Node, id offer.AgentID) {
+			require.NoError(c.t, c.Operate(msg.DrainAgent{Agent: id}))
+		},
+		"gone": func(c *site, _ msg.Node, id offer.AgentID) {
+			require.NoError(c.t, c.Operate(msg.MarkAgentGone{Agent: id}))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newSite(t, offertest.WithAgents(2, one))
+			b := c.plainTeam("b")
+			b.submit(queue.Job{ID: "x"}, one, 20*time.Second)
+			c.Advance(2 * time.Second)
+			remove(c, c.Task("x").Agent, c.Task("x").Info.Agent)
+			c.Advance(40 * time.Second)
+			require.Equal(t, msg.TaskFinished, b.ended["x"].State, b.ended)
+		})
+	}
+}
+
+func TestKilledJobEnds(t *testing.T) {
+	c := newSite(t)
+	b := c.plainTeam("b")
+	b.submit(queue.Job{ID: "x"}, one, 0)
+	c.Advance(2 * time.Second)
+	c.Task("x").Send(msg.TaskStatus{State: msg.TaskKilled})
+	c.Advance(6 * time.Second)
+	require.Equal(t, msg.TaskKilled, b.ended["x"].State)
+	require.Empty(t, c.running())
+}
+
+func TestShortJobsFillTheGapBeforeAGang(t *testing.T) {
+	bothRules(t, func(t *testing.T, c *site) {
+		b := c.plainTeam("b")
+		b.submit(queue.Job{ID: "first", Takes: time.Minute}, one, time.Minute)
+		c.Advance(2 * time.Second)
+		b.submit(queue.Job{ID: "gang", Count: 3}, one, time.Second)
+		c.Advance(2 * time.Second)
+		b.submit(queue.Job{ID: "long", Takes: time.Hour}, one, time.Hour)
+		b.submit(queue.Job{ID: "short", Takes: 20 * time.Second}, one, 20*time.Second)
+		c.Advance(2 * time.Second)
+		require.ElementsMatch(t, []string{"first", "short"}, c.running())
+		c.Advance(64 * time.Second)
+		require.Contains(t, b.ended, queue.JobID("gang"))
+		require.Equal(t, []string{"long"}, c.running())
+	}, offertest.WithAgents(3, one))
+}
+
 // ownSubscription hides the subscriptions from the scheduler that it embeds.
 type ownSubscription struct{ *batch.Scheduler }
 

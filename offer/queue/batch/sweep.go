@@ -93,13 +93,18 @@ func (s *Scheduler) sweepAnswered(id msg.TaskID) bool {
 	return true
 }
 
-// askAbout asks for the members on an agent that was lost. A new master does not report them, because it never knew them.
-func (s *Scheduler) askAbout(g *agent) {
+// loseMembers handles the members on an agent that was lost. It asks for their states, because a new master never knew them.
+func (s *Scheduler) loseMembers(g *agent) {
 	var refs []msg.TaskRef
 	for _, j := range g.sortedJobs() {
 		for _, m := range j.run.members {
-			if m.agent == g && !m.ended && !s.delayed.has(m) {
+			switch t := m.pending; {
+			case m.agent != g || m.ended:
+			case !s.delayed.has(m):
 				refs = append(refs, msg.TaskRef{Task: m.id, Agent: g.spec.ID})
+			case killedByOthers(t):
+				t.Reason = msg.ReasonAgentRemoved
+				s.endMember(m, t)
 			}
 		}
 	}

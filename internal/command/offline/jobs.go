@@ -179,13 +179,13 @@ func jobsFlags(f *cli.Flags) (check, run cli.Action) {
 			return fmt.Errorf("name one trace, not %d; - reads standard input", len(c.Args))
 		}
 		if o.trace = c.Args[0]; o.trace == "-" && o.machines == "-" {
-			return errors.New("only one of the trace and --machines can be standard input")
+			return errors.New("the trace and --machines cannot both be standard input; name a file")
 		}
 		return nil
 	}, o.run
 }
 
-// read reads the trace and the machines, and tells what it has ignored.
+// read reads the trace and the machines, and prints their notes.
 func (o *jobsOptions) read(c *cli.Call) (trace *workload.Trace, err error) {
 	err = readInput(c, o.trace, func(r io.Reader) (notes []string, err error) {
 		if trace, err = workload.Read(r); err != nil {

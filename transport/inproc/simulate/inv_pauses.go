@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/host"
 	"github.com/proffer-go/proffer/transport/inproc"
@@ -97,20 +98,31 @@ func (p *pauses) calm(nodes ...msg.Node) bool {
 }
 
 func (p *pauses) observe(o host.Observation) error {
-	d, ok := o.What.(host.Delivered)
-	if !ok || p.any < p.w.c.Now() || p.w.closing {
+	if p.any < p.w.c.Now() || p.w.closing {
 		return nil
 	}
-	switch b := d.Body.(type) {
-	case msg.Update:
-		return p.reported(d.From, o.Node, b.Status)
-	case msg.ShutdownFramework:
-		t := p.w.tenant(string(b.Framework))
-		if t != nil && !t.ended && p.calm("", o.Node, msg.Node(t.spec.Name)) {
-			return fmt.Errorf("%s tells %s to end the tasks of %s, whose scheduler runs and had no fault", d.From, o.Node, t.spec.Name)
+	switch x := o.What.(type) {
+	case host.MasterEvent:
+		if e, ok := x.Event.(master.FrameworkRemoved); ok && p.w.leads(o.Node) && p.blameless(e.Framework) {
+			return fmt.Errorf("%s removes %s, whose scheduler runs and had no fault: %s", o.Node, p.w.tenant(string(e.Framework)).spec.Name, e.Why)
+		}
+	case host.Delivered:
+		switch b := x.Body.(type) {
+		case msg.Update:
+			return p.reported(x.From, o.Node, b.Status)
+		case msg.ShutdownFramework:
+			if p.blameless(b.Framework) && p.calm(o.Node) {
+				return fmt.Errorf("%s tells %s to end the tasks of %s, whose scheduler runs and had no fault", x.From, o.Node, b.Framework)
+			}
 		}
 	}
 	return nil
+}
+
+// blameless reports whether a framework is in use, and only pauses have happened to it lately.
+func (p *pauses) blameless(id offer.FrameworkID) bool {
+	t := p.w.tenant(string(id))
+	return t != nil && !t.ended && p.calm("", msg.Node(t.spec.Name))
 }
 
 // reported checks a status that a scheduler gets.

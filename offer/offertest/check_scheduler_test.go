@@ -101,6 +101,22 @@ func TestMistakesHaveNames(t *testing.T) {
 	}
 }
 
+// hesitant holds each offer for 20 seconds.
+type hesitant struct{ framework.NopScheduler }
+
+func (hesitant) ResourceOffers(d framework.Driver, offers []msg.Offer) {
+	d.(framework.HostDriver).After(20*time.Second, func() { _ = framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, offers...) })
+}
+
+// A scheduler is not blamed for the offers that it holds while it is paused.
+// docs/frameworks.md
+func TestAPauseIsNoMistake(t *testing.T) {
+	start := func(c *offertest.Cluster) func() error { c.Scheduler(info, hesitant{}); return nil }
+	pause := offertest.WithFaults("10s pause scheduler-1 for 10m")
+	require.Empty(t, check(start, pause))
+	require.Empty(t, check(start, pause, offertest.WithRules(offer.DefaultRules(offer.V1))))
+}
+
 // A loop of calls ends the run at once.
 // docs/frameworks.md
 func TestAFloodIsStopped(t *testing.T) {

@@ -31,6 +31,7 @@ type conduct struct {
 	unacknowledged map[msg.UUID]debt
 	mustReconcile  bool
 
+	pauses  int    // the active pauses of the scheduler's process
 	stopped bool   // the scheduler or the master has ended the session
 	refusal string // the master's reason
 	minute  tally  // the calls of the current minute
@@ -118,6 +119,19 @@ func (k *conduct) disconnect() {
 	k.judgeOffers()
 	clear(k.offers)
 	clear(k.unacknowledged)
+}
+
+// pause records the begin or the end of a pause. A paused scheduler cannot answer, so the time of its offers starts again.
+func (k *conduct) pause(begins bool) {
+	if begins {
+		k.judgeOffers()
+		k.pauses++
+		return
+	}
+	k.pauses--
+	for id := range k.offers {
+		k.offers[id] = k.now()
+	}
 }
 
 func (k *conduct) answered(ids []msg.OfferID) {

@@ -89,6 +89,9 @@ func (r *trial) judgeTimeout(o host.Observation) {
 }
 
 func (k *conduct) unanswered(id msg.OfferID, held time.Duration) {
+	if k.pauses > 0 {
+		return
+	}
 	k.fail(UnansweredOffer, "has not answered offer %s for %v, so nobody can use these resources; decline every offer that you do not use",
 		id, held.Round(time.Second))
 }

@@ -102,6 +102,9 @@ func (r *trial) isAgent(n msg.Node) bool {
 // announce adds a fault to the events, and makes a task fail if the fault says so.
 func (r *trial) announce(f inproc.Fault, begins bool) {
 	_, what, _ := strings.Cut(f.String(), " ")
+	if k := r.conductAt(f.A); k != nil && f.Kind == inproc.Pause {
+		k.pause(begins)
+	}
 	if !begins {
 		r.c.note("fault ends: " + what)
 		return

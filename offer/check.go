@@ -163,6 +163,11 @@ func (a *Allocator) checkKeeping() error {
 			}
 		}
 	}
+	for _, k := range a.keeping.rooms {
+		if c := k.client; !a.clients.has(c.index, c) || !c.listed() || c.hint == nil || !c.role.name.IsWithin(k.role.name) {
+			return fmt.Errorf("room of role %q is wrongly kept for framework %q", k.role.name, c.framework.id)
+		}
+	}
 	if kept != len(a.keeping.kept) {
 		return fmt.Errorf("%d agents are kept, for %d clients", kept, len(a.keeping.kept))
 	}

@@ -186,6 +186,9 @@ func (a *Allocator) reason(c *client, g *agent, gate Gate) string {
 	case GateHint:
 		return a.hintReason(c, g)
 	case GateKept:
+		if k := a.keptRoomOver(c); k != nil {
+			return fmt.Sprintf("the room below the limit of role %q is kept for a task of framework %q", k.role.name, k.client.framework.id)
+		}
 		return fmt.Sprintf("agent %q is kept whole for framework %q in role %q", g.id, g.keptFor.framework.id, g.keptFor.role.name)
 	case GateBackoff:
 		return fmt.Sprintf("framework %q recently refused the free resources of agent %q again and again", c.framework.id, g.id)

@@ -23,6 +23,10 @@ func (a *Allocator) Fork() *Allocator {
 	b.sched.marked, b.sched.fresh = slices.Clone(a.sched.marked), slices.Clone(a.sched.fresh)
 	b.leaving.agents, b.leaving.unasked = slices.Clone(a.leaving.agents), slices.Clone(a.leaving.unasked)
 	b.keeping.kept, b.keeping.hinted = each(a.keeping.kept, f.client), each(a.keeping.hinted, f.client)
+	b.keeping.rooms = nil
+	for _, k := range a.keeping.rooms {
+		b.keeping.rooms = append(b.keeping.rooms, keptRoom{f.client(k.client), b.roles.list[k.role.index], k.since})
+	}
 	b.run.bind(&b)
 	return &b
 }

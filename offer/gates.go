@@ -25,7 +25,7 @@ const (
 	GateRefused     Gate = 10 // the client refused these resources or more
 	GateCap         Gate = 11 // the client has too many outstanding offers
 	GateHint        Gate = 12 // by its hint no task fits, or no task waits
-	GateKept        Gate = 13 // the agent is kept whole for another client
+	GateKept        Gate = 13 // the agent, or room below a limit, is kept for another client
 	GateBackoff     Gate = 14 // the client refused it repeatedly, so the refusal lasts longer
 	GateHeadroom    Gate = 15 // kept for guarantees of others
 	GateLimit       Gate = 16 // the limit of the role or of a role above it
@@ -124,6 +124,9 @@ func (r *run) lookOn(c *client, g *agent, b *amount.Bundle) (v verdict) {
 	}
 	if g.keptFor != nil && g.keptFor != c {
 		a.leaveKept(c, g, &v)
+	}
+	if v.gate == 0 && len(a.keeping.rooms) > 0 {
+		a.leaveRoom(c, g, &v)
 	}
 	if v.gate == 0 && c.hint != nil && a.rules.Hints {
 		r.fitHint(c, g, &v)

@@ -20,8 +20,9 @@ import (
 
 // keeping has the clients that agents are kept for.
 type keeping struct {
-	kept   []*client // clients with a kept agent, in the order in which they got it
-	hinted []*client // with a hint, in the order in which they got it
+	kept   []*client  // clients with a kept agent, in the order in which they got it
+	rooms  []keptRoom // the oldest first
+	hinted []*client  // with a hint, in the order in which they got it
 }
 
 // kept is a client's record about kept agents.
@@ -60,6 +61,7 @@ func (a *Allocator) reshaped(g *agent) {
 
 // review releases the agent that is kept for c if there is no more reason to keep it.
 func (a *Allocator) review(c *client) {
+	a.reviewRoom(c)
 	if c == nil || c.keep.agent == nil || a.mayKeep(c, c.keep.agent) && a.waits(c) > 0 {
 		return
 	}
@@ -235,16 +237,26 @@ func (c *client) canUse(e resource.Resource) bool {
 }
 
 // leaveKept checks gate 13. If an agent is kept for another client, it offers only resources that this client cannot use. It does not
-// apply to an offer that fills a guarantee, nor to a client with a lower share.
+// apply to an offer that fills another role's guarantee, nor to a client with a lower share.
 func (a *Allocator) leaveKept(c *client, g *agent, v *verdict) {
-	if !a.uncorrected() && a.isPoorer(c, g.keptFor) {
-		return
-	}
-	if !v.Sure.IsZero() {
+	if a.isGuaranteedBeside(c, g.keptFor, v) || !a.uncorrected() && a.isPoorer(c, g.keptFor) {
 		return
 	}
 	v.Bundle = a.sizes.Bundle(v.Res.Filter(func(e resource.Resource) bool { return !g.keptFor.canUse(e) }))
 	if !a.passesMinimum(c, g, v.Bundle) {
 		v.gate = GateKept
 	}
+}
+
+// isGuaranteedBeside reports whether v fills a guarantee of c that does not serve keeper, too.
+func (a *Allocator) isGuaranteedBeside(c, keeper *client, v *verdict) bool {
+	if v.Sure.IsZero() || a.uncorrected() {
+		return !v.Sure.IsZero()
+	}
+	for n := c.role; n != nil && !keeper.role.name.IsWithin(n.name); n = n.parent {
+		if a.quota.IsUnmet(n.index) {
+			return true
+		}
+	}
+	return false
 }

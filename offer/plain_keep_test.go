@@ -45,12 +45,87 @@ func (p *plain) leaveKept(k key, g *plainAgent, r resource.Resources) resource.R
 	if !kept || owner == k || p.poorer(k, owner) {
 		return r
 	}
-	for name, q := range r.Filter(isRationed).ScalarQuantities().All() {
-		if sure, _ := p.split(k.r, name, q); sure > 0 {
-			return r
-		}
+	if p.guaranteedBeside(k, owner, r) {
+		return r
 	}
 	return r.SubSaturating(p.usable(owner, r))
+}
+
+// guaranteedBeside reports whether r fills a guarantee of k, and k has an unmet one that does not serve owner.
+func (p *plain) guaranteedBeside(k, owner key, r resource.Resources) bool {
+	fills, own := false, false
+	for name, q := range r.Filter(isRationed).ScalarQuantities().All() {
+		sure, _ := p.split(k.r, name, q)
+		fills = fills || sure > 0
+	}
+	for c := range p.quota.All() {
+		for name, q := range c.Guarantees.All() {
+			own = own || k.r.IsWithin(c.Role) && !owner.r.IsWithin(c.Role) && q > p.consumed(c.Role, name)
+		}
+	}
+	return fills && own
+}
+
+// plainRoom is room below the limit of a role that is kept for a client.
+type plainRoom struct {
+	key
+	below role.Name
+	since offer.Time
+}
+
+// leaveRoom is gate 13 for limits.
+func (p *plain) leaveRoom(k key, r resource.Resources) resource.Resources {
+	for _, x := range p.rooms {
+		if x.key == k {
+			break
+		}
+		if !k.r.IsWithin(x.below) || p.poorer(k, x.key) {
+			continue
+		}
+		if p.guaranteedBeside(k, x.key, r) {
+			break
+		}
+		c, _ := p.quota.Get(x.below)
+		return r.Filter(func(e resource.Resource) bool {
+			_, limited := c.Limits.Get(e.Name)
+			return !(limited && isRationed(e) && p.hints[x.key].Unit.Get(e.Name) > 0)
+		})
+	}
+	return r
+}
+
+// fullLimit names the highest role that has no room for a unit of k, unless a limit is smaller than the unit.
+func (p *plain) fullLimit(k key) (full role.Name) {
+	for r, ok := k.r, true; ok; r, ok = r.Parent() {
+		c, _ := p.quota.Get(r)
+		for name, q := range p.hints[k].Unit.All() {
+			if most, limited := c.Limits.Get(name); limited && q > most {
+				return ""
+			}
+			if p.room(r, name) < q {
+				full = r
+			}
+		}
+	}
+	return full
+}
+
+// keepRoom ends a run that made these offers.
+func (p *plain) keepRoom(made []offer.Offer, order []key) {
+	p.rooms = slices.DeleteFunc(p.rooms, func(x plainRoom) bool {
+		return slices.ContainsFunc(made, func(o offer.Offer) bool { return o.Framework == x.f && o.Role == x.r }) ||
+			p.fullLimit(x.key) != x.below && !slices.ContainsFunc(p.kept, func(y plainKept) bool { return y.key == x.key })
+	})
+	for _, k := range order {
+		if p.hints[k] == nil || !p.listed(k) || p.keepNot[k] > p.now || p.waits(k) <= 0 {
+			continue
+		}
+		full := p.fullLimit(k)
+		if full != "" && !slices.ContainsFunc(p.rooms, func(x plainRoom) bool { return x.below == full || x.key == k }) &&
+			slices.ContainsFunc(p.agentIDs(), func(id offer.AgentID) bool { return p.couldServe(k, p.agents[id]) }) {
+			p.rooms = append(p.rooms, plainRoom{k, full, p.now})
+		}
+	}
 }
 
 // poorer reports whether k has a lower share than other, where their paths part.
@@ -119,6 +194,16 @@ func (p *plain) review() {
 		p.keepNot[x.key] = p.now.Add(p.now.Sub(x.since))
 		return true
 	})
+	p.rooms = slices.DeleteFunc(p.rooms, func(x plainRoom) bool {
+		if p.hints[x.key] == nil || !p.listed(x.key) || p.waits(x.key) <= 0 {
+			return true
+		}
+		over := x.since.Add(p.rules.KeepWhole) <= p.now
+		if over {
+			p.keepNot[x.key] = p.now.Add(p.rules.KeepWhole)
+		}
+		return over
+	})
 }
 
 // keepWhole ends a run that made these offers.
@@ -148,6 +233,7 @@ func (p *plain) keepWhole(made []offer.Offer) {
 			p.kept = append(p.kept, plainKept{k, g, p.now})
 		}
 	}
+	p.keepRoom(made, order)
 }
 
 // starves names the agent to keep for k, if it is not for lack of anything else that it gets none.

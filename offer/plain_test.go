@@ -42,6 +42,7 @@ type plain struct {
 	seq          uint64
 	hints        map[key]*offer.Hint
 	kept         []plainKept
+	rooms        []plainRoom
 	keepNot      map[key]offer.Time
 	vain         map[key]offer.AgentID
 	most         int                  // agents kept at once; 0: a tenth
@@ -663,6 +664,9 @@ func (p *plain) look(k key, g *plainAgent, first bool, made []offer.Offer) (none
 		return none
 	}
 	if r = p.leaveKept(k, g, r); !p.enough(k, g, r) {
+		return none
+	}
+	if r = p.leaveRoom(k, r); !p.enough(k, g, r) {
 		return none
 	}
 	enough := p.enough

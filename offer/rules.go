@@ -123,7 +123,8 @@ type Rules struct {
 	EveryAttribute bool
 	// KeepWhole is the longest time that an agent is kept for a client whose hinted task fits into the free resources of no agent; 0:
 	// never. Others get its free resources only for guarantees, or if their share is lower. So resources stay idle, and this is off by
-	// default. A client has at most one such agent; Bounds.KeptWhole limits them all (docs/allocator.md §6). It needs Hints.
+	// default. A client has at most one such agent; Bounds.KeptWhole limits them all. Room below the limit of a role is kept
+	// in the same way (docs/allocator.md §6). It needs Hints.
 	KeepWhole time.Duration
 	// Rescind allows the allocator to take back offers: for changed agents, quota, weights, roles, operators and time.
 	Rescind bool

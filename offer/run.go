@@ -73,6 +73,7 @@ func (r *run) over(everywhere bool, out *Batch) {
 	}
 	a.askHolders(everywhere, out)
 	a.keepWhole()
+	a.keepRoom()
 	r.done()
 }
 

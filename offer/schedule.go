@@ -235,6 +235,7 @@ func (a *Allocator) NextDeadline() (first Time, any bool) {
 	if onChange {
 		partAt(a.quota.NextExpiry())
 		at(a.nextLetGo())
+		at(a.nextEndOfRoom())
 		partAt(a.refusals.NextEnd())
 	}
 	if o := a.offers.first(); o != nil {
@@ -308,6 +309,7 @@ func (a *Allocator) endWhatIsOver() {
 		a.refusals.LeftAlone(a.since(), func(c int32) bool { return a.clients.list[c].framework.listed > 0 })
 	}
 	a.endKeeping()
+	a.endRooms()
 }
 
 // settle ends the refusals that last until upTo or less.

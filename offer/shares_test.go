@@ -27,6 +27,7 @@ var oneTask = resource.MustParse("cpus:1;mem:1024")
 type form struct {
 	name                   string
 	hints, subRoles, quota bool
+	eager                  bool // tasks fill agents exactly, and no framework refuses for any time
 	latency                time.Duration
 	policy                 offer.Policy
 }
@@ -58,10 +59,16 @@ func fairShares(claims []claim, slots float64) []float64 {
 // randomCluster has 1 to 5 agents, 2 or 3 busy frameworks with any habits, and up to 8 frameworks that decline all offers.
 func randomCluster(w *world, x form) (claims []claim, slots int) {
 	n := w.random.IntN
+	varies := func(choices int) int {
+		if x.eager {
+			return 0
+		}
+		return n(choices)
+	}
 	for range 1 + n(5) {
 		cpus := 2 + n(15)
 		slots += cpus
-		w.agent(fmt.Sprintf("cpus:%v;mem:%d", float64(cpus)+[]float64{0, 0, .5}[n(3)], 1024*cpus*(1+n(2))))
+		w.agent(fmt.Sprintf("cpus:%v;mem:%d", float64(cpus)+[]float64{0, 0, .5}[varies(3)], 1024*cpus*(1+varies(2))))
 	}
 	refusals := []time.Duration{offer.NoRefusal, offer.NoRefusal, time.Second, 5 * time.Second}
 	weigh := func(r role.Name) float64 {
@@ -72,7 +79,7 @@ func randomCluster(w *world, x form) (claims []claim, slots int) {
 	for i := range 2 + n(2) {
 		f := &tenant{
 			role: role.Name(fmt.Sprint("r", i)), task: oneTask, each: []int{1, 1, 2, endless}[n(4)], left: endless, hinted: x.hints && n(3) > 0,
-			refuse: refusals[n(4)], begins: offer.Time(n(2) * n(120) * int(time.Second)), lasts: w.between(time.Minute, 3*time.Minute),
+			refuse: refusals[varies(4)], begins: offer.Time(n(2) * n(120) * int(time.Second)), lasts: w.between(time.Minute, 3*time.Minute),
 		}
 		if x.subRoles && i < 2 {
 			f.role = "team/" + f.role
@@ -103,7 +110,7 @@ func randomCluster(w *world, x form) (claims []claim, slots int) {
 		case 1:
 			idle = "team/" + idle
 		}
-		w.add(&tenant{role: idle, refuse: refusals[n(4)]})
+		w.add(&tenant{role: idle, refuse: refusals[varies(4)]})
 	}
 	return claims, slots
 }
@@ -133,6 +140,7 @@ func unfair(t *testing.T, cfg offer.Config, x form) string {
 func TestBusyFrameworksHoldTheirShares(t *testing.T) {
 	for i, x := range []form{
 		{name: "plain"},
+		{name: "eager", eager: true},
 		{name: "slow answers", latency: 200 * time.Millisecond},
 		{name: "hints", hints: true},
 		{name: "sub-roles", subRoles: true},
@@ -142,9 +150,9 @@ func TestBusyFrameworksHoldTheirShares(t *testing.T) {
 		{name: "by units", policy: offer.ByUnits(), hints: true},
 	} {
 		t.Run(x.name, func(t *testing.T) {
-			clusters := long.OrMore(t, 400, long.Or(t, 15, 1))
+			clusters := long.OrMore(t, 400, long.Or(t, 20, 1))
 			if i == 0 {
-				clusters = long.Or(t, 400, 10)
+				clusters = long.Or(t, 400, 5)
 			}
 			for seed := range uint64(clusters) {
 				if text := unfair(t, offer.Config{Seed: *firstSeed + seed}, x); text != "" {
@@ -160,7 +168,7 @@ func TestBusyFrameworksHoldTheirShares(t *testing.T) {
 // docs/design.md §7
 func TestRevision1IsUnfair(t *testing.T) {
 	for seed := range uint64(100) {
-		if unfair(t, offer.Config{Seed: seed, Revision: 1}, form{}) != "" {
+		if unfair(t, offer.Config{Seed: seed, Revision: 1}, form{eager: true}) != "" {
 			return
 		}
 	}
@@ -290,20 +298,56 @@ func TestSmallJobsDoNotStarveALargeOne(t *testing.T) {
 	}
 }
 
-// In one role, a large job is not overtaken for ever by small jobs that come later.
+// In one role, a large job is not overtaken for ever by small jobs that come later: not on the agent, and not within the role's quota.
 //
 // docs/allocator.md §6
 func TestALargeJobRunsAmongLaterJobsOfItsRole(t *testing.T) {
-	w := keepingWorld(t, 1)
-	w.agent("cpus:4;mem:1024")
-	var large *tenant
-	for i := range 60 {
-		if job(w, "lab", 1); i == 8 {
-			large = job(w, "lab", 3)
+	for _, x := range []struct {
+		agents           int
+		guarantee, limit string
+	}{{1, "", ""}, {1, "cpus:4", ""}, {3, "", "cpus:4"}, {3, "cpus:4", "cpus:4"}, {2, "", "cpus:6"}} {
+		for seed := range uint64(long.Or(t, 20, 2)) {
+			w := keepingWorld(t, seed)
+			for range x.agents {
+				w.agent("cpus:4;mem:1024")
+			}
+			q, err := quota.Parse("lab", x.guarantee, x.limit)
+			w.ok(err)
+			w.ok(w.a.SetQuota(0, []quota.Config{q}, true))
+			var large *tenant
+			for i := range 70 {
+				if job(w, "lab", 1); i == 8 {
+					large = job(w, "lab", 3)
+				}
+				w.run(10 * time.Second)
+			}
+			require.Len(t, large.started, 1, "%+v, seed %d", x, seed)
 		}
-		w.run(10 * time.Second)
 	}
-	require.Len(t, large.started, 1)
+}
+
+// Room below a limit is kept only from the roles that the limit counts, and only for Rules.KeepWhole.
+//
+// docs/allocator.md §6
+func TestRoomBelowALimitIsKeptForAWhile(t *testing.T) {
+	w := keepingWorld(t, 1)
+	w.agent("cpus:16;mem:1024")
+	q, err := quota.Parse("lab", "", "cpus:4")
+	w.ok(err)
+	w.ok(w.a.SetQuota(0, []quota.Config{q}, true))
+	job(w, "lab", 2).lasts = w.between(day, day)
+	w.run(time.Second)
+	large := job(w, "lab", 3)
+	w.run(time.Second)
+	small, outside := job(w, "lab", 1), job(w, "other", 1)
+	w.a = w.a.Fork()
+	w.run(59 * time.Minute)
+	require.Len(t, outside.started, 1)
+	require.Empty(t, small.started)
+	require.Equal(t, `the room below the limit of role "lab" is kept for a task of framework "f0001"`, w.a.Explain(small.id, "lab", "agent0").Reason)
+	w.run(time.Minute)
+	require.Len(t, small.started, 1)
+	require.Empty(t, large.started)
 }
 
 // Endless large tasks do not take more than their share by having agents kept.

@@ -36,6 +36,7 @@ func TestFairnessOfDRF(t *testing.T) {
 //
 // docs/policies.md §2
 func TestEachFairnessPropertyCanFail(t *testing.T) {
+	long.Only(t, "searches and shrinks cases for seven policies")
 	smallestShare := func(held, total resource.Quantities) float64 {
 		return min(cpusOnly(held, total), float64(held.Get("mem"))/float64(total.Get("mem")))
 	}
@@ -122,7 +123,8 @@ func TestStarvationIsReported(t *testing.T) {
 //
 // docs/policies.md §1
 func TestOnlyStarvationFails(t *testing.T) {
-	for seed := range uint64(long.Or(t, 20, 1)) {
+	long.Only(t, "repeats TestCheckConfigLottery for more seeds")
+	for seed := range uint64(long.OrMore(t, 20, 5)) {
 		for _, cfg := range []offer.Config{{NewOrderer: offer.Lottery}, {Share: cpusOnly}} {
 			cfg.Seed = seed
 			require.Empty(t, recordCheck(t, "1", func(r *recorder) { offertest.CheckConfig(r, always(cfg)) }).reports)
@@ -134,7 +136,8 @@ func TestOnlyStarvationFails(t *testing.T) {
 //
 // docs/policies.md §1
 func TestScriptsEndAtTheFailingCall(t *testing.T) {
-	for _, plan := range []planner{favourite, func(*offer.Cycle) {}, lazy{}.Plan, func(*offer.Cycle) { panic("planted") }} {
+	plans := []planner{func(*offer.Cycle) {}, func(*offer.Cycle) { panic("planted") }, favourite, lazy{}.Plan}
+	for _, plan := range plans[:long.Or(t, len(plans), 2)] {
 		r := recordCheck(t, "5", func(r *recorder) { offertest.CheckPolicy(r, each(plan)) })
 		require.NotEmpty(t, r.reports)
 		for _, report := range r.reports {

@@ -96,7 +96,10 @@ func TestGenerators(t *testing.T) {
 		require.LessOrEqual(t, offertest.Roles().Draw(t, "role").Depth(), 3)
 		require.NoError(t, offertest.Quotas().Draw(t, "quota").Validate())
 		require.LessOrEqual(t, len(offertest.Calls().Draw(t, "calls")), 40)
-		for e, n := range offertest.Resources().Draw(t, "resources").All() {
+		require.NoError(t, a.Check())
+	})
+	for seed := range 300 { // fixed seeds, because a few random draws may miss a kind
+		for e, n := range offertest.Resources().Example(seed).All() {
 			require.Equal(t, 1, n)
 			require.Zero(t, e.Scalar%1000, "whole quantities")
 			tags[e.Name] = true
@@ -105,8 +108,7 @@ func TestGenerators(t *testing.T) {
 			tags[fmt.Sprintf("revocable %v", e.Revocable)] = true
 			tags[fmt.Sprintf("divisible %v", e.IsDivisible())] = true
 		}
-		require.NoError(t, a.Check())
-	})
+	}
 	require.Equal(t, []string{
 		"cpus", "depth 0", "depth 1", "depth 2", "disk", "divisible false", "divisible true", "gpus", "mem", "ports",
 		"revocable false", "revocable true", "shared false", "shared true",

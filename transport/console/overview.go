@@ -28,7 +28,8 @@ type roleRow struct {
 	Guarantee  map[string]float64 `json:"guarantee"`
 	Limit      map[string]float64 `json:"limit"`
 	Frameworks int                `json:"frameworks"`
-	Waiting    list[clientRow]    `json:"waiting"` // the longest wait first
+	Declining  int                `json:"declining"` // frameworks without a hint that declined offers; they may wait for larger ones
+	Waiting    list[clientRow]    `json:"waiting"`   // the longest wait first
 }
 
 const (
@@ -46,17 +47,20 @@ func (f *feed) overview(sample int64) overview {
 	}
 	rows := slices.Clone(f.roles.rows)
 	fair := fairShares(rows)
-	waiting := map[role.Name][]clientRow{}
+	waiting, declining := map[role.Name][]clientRow{}, map[role.Name]int{}
 	for k := range f.roles.clients {
 		if c := f.client(k); c.waits() {
 			waiting[k.role] = append(waiting[k.role], c)
+		} else if c.State == clientDeclined {
+			declining[k.role]++
 		}
 	}
 	o := overview{Sample: sample}
 	o.Roles = cut(rows, maxRoles, func(x, y offer.RoleReport) int { return compareInTree(x.Role, y.Role) }, func(r offer.RoleReport) roleRow {
 		row := roleRow{Role: string(r.Role), Depth: strings.Count(string(r.Role), "/"), Weight: r.Weight, Share: dominant(r.Allocated, total),
 			Offered: dominant(r.Allocated.Add(r.Offered), total), Fair: fair[r.Role], Allocated: quantities(r.Allocated),
-			Reserved: quantities(r.Reserved), Guarantee: quantities(r.Guarantee), Limit: limits(r.Limit), Frameworks: len(r.Frameworks)}
+			Reserved: quantities(r.Reserved), Guarantee: quantities(r.Guarantee), Limit: limits(r.Limit), Frameworks: len(r.Frameworks),
+			Declining: declining[r.Role]}
 		row.Waiting = cut(waiting[r.Role], maxClients, compareClients, func(c clientRow) clientRow { return c })
 		return row
 	})

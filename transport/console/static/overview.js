@@ -56,7 +56,8 @@ const roles = (list, now) => table("Roles, their shares and who waits",
     ],
   })), "No framework has subscribed yet, and no role has quota.");
 
-function clients({ frameworks, waiting }, now) {
+function clients({ frameworks, declining, waiting }, now) {
+  if (waiting.total === 0 && declining > 0) return h("a", { class: "note", href: "#frameworks" }, `${count(declining)} ${noun(declining, "framework")} declined offers`);
   if (waiting.total === 0) return frameworks > 0 ? h("span", { class: "note" }, "nobody") : "";
   const rest = waiting.total - waiting.rows.length;
   return [

@@ -16,6 +16,7 @@ import (
 
 	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/internal/golden"
+	"github.com/proffer-go/proffer/internal/long"
 )
 
 // sim runs proffer sim on stdin.
@@ -51,7 +52,8 @@ func TestSimTranscripts(t *testing.T) {
 // and one at the end of each case.
 func TestSimChecksTheRecords(t *testing.T) {
 	records := filepath.Join("..", "..", "..", "offer", "testdata")
-	for _, name := range []string{"allocator_examples.json", "allocator.json", "allocator_random_more.json"} {
+	names := []string{"allocator_examples.json", "allocator.json", "allocator_random_more.json"}
+	for _, name := range names[:long.Or(t, len(names), 1)] {
 		golden.Run(t, records, name, nil, func(path string, _ []byte) (int, map[string]int) {
 			status, stdout, stderr := sim("", "--strict", "--check", path)
 			require.Equal(t, cli.ExitOK, status, stderr)

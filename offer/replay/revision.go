@@ -1,9 +1,6 @@
 package replay
 
-import (
-	"fmt"
-	"reflect"
-)
+import "fmt"
 
 // revision numbers the behaviour of the machines. It goes up with each release that corrects the effects of a machine.
 // A machine keeps the old behaviour for a configuration whose Revision is an earlier one.
@@ -14,19 +11,19 @@ func (h Header) keepRevision(recorded int) error {
 	if recorded > revision {
 		return fmt.Errorf("%w: it was recorded by revision %d; this version replays revisions up to %d", ErrVersion, recorded, revision)
 	}
-	var cfg any
+	var field *int
 	switch {
 	case h.Master != nil:
-		cfg = &h.Master.Allocator
+		field = &h.Master.Allocator.Revision
 	case h.Agent != nil:
-		cfg = h.Agent
+		field = &h.Agent.Revision
 	case h.Scheduler != nil:
-		cfg = h.Scheduler
-	default:
-		cfg = h.Executor
+		field = &h.Scheduler.Revision
+	default: // executors have had no correction
+		return nil
 	}
-	if f := reflect.ValueOf(cfg).Elem().FieldByName("Revision"); f.IsValid() && f.IsZero() && recorded < revision {
-		f.SetInt(int64(recorded))
+	if *field == 0 && recorded < revision {
+		*field = recorded
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"path"
 	"slices"
 	"sync"
@@ -91,7 +92,7 @@ func (o *operator) copyOutput(t taskRow, follow bool) error {
 		if err == nil || ctx.Err() != nil {
 			return
 		}
-		if failed[n] = fmt.Errorf("%s of %s: %w", name, t.ID, err); !errors.As(err, new(*mesosv1.MissingError)) {
+		if failed[n] = fmt.Errorf("%s of %s: %w", name, t.ID, explainOutput(t, err)); !errors.As(err, new(*mesosv1.MissingError)) {
 			stop() // the other file would fail in the same way
 		}
 	}
@@ -110,6 +111,17 @@ func (o *operator) copyOutput(t taskRow, follow bool) error {
 	close(ended)
 	copying.Wait()
 	return cmp.Or(failed[:]...)
+}
+
+// explainOutput returns why the output of a task cannot be read, without the agent's internal paths.
+func explainOutput(t taskRow, err error) error {
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		return fmt.Errorf("cannot reach its agent on %s: %w", t.Host, failed.Err)
+	}
+	if errors.Is(err, mesosv1.ErrNoFile) {
+		return fmt.Errorf("%s does not have it: the task has not started, or its files were removed; proffer why tells its state", t.Host)
+	}
+	return err
 }
 
 // hasEnded reports whether a task has ended. A new master does not know it before its agent is back.

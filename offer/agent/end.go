@@ -45,3 +45,36 @@ func (m *Machine) allExecutors() []*executor {
 	slices.SortFunc(es, func(a, b *executor) int { return cmp.Compare(a.number, b.number) })
 	return es
 }
+
+const closingText = "the agent is shutting down"
+
+// close handles msg.CloseAgent. Tasks whose executor has not started are dropped, so their frameworks can launch them elsewhere.
+func (m *Machine) close(now bool) {
+	if m.ending {
+		return
+	}
+	m.closing = true
+	m.eachLive(func(t *task) {
+		if e := t.exec; t.launch != nil && !e.started && !e.restored {
+			m.dropLaunch(e, t.launch, msg.TaskDropped, msg.ReasonAgentDraining, closingText)
+		}
+	})
+	if !now {
+		return
+	}
+	for _, r := range m.master.putOff {
+		m.turnAway(r, msg.ReasonAgentDraining, closingText)
+	}
+	m.ending = true
+	m.leave("")
+}
+
+// putOff refuses a launch, but only just before the agent leaves. After an earlier answer the master would offer the resources again,
+// and the agent would refuse one waiting task after the other.
+func (m *Machine) putOff(r msg.RunTasks) {
+	if len(m.master.putOff) >= m.cfg.Bounds.Tasks {
+		m.turnAway(r, msg.ReasonAgentDraining, closingText)
+		return
+	}
+	m.master.putOff = append(m.master.putOff, r)
+}

@@ -45,7 +45,7 @@ const (
 	EventFrameworkRemoved
 	// EventRecovered: the agent continues from its checkpoint; Text describes the recovered state.
 	EventRecovered
-	// EventStopped: the agent ended; Text says why.
+	// EventStopped: the agent ended; Text says why, and is empty after msg.CloseAgent.
 	EventStopped
 	// EventDraining: the agent was told to drain.
 	EventDraining

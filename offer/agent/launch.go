@@ -49,6 +49,10 @@ func (m *Machine) runTasks(r msg.RunTasks) error {
 	if m.ending {
 		return nil // the agent's goodbye or its broken link tells the master
 	}
+	if m.closing {
+		m.putOff(r)
+		return nil
+	}
 	if f := m.frameworks[r.Framework.ID]; f != nil && f.ending {
 		m.turnAway(r, msg.ReasonExecutorTerminated, "the framework is being shut down here")
 		return nil

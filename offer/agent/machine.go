@@ -41,6 +41,7 @@ type Machine struct {
 	awaited    int        // executors that may still return
 	ensuring   int        // volume directories that are being checked
 	drain      *msg.Drain // nil: not draining
+	closing    bool       // the host is ending it: new tasks are put off
 	ending     bool       // told to end: no new tasks
 	gone       bool       // ended
 	halted     bool       // ended at once, by halt
@@ -187,6 +188,9 @@ func (m *Machine) input(in msg.Input) error {
 		return m.setRevocable(in)
 	case msg.StopAgent:
 		m.end(nil)
+		return nil
+	case msg.CloseAgent:
+		m.close(in.Now)
 		return nil
 	}
 	return fmt.Errorf("%w: %T is not for an agent", ErrInput, in)

@@ -29,6 +29,7 @@ type mastership struct {
 	deadline   offer.Time           // until then a master may wait for the agent, and keep its tasks
 	told       resource.Resources   // the total that the master was told last
 	exits      []msg.ExitedExecutor // since that registration, which lists them as running
+	putOff     []msg.RunTasks       // launches on this link that a closing agent has not refused yet
 	opsAsked   uint64               // operations that had arrived before that registration
 }
 
@@ -54,7 +55,7 @@ func (m *Machine) unlink(why string) {
 func (m *Machine) lost(why string) {
 	m.unregistered(why)
 	m.master.link, m.master.dialing, m.master.asked, m.master.served = 0, false, false, false
-	m.master.exits, m.master.report = nil, nil
+	m.master.exits, m.master.report, m.master.putOff = nil, nil, nil
 	m.timers.stop(m.master.retry)
 }
 

@@ -202,6 +202,9 @@ type (
 	}
 	// StopAgent asks the agent to end its executors, to tell the master, and to stop.
 	StopAgent struct{}
+	// CloseAgent ends an agent that will start again, and leaves its executors to the host. The host sends it twice: before it ends
+	// executors, and with Now afterwards. From the first one on, the agent starts no executor.
+	CloseAgent struct{ Now bool }
 	// SetRevocable replaces the agent's estimate of its revocable resources.
 	SetRevocable struct{ Resources resource.Resources }
 )
@@ -211,4 +214,5 @@ func (Started) isInput()      {}
 func (StartFailed) isInput()  {}
 func (Exited) isInput()       {}
 func (StopAgent) isInput()    {}
+func (CloseAgent) isInput()   {}
 func (SetRevocable) isInput() {}

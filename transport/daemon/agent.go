@@ -171,13 +171,14 @@ func advertise(ctx context.Context, info *msg.AgentInfo, address string) error {
 
 // end ends an agent and its tasks. It closes the agent instead of stopping it, because a stopped agent unregisters and loses its id.
 func (a *agentNode) end(ctx context.Context, leave bool) {
-	if l, ok := a.launcher.(interface{ Leave() }); ok && leave {
-		l.Leave()
-	}
-	if l, ok := a.launcher.(interface{ Shutdown(context.Context) }); ok {
-		l.Shutdown(ctx)
-	}
-	a.node.Close()
+	a.node.CloseAfter(func() {
+		if l, ok := a.launcher.(interface{ Leave() }); ok && leave {
+			l.Leave()
+		}
+		if l, ok := a.launcher.(interface{ Shutdown(context.Context) }); ok {
+			l.Shutdown(ctx)
+		}
+	})
 	_ = a.launcher.Close()
 }
 

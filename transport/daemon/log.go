@@ -88,11 +88,11 @@ const maxRefused = 1000
 
 // logAgent returns an observer that logs the events of an agent for its operator. A repeated cause is logged once.
 func logAgent(log *slog.Logger, leader func() msg.Node, report func(Status)) host.Observer {
-	last := ""
+	last, stopped := "", false
 	return func(o host.Observation) {
 		switch what := o.What.(type) {
 		case host.LinkDown:
-			if what.Peer == leader() && what.Cause != last {
+			if !stopped && what.Peer == leader() && what.Cause != last {
 				last = what.Cause
 				text := "cannot reach the master; trying again"
 				if what.Link != 0 {
@@ -114,8 +114,12 @@ func logAgent(log *slog.Logger, leader func() msg.Node, report func(Status)) hos
 				}
 			case agent.EventRecovered:
 				log.Info("recovered", "what", e.Text)
-			case agent.EventDraining, agent.EventDrainEnded, agent.EventStopped:
+			case agent.EventDraining, agent.EventDrainEnded:
 				log.Info(e.Kind.String(), "cause", e.Text)
+			case agent.EventStopped:
+				if stopped = true; e.Text != "" { // else the daemon has closed it, and logs its own end
+					log.Info(e.Kind.String(), "cause", e.Text)
+				}
 			}
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
@@ -111,6 +112,25 @@ func (n *AgentNode) Run(ctx context.Context) error {
 
 // Stop asks the agent to end its executors, to tell the master, and to end.
 func (n *AgentNode) Stop() { n.push(item{in: msg.StopAgent{}}) }
+
+// closeTimeout limits each of the two waits of CloseAfter for the agent.
+const closeTimeout = time.Second
+
+// CloseAfter is Close for a live agent that will start again with its id. It calls endTasks, which ends the executors that must not
+// outlive the agent. Meanwhile the agent reports how their tasks end, and starts no executor. New tasks end as TASK_DROPPED.
+func (n *AgentNode) CloseAfter(endTasks func()) {
+	n.push(item{in: msg.CloseAgent{}})
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	_ = n.do(ctx, func() {}) // an agent that has ended or hangs starts nothing either
+	endTasks()
+	n.push(item{in: msg.CloseAgent{Now: true}})
+	select {
+	case <-n.gone:
+	case <-time.After(closeTimeout):
+	}
+	n.Close()
+}
 
 // SetRevocable changes the agent's estimate of its revocable resources. They are offered to frameworks that accept revocable
 // resources. The first estimate is in Config.Info. Tasks that use more keep running. The error is ErrEnded, or wraps

@@ -1,0 +1,57 @@
+package agent_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"github.com/proffer-go/proffer/offer/agent"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+// A closing agent starts nothing. Every task that had no executor yet is dropped, but those that arrive are answered only at the end,
+// so that their resources are not offered again and again. Tasks with an executor are left to the host.
+func TestClosingAgentDropsTasksThatHaveNotStarted(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		r := running(t)
+		var ends map[msg.TaskID]msg.TaskState
+		step := func(in msg.Input) {
+			r.step(in)
+			for _, u := range sends[msg.StatusUpdate](r) {
+				require.Equal(rt, msg.ReasonAgentDraining, u.Status.Reason)
+				ends[u.Status.Task] = u.Status.State
+			}
+		}
+		launch := func(id string) msg.TaskID {
+			b := run(true, msg.TaskID(id))
+			b.Executor.ID, b.Tasks[0].Executor.ID = msg.ExecutorID(id), msg.ExecutorID(id)
+			step(msg.Envelope{Link: r.link, Body: b})
+			return b.Tasks[0].ID
+		}
+		ends = map[msg.TaskID]msg.TaskState{}
+		want := map[msg.TaskID]msg.TaskState{}
+		for i, started := range rapid.SliceOfN(rapid.Bool(), 0, 3).Draw(rt, "executors that have started") {
+			if id := launch(fmt.Sprint("early", i)); started {
+				step(msg.Started{Container: r.starts[msg.ExecutorID(id)].Container})
+			} else {
+				want[id] = msg.TaskDropped
+			}
+		}
+		step(msg.CloseAgent{})
+		require.Equal(rt, want, ends)
+		starts, answered := len(r.starts), len(ends)
+		for i := range rapid.IntRange(0, 3).Draw(rt, "late tasks") {
+			want[launch(fmt.Sprint("late", i))] = msg.TaskDropped
+		}
+		require.Len(rt, ends, answered)
+		step(msg.CloseAgent{Now: true})
+		require.Equal(rt, want, ends)
+		require.Len(rt, r.starts, starts)
+		require.Empty(rt, r.last.Stops)
+		require.Empty(rt, sends[msg.UnregisterAgent](r), "the agent keeps its id")
+		require.Equal(rt, agent.Stopped, r.m.State())
+		require.NoError(rt, r.err)
+	})
+}

@@ -157,7 +157,7 @@ func TestKillEndsOnlyWhatItsNameSays(t *testing.T) {
 
 	l.do("kill 0001")
 	l.fails("ann", "kill b", cli.ExitFail, "ended already")
-	require.Contains(t, l.do("why b"), `b is killed on `)
+	require.Contains(t, l.do("why b"), `b was killed on `)
 	require.Contains(t, l.do("why b"), `by operator "ann"`)
 	for _, text := range []string{l.do("ps --json"), l.do("why 0002"), l.do("kill d --framework")} {
 		require.Contains(t, text, "service")
@@ -255,7 +255,7 @@ func TestOperatorsAreToldWhatIsWrong(t *testing.T) {
 	for line, why := range map[string]string{
 		"weight lab": "want 2 arguments", "weight lab NaN": "no weight", "weight a//b 2": "ROLE", "reserve S0 * cpus:1": "name a team",
 		"reserve S0 lab cpus(x):1": "without roles", "quota lab --remove --limit cpus:1": "leave out", "quota lab --limit 4": "--limit",
-		"volume create S0 db ../x 1": "ID", "volume create S0 db x 1G": "without a unit",
+		"volume create S0 db ../x 1": "ID", "volume create S0 db x 1G": "without a unit", "volume create S0 db stdout 1": "another name",
 	} {
 		l.fails("ann", line, cli.ExitUsage, why)
 	}
@@ -269,6 +269,9 @@ func TestOperatorsAreToldWhatIsWrong(t *testing.T) {
 	l.fails("bob", "weight lab 2", cli.ExitFail, "update_weights")
 	l.fails("bob", "reserve S0 lab cpus:1", cli.ExitFail, "reserve_resources")
 	require.Equal(t, before, l.do("agents")+l.do("roles")+l.do("volume list"))
+	status, _, told := l.as("ann", "", "volume create S1 db data 1")
+	require.Zero(t, status, told)
+	require.Contains(t, told, `(S0) has another volume "data"`)
 	l.do("volume destroy S0 db data --yes")
 	require.Contains(t, l.do("agents"), "db=disk:30", "the reservation was not made for the volume")
 }

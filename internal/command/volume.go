@@ -88,6 +88,9 @@ func (o *operator) createVolume(shared bool) error {
 	if err := msg.ValidateID("volume", id); err != nil {
 		return wrongArgument("ID", err)
 	}
+	if name := strings.TrimSuffix(id, ".1"); name == "stdout" || name == "stderr" {
+		return wrongArgument("ID", fmt.Errorf("the output of a task is in the file %q, so no task could use the volume; choose another name", id))
+	}
 	size, err := resource.ParseScalar(o.Args[3])
 	if err != nil || size <= 0 {
 		return wrongArgument("MIB", fmt.Errorf("%q is no size; want a number of MiB above 0, without a unit", o.Args[3]))
@@ -124,7 +127,13 @@ func (o *operator) createVolume(shared bool) error {
 		}
 		return err
 	}
-	return o.printVolumes(func(v volumeRow) bool { return v.Agent == a.ID && v.Role == r && v.ID == id })
+	return o.printVolumes(func(v volumeRow) bool {
+		if v.Role == r && v.ID == id && v.Agent != a.ID {
+			o.Tell(printable(fmt.Sprintf("%s (%s) has another volume %q of role %s, with other files. proffer run --volume takes any of them, "+
+				"unless --on selects an agent", v.Host, v.short, id, r)))
+		}
+		return v.Agent == a.ID && v.Role == r && v.ID == id
+	})
 }
 
 // reservedDisk looks for unused disk of a role that a volume fits into.

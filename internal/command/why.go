@@ -31,7 +31,7 @@ func (o *operator) why() error {
 	var lines []string
 	for _, t := range found[max(0, len(found)-maxCandidates):] {
 		if t.ID != "" {
-			lines = append(lines, strings.TrimSuffix(fmt.Sprintf("%s is %s on %s: %s", t.ID, t.State, cmp.Or(t.Host, string(t.Agent)), t.Message), ": "))
+			lines = append(lines, strings.TrimSuffix(fmt.Sprintf("%s %s on %s: %s", t.ID, stateAsVerb(t), cmp.Or(t.Host, string(t.Agent)), t.Message), ": "))
 		}
 	}
 	// A framework that sends no hints may wait although it has tasks.
@@ -49,6 +49,21 @@ func (o *operator) why() error {
 		fmt.Fprintln(o.Stdout, printable(line))
 	}
 	return nil
+}
+
+// stateAsVerb returns the words between a task and its place, such as "is running" or "was killed".
+func stateAsVerb(t taskRow) string {
+	switch t.report.State {
+	case msg.TaskFinished, msg.TaskFailed:
+		return t.State
+	case msg.TaskKilled, msg.TaskDropped, msg.TaskLost:
+		return "was " + t.State
+	case msg.TaskKilling:
+		return "is being killed"
+	case msg.TaskError:
+		return "was refused"
+	}
+	return "is " + strings.ReplaceAll(t.State, "_", " ")
 }
 
 func waitingLine(name string, w master.WaitingRow) string {

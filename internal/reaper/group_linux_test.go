@@ -45,6 +45,7 @@ func TestControlGroupOnOldKernel(t *testing.T) {
 		t.Skip("this program may make no control groups here: ", err)
 	}
 	defer func() { require.NoError(t, os.Remove(c.Group)) }()
+	reaper.EndIdle()       // only a new parent process inherits the filter
 	runtime.LockOSThread() // never unlocked: the thread ends with the test
 	if err := withoutClone3(); err != nil {
 		t.Skip("this program may not filter its calls: ", err)

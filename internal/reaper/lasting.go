@@ -6,15 +6,15 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
 
 // The files of a lasting command, in Lasting.Dir.
 //
-// The two named pipes show which processes run: a pipe has a reader or a writer exactly as long as that process runs. Process ids are not
+// The two named pipes show which processes run: a parent has them open exactly as long as it has the command. Process ids are not
 // used for this, because the system reuses them. After a reboot a pipe has no users.
 const (
 	ordersPipe = "orders" // the parent reads it; the program that watches the command has it open for writing
@@ -37,8 +37,8 @@ type state struct {
 // LastingProcess is a command that may outlive this program.
 type LastingProcess struct {
 	dir          string
-	orders, life *os.File  // nil: the parent has ended
-	parent       *exec.Cmd // nil: an earlier run of this program started it
+	orders, life *os.File               // nil: the parent has ended
+	parent       atomic.Pointer[parent] // nil: an earlier run of this program started it, or it is released
 }
 
 // ErrLeft is the error of Wait after Leave.
@@ -46,8 +46,8 @@ var ErrLeft = errors.New("this program no longer watches the command")
 
 // StartLasting starts a command that outlives this program. Its output goes to the files; nil discards it. If the command cannot run, Wait
 // returns the error.
-func StartLasting(c Command, l Lasting, stdout, stderr *os.File) (p *LastingProcess, err error) {
-	p = &LastingProcess{dir: l.Dir}
+func StartLasting(c Command, l Lasting, stdout, stderr *os.File) (_ *LastingProcess, err error) {
+	p := &LastingProcess{dir: l.Dir}
 	defer func() {
 		if err != nil {
 			p.Leave()
@@ -71,7 +71,11 @@ func StartLasting(c Command, l Lasting, stdout, stderr *os.File) (p *LastingProc
 	if p.orders, err = os.OpenFile(filepath.Join(l.Dir, ordersPipe), os.O_WRONLY|syscall.O_NONBLOCK, 0); err != nil {
 		return nil, err
 	}
-	p.parent, err = startParent(job{Command: c, Lasting: &l}, orders, life, stdout, stderr)
+	if l.Dir, err = filepath.Abs(l.Dir); err != nil {
+		return nil, err
+	}
+	parent, err := assign(job{Command: c, Lasting: &l}, stdout, stderr, orders, life)
+	p.parent.Store(parent)
 	return p, err
 }
 
@@ -114,8 +118,9 @@ func (p *LastingProcess) Wait() (Exit, error) {
 	}
 	p.orders.Close()
 	p.life.Close()
-	if p.parent != nil {
-		_ = p.parent.Wait()
+	if parent := p.parent.Swap(nil); parent != nil {
+		last, _ := parent.hear() // an error: it has ended
+		parent.release(last)
 	}
 	s := readState(p.dir)
 	if !s.Over { // somebody has killed the parent process
@@ -130,11 +135,11 @@ func (p *LastingProcess) Wait() (Exit, error) {
 
 // Leave stops watching the command. The command goes on, and Adopt can find it.
 func (p *LastingProcess) Leave() {
+	if parent := p.parent.Swap(nil); parent != nil {
+		go parent.close()
+	}
 	p.orders.Close() // an error: it was not open
 	p.life.Close()
-	if p.parent != nil {
-		go func() { _ = p.parent.Wait() }()
-	}
 }
 
 func readState(dir string) (s state) {
@@ -146,15 +151,16 @@ func readState(dir string) (s state) {
 }
 
 // write replaces the state file atomically.
-func (s state) write(dir string) {
+func (s state) write(dir string) error {
 	text, err := json.Marshal(s)
 	name := filepath.Join(dir, stateFile)
 	if err == nil {
 		err = os.WriteFile(name+".new", text, 0o600)
 	}
 	if err == nil {
-		_ = os.Rename(name+".new", name)
+		err = os.Rename(name+".new", name)
 	}
+	return err
 }
 
 // killGroup kills the remaining processes of the command's process group. If the id of its first process belongs to another process now,
@@ -165,15 +171,15 @@ func (s state) killGroup() {
 	}
 }
 
-// note writes a report of the parent to the state file.
-func (l *Lasting) note(r report) {
+// note writes a report of the parent to the state file, and reports whether that has worked.
+func (l *Lasting) note(r report) bool {
 	s := readState(l.Dir)
 	if r.PID > 0 {
 		s = state{Process: r.PID, Began: beganAt(r.PID), Boot: boot()}
 	} else {
 		s.Over, s.Failure, s.Exit = true, r.Failure, r.Exit
 	}
-	s.write(l.Dir)
+	return s.write(l.Dir) == nil
 }
 
 // await waits until a program watches the command again, and returns the pipe with its orders. After Lasting.Patience it ends the

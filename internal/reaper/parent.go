@@ -3,7 +3,6 @@
 package reaper
 
 import (
-	"encoding/gob"
 	"errors"
 	"os"
 	"os/signal"
@@ -11,6 +10,7 @@ import (
 	"sync"
 	"syscall"
 	"time"
+	"unsafe"
 )
 
 // Each command has its own parent process: a second process of this program, which only watches that command. It prevents that processes
@@ -21,6 +21,9 @@ import (
 // parentName is argument 0 of a parent process. It makes this program act as a parent.
 const parentName = "proffer: parent of a task"
 
+// maxTitle is the size of argument 1 of a parent process, which shows Command.Name.
+const maxTitle = 120
+
 // unkillable is the time to wait for processes after SIGKILL. A process that waits for a broken disk may never end.
 const unkillable = 5 * time.Second
 
@@ -29,76 +32,128 @@ func init() {
 		return
 	}
 	if os.Getuid() == os.Geteuid() { // a set-user-ID program must not give its rights to a caller who uses this name
-		guard()
+		serve()
 	}
 	os.Exit(0)
 }
 
 // guardian runs one command and kills its remaining processes.
 type guardian struct {
-	pid     int // of the command's first process, which leads a session and a group
-	tell    func(report)
-	lasting *Lasting // nil: the command ends with the program that started it
+	pid     int               // of the command's first process, which leads a session and a group
+	tell    func(report) bool // reports whether it has worked
+	lasting *Lasting          // nil: the command ends with the program that started it
+	kept    *kept
 	once    sync.Once
 
-	mu    sync.Mutex
-	asked bool // to end: SIGTERM was sent
-	ended bool // the first process has
-	exit  Exit
+	mu      sync.Mutex
+	asked   bool // to end: SIGTERM was sent
+	killing bool // SIGKILL is sent to all descendants from now on
+	retired bool // the command is over; other processes belong to the next command
+	ended   bool // the first process has
+	exit    Exit
 }
 
-// guard is the main function of a parent process. See startParent for its files.
-func guard() {
-	for fd := 3; fd <= 5; fd++ {
-		syscall.CloseOnExec(fd)
+var stopSignals = []os.Signal{syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP}
+
+// serve is the main function of a parent process. It runs one job after the other.
+func serve() {
+	owner, k := openLine(lineFD), &kept{}
+	defer k.end()
+	stopped := make(chan os.Signal, 1) // never emptied
+	signal.Notify(stopped, stopSignals...)
+	for len(os.Args) == 2 {
+		j, files, err := owner.receive()
+		if err != nil {
+			return // the program that started it has ended, or has no more jobs
+		}
+		setTitle(j.Command.Name)
+		g := &guardian{lasting: j.Lasting, kept: k, tell: func(r report) bool { owner.tell(r); return true }}
+		if g.lasting != nil {
+			g.tell = g.lasting.note
+		}
+		if !g.guard(j.Command, files[0], files[1], files[2]) {
+			return
+		}
+		setTitle("")
+		_ = os.Chdir("/")
+		g.mu.Lock() // if this process ends, it is never unlocked, so that no other report follows
+		idle := !g.killing && len(stopped) == 0 && !spoiled.Load()
+		if !g.tell(report{Exit: g.exit, Idle: idle}) || !idle { // without the record, the next run would kill the kept process
+			return
+		}
+		g.retired = true
+		g.mu.Unlock()
+		if g.lasting != nil {
+			files[3].Close() // lifePipe
+			owner.tell(report{Idle: true})
+		}
 	}
-	orders, reports, jobs := os.NewFile(3, "orders"), os.NewFile(4, "reports"), os.NewFile(5, "job")
-	var j job
-	if gob.NewDecoder(jobs).Decode(&j) != nil {
-		return // the program that started it has ended
+}
+
+// setTitle overwrites argument 1. It is in the memory that the system shows in lists of processes.
+func setTitle(name string) {
+	title := unsafe.Slice(unsafe.StringData(os.Args[1]), len(os.Args[1]))
+	for i := copy(title, name); i < len(title); i++ {
+		title[i] = ' '
 	}
-	jobs.Close()
-	g := &guardian{lasting: j.Lasting}
-	if g.lasting != nil {
-		g.tell = g.lasting.note
-	} else {
-		to := gob.NewEncoder(reports)
-		g.tell = func(r report) { _ = to.Encode(r) }
-	}
+}
+
+// guard runs a command until all its processes have ended. It reports whether the command has started.
+func (g *guardian) guard(c Command, stdout, stderr, orders *os.File) bool {
 	stop := make(chan os.Signal, 1)
-	signal.Notify(stop, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
-	finish, err := g.begin(j.Command)
+	signal.Notify(stop, stopSignals...)
+	defer close(stop)
+	defer signal.Stop(stop)
+	finish, err := g.begin(c, stdout, stderr)
 	if err != nil {
 		g.tell(report{Failure: err.Error()})
-		return
+		return false
 	}
 	g.tell(report{PID: g.pid})
 	go func() {
-		<-stop
-		g.kill()
+		if _, ok := <-stop; ok {
+			g.kill()
+		}
 	}()
 	go g.obey(orders)
-	g.reap()
+	if !g.kept.idle() || !g.retire() {
+		g.kept.drop()
+		g.reap()
+	}
 	finish()
-	g.mu.Lock() // never unlocked, so that no other report follows
-	g.tell(report{Exit: g.exit})
+	return true
+}
+
+// retire makes g ignore all further orders, unless it has obeyed one. It reports whether it has done so.
+func (g *guardian) retire() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.retired = !g.asked && !g.killing
+	return g.retired
 }
 
 // begin starts the command. finish waits for the rest of its output.
-func (g *guardian) begin(c Command) (finish func(), err error) {
-	to := []*os.File{os.Stdout, os.Stderr}
+func (g *guardian) begin(c Command, stdout, stderr *os.File) (finish func(), err error) {
+	if err := os.Chdir(c.Dir); err != nil {
+		return nil, err
+	}
+	to := []*os.File{stdout, stderr}
 	var outputs []*outputCopy
-	if c.MaxOutput > 0 {
-		for i, name := range []string{"stdout", "stderr"} {
+	for i, name := range []string{"stdout", "stderr"} {
+		if c.MaxOutput > 0 {
 			o, in, err := limitOutput(to[i], name, c.User, c.MaxOutput)
 			if err != nil {
 				return nil, err
 			}
-			defer in.Close()
 			to[i], outputs = in, append(outputs, o)
 		}
+		defer to[i].Close()
 	}
-	g.pid, err = c.start(to[0], to[1])
+	if g.lasting != nil && g.lasting.Reuse {
+		g.pid, err = g.kept.start(c, to[0], to[1])
+	} else {
+		g.pid, err = c.start(to...)
+	}
 	return func() {
 		for _, o := range outputs {
 			o.finish()
@@ -109,7 +164,14 @@ func (g *guardian) begin(c Command) (finish func(), err error) {
 // obey carries out orders until no program can send any.
 func (g *guardian) obey(orders *os.File) {
 	for order := make([]byte, 1); ; {
-		switch _, err := orders.Read(order); {
+		_, err := orders.Read(order)
+		g.mu.Lock()
+		retired := g.retired
+		g.mu.Unlock()
+		switch {
+		case retired:
+			orders.Close()
+			return
 		case err == nil && order[0] == orderEnd:
 			g.end()
 		case err != nil && g.lasting != nil:
@@ -118,6 +180,7 @@ func (g *guardian) obey(orders *os.File) {
 			}
 		default:
 			g.kill()
+			orders.Close()
 			return
 		}
 	}
@@ -127,6 +190,9 @@ func (g *guardian) obey(orders *os.File) {
 func (g *guardian) end() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if g.retired {
+		return
+	}
 	g.asked = true
 	all := descendants() // before the first signal, so that processes which a handler starts do not get it
 	g.signal(syscall.SIGTERM)
@@ -178,6 +244,13 @@ func (g *guardian) signal(s syscall.Signal) {
 
 // kill kills all processes. It repeats this, because new ones may have been forked in the meantime.
 func (g *guardian) kill() {
+	g.mu.Lock()
+	g.killing = !g.retired
+	retired := g.retired
+	g.mu.Unlock()
+	if retired {
+		return
+	}
 	round := func() {
 		g.mu.Lock()
 		defer g.mu.Unlock()

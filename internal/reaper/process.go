@@ -3,11 +3,9 @@
 package reaper
 
 import (
-	"encoding/gob"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"runtime"
 	"sync"
 	"syscall"
@@ -16,11 +14,9 @@ import (
 
 // Process is a running command. Between this program and the command is a small parent process: see parent.go.
 type Process struct {
-	parent *exec.Cmd
+	parent *parent
 	orders *os.File // closing it kills the command
-	pid    int      // of the command's first process, which leads a group; 0: none was started
-	told   *os.File
-	hear   *gob.Decoder
+	pid    int      // of the command's first process, which leads a group
 
 	mu     sync.Mutex // of orders
 	closed bool
@@ -43,38 +39,11 @@ type report struct {
 	Failure string
 	PID     int
 	Exit    Exit
+	Idle    bool // no process of the command is left, and the sender waits for another job
 }
 
 // patience is the timeout for the start of a command.
 const patience = time.Minute
-
-// startParent starts a command's parent process, which reads orders and writes reports.
-func startParent(j job, orders, reports, stdout, stderr *os.File) (*exec.Cmd, error) {
-	self, err := Self()
-	if err != nil {
-		return nil, fmt.Errorf("start its parent process: %w", err)
-	}
-	theirs, jobs, err := os.Pipe()
-	if err != nil {
-		return nil, fmt.Errorf("start its parent process: %w", err)
-	}
-	defer jobs.Close()
-	defer theirs.Close()
-	parent := &exec.Cmd{Path: self, Args: []string{parentName, j.Command.Name}, Dir: j.Command.Dir,
-		ExtraFiles: []*os.File{orders, reports, theirs}, SysProcAttr: &syscall.SysProcAttr{Setsid: true}}
-	if stdout != nil {
-		parent.Stdout = stdout
-	}
-	if stderr != nil {
-		parent.Stderr = stderr
-	}
-	if err := parent.Start(); err != nil {
-		return nil, fmt.Errorf("start its parent process: %w", err)
-	}
-	theirs.Close()                     // otherwise this program would not notice an early end
-	_ = gob.NewEncoder(jobs).Encode(j) // an error: the parent has ended, which the next read notices
-	return parent, nil
-}
 
 // Self returns a path that starts this program again.
 func Self() (string, error) {
@@ -91,30 +60,23 @@ func Start(c Command, stdout, stderr *os.File) (*Process, error) {
 		return nil, fmt.Errorf("start its parent process: %w", err)
 	}
 	defer theirs.Close()
-	told, reports, err := os.Pipe()
+	parent, err := assign(job{Command: c}, stdout, stderr, theirs, nil)
 	if err != nil {
 		orders.Close()
-		return nil, fmt.Errorf("start its parent process: %w", err)
-	}
-	defer reports.Close()
-	p := &Process{orders: orders, told: told, hear: gob.NewDecoder(told)}
-	if p.parent, err = startParent(job{Command: c}, theirs, reports, stdout, stderr); err != nil {
-		orders.Close()
-		told.Close()
 		return nil, err
 	}
-	reports.Close() // otherwise this program would not notice its end
-	defer time.AfterFunc(patience, func() { _ = p.parent.Process.Kill() }).Stop()
-	var r report
-	if err := p.hear.Decode(&r); err != nil {
+	defer time.AfterFunc(patience, func() { _ = parent.process.Process.Kill() }).Stop()
+	r, err := parent.hear()
+	if err != nil {
+		spoiled.Store(true)
 		r.Failure = "the parent process, which is this program started again, ended early: " + err.Error()
 	}
 	if r.Failure != "" {
-		p.Wait()
+		orders.Close()
+		parent.close()
 		return nil, errors.New(r.Failure)
 	}
-	p.pid = r.PID
-	return p, nil
+	return &Process{parent: parent, orders: orders, pid: r.PID}, nil
 }
 
 // Signal sends SIGTERM, or with kill SIGKILL, to all processes of the command. It does nothing if the command has ended.
@@ -137,18 +99,18 @@ func give(orders *os.File, kill bool) {
 
 // Wait waits until all processes of the command have ended, and returns how the first one ended. Call it once.
 func (p *Process) Wait() Exit {
-	var r report
-	if p.hear.Decode(&r) != nil { // somebody has killed the parent process
-		if p.pid > 0 {
-			_ = syscall.Kill(-p.pid, syscall.SIGKILL)
-		}
-		r.Exit = Exit{Status: -1}
+	r, err := p.parent.hear()
+	if err != nil { // somebody has killed the parent process
+		_ = syscall.Kill(-p.pid, syscall.SIGKILL)
+		r = report{Exit: Exit{Status: -1}}
+	}
+	if !r.Idle {
+		spoiled.Store(true)
 	}
 	p.mu.Lock()
 	p.closed = true
 	p.orders.Close()
 	p.mu.Unlock()
-	p.told.Close()
-	_ = p.parent.Wait()
+	p.parent.release(r)
 	return r.Exit
 }

@@ -3,6 +3,7 @@
 package reaper
 
 import (
+	"context"
 	"errors"
 	"os"
 	"runtime"
@@ -47,3 +48,9 @@ func (*LastingProcess) Wait() (Exit, error) { return Exit{Status: -1}, nil }
 
 // Leave does nothing.
 func (*LastingProcess) Leave() {}
+
+// EndIdle does nothing.
+func EndIdle() {}
+
+// Next returns false.
+func Next(context.Context) bool { return false }

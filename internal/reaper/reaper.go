@@ -42,4 +42,7 @@ type Lasting struct {
 	Dir string
 	// Patience is the time that the command goes on while no program watches it. Then it gets SIGTERM, and after Grace SIGKILL.
 	Patience, Grace time.Duration
+	// Reuse lets one process run several commands with equal Program and Args, one after the other, if the program calls Next. These
+	// commands must have no User, Group or MaxOutput.
+	Reuse bool
 }

@@ -16,8 +16,9 @@ import (
 	"github.com/proffer-go/proffer/internal/cgroup"
 )
 
-// start starts the command in the working directory.
-func (c *Command) start(stdout, stderr *os.File) (pid int, err error) {
+// start starts the command in the working directory. files become its descriptors from 1 on.
+func (c *Command) start(files ...*os.File) (pid int, err error) {
+	defer os.Setenv("PATH", os.Getenv("PATH")) // for the next command
 	for _, v := range c.Env {
 		if path, ok := strings.CutPrefix(v, "PATH="); ok {
 			_ = os.Setenv("PATH", path)
@@ -27,7 +28,10 @@ func (c *Command) start(stdout, stderr *os.File) (pid int, err error) {
 	if err != nil && !errors.Is(err, exec.ErrDot) {
 		return 0, c.explain(err)
 	}
-	attr := &syscall.ProcAttr{Env: c.Env, Files: []uintptr{0, stdout.Fd(), stderr.Fd()}, Sys: inherit()}
+	attr := &syscall.ProcAttr{Env: c.Env, Files: []uintptr{0}, Sys: inherit()}
+	for _, f := range files {
+		attr.Files = append(attr.Files, f.Fd())
+	}
 	if u := c.User; u != nil {
 		attr.Sys.Credential = &syscall.Credential{Uid: u.UID, Gid: u.GID, Groups: u.Groups}
 	}
@@ -45,6 +49,7 @@ func (c *Command) start(stdout, stderr *os.File) (pid int, err error) {
 		return pid, err
 	}
 	attr.Sys = &plain
+	spoiled.Store(true) // this process may fail to leave the group
 	if e := cgroup.Within(c.Group, func() { pid, err = c.fork(path, attr) }); e != nil {
 		return 0, fmt.Errorf("its control group: %w", e)
 	}

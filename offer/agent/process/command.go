@@ -168,7 +168,11 @@ func (x *executor) command(t *task, i msg.CommandInfo) (reaper.Command, error) {
 	i.User = cmp.Or(i.User, t.info.Command.User)
 	i.Env = slices.Concat(t.info.Command.Env, i.Env)
 	env := append(slices.Clone(x.env), msg.EnvVar{Name: "MESOS_TASK_ID", Value: string(t.info.ID)}, msg.EnvVar{Name: "MESOS_DIRECTORY", Value: t.dir})
-	return x.l.command(x.start, string(t.info.ID), t.dir, i, env)
+	c, err := x.l.command(x.start, string(t.info.ID), t.dir, i, env)
+	if x.start.Command { // a separate executor is not in the container's group then, so the command cannot inherit it
+		c.Group = x.group
+	}
+	return c, err
 }
 
 // taskEnv returns the variables that tasks inherit from their executor, as in Mesos. They do not get its token: with it they could speak

@@ -47,7 +47,7 @@
 //
 // Each command has a small parent process of about 2 MB: a second process of this program. It works in an init function and never reaches
 // main, but the init functions of earlier packages run in it, too. So this program must be a normal executable: a Go library that is
-// loaded into another program cannot run commands.
+// loaded into another program cannot run commands. After a command, the parent waits one second for another one.
 //
 // On Windows every command fails with a message that says so.
 package process

@@ -153,7 +153,7 @@ func (l *Lasting) start(s agent.Start, c reaper.Command, stdout, stderr *os.File
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrCommand, err)
 	}
-	p, err := reaper.StartLasting(c, reaper.Lasting{Dir: dir, Patience: s.RecoveryTimeout, Grace: s.ShutdownGrace}, stdout, stderr)
+	p, err := reaper.StartLasting(c, reaper.Lasting{Dir: dir, Patience: s.RecoveryTimeout, Grace: s.ShutdownGrace, Reuse: s.Command}, stdout, stderr)
 	if err != nil {
 		_ = os.RemoveAll(dir)
 		return nil, fmt.Errorf("%w: %w", ErrCommand, err)
@@ -183,8 +183,10 @@ func (l *Launcher) startLasting(s agent.Start, exited func(host.Exit)) error {
 		msg.EnvVar{Name: "MESOS_FRAMEWORK_ID", Value: string(s.Framework.ID)},
 		msg.EnvVar{Name: "MESOS_EXECUTOR_ID", Value: string(s.Executor.ID)},
 		msg.EnvVar{Name: settingsVariable, Value: string(settings)})
-	c := reaper.Command{Program: self, Args: append([]string{os.Args[0]}, l.lasting.Arguments...), Dir: dir, Name: string(s.Framework.ID) + "/" + string(s.Executor.ID),
-		Group: l.opts.Limits.group(s.Container)}
+	c := reaper.Command{Program: self, Args: append([]string{os.Args[0]}, l.lasting.Arguments...), Dir: dir, Name: string(s.Framework.ID) + "/" + string(s.Executor.ID)}
+	if !s.Command { // the process of a command task's executor may serve other containers later
+		c.Group = l.opts.Limits.group(s.Container)
+	}
 	c.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
 		name, _, _ := strings.Cut(v, "=")
 		return slices.ContainsFunc(env, func(e msg.EnvVar) bool { return e.Name == name })

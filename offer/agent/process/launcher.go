@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/proffer-go/proffer/internal/reaper"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -189,6 +190,7 @@ func (l *Launcher) Close() error {
 	}
 	l.mu.Unlock()
 	l.live.Wait()
+	reaper.EndIdle()
 	l.mu.Lock()
 	over := slices.Collect(maps.Keys(l.over))
 	l.mu.Unlock()

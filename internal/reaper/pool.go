@@ -1,0 +1,161 @@
+//go:build unix
+
+package reaper
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// Starting a parent process costs ten times as much as starting a small command. So a parent gets another command if the last one has
+// ended by itself and has left no process. It never has two at once.
+
+// maxIdle is how long a parent process waits for another command.
+const maxIdle = time.Second
+
+// parent is a parent process, as the program that started it sees it.
+type parent struct {
+	*line
+	process *exec.Cmd
+	kind    kind
+	expiry  *time.Timer // runs while it is idle
+}
+
+// kind says which commands a parent can run.
+type kind struct {
+	uid     int    // of this program, which may give up its rights
+	program string // and arguments of the process that the parent keeps for Lasting.Reuse; "": none
+}
+
+// pool has the idle parents, with the most recent one last.
+var pool struct {
+	sync.Mutex
+	idle []*parent
+}
+
+// assign gives a job to a parent process. life is only for lasting commands.
+func assign(j job, stdout, stderr, orders, life *os.File) (p *parent, err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("start its parent process: %w", err)
+		}
+	}()
+	if j.Command.Dir, err = filepath.Abs(j.Command.Dir); err != nil {
+		return nil, err
+	}
+	if _, err = os.Stat(j.Command.Dir); err != nil {
+		return nil, err
+	}
+	files, k := []*os.File{stdout, stderr, orders}, kind{uid: os.Geteuid()}
+	if j.Lasting != nil {
+		files = append(files, life)
+		if j.Lasting.Reuse {
+			k.program = j.Command.Program + "\x00" + strings.Join(j.Command.Args, "\x00")
+		}
+	}
+	for i := range files {
+		if files[i] == nil {
+			if files[i], err = os.OpenFile(os.DevNull, os.O_WRONLY, 0); err != nil {
+				return nil, err
+			}
+			defer files[i].Close()
+		}
+	}
+	if p = takeIdle(func(p *parent) bool { return p.kind == k }); p != nil {
+		if p.send(j, files...) == nil {
+			return p, nil
+		}
+		p.kill() // somebody has killed it
+	}
+	if p, err = startParent(k); err != nil {
+		return nil, err
+	}
+	if err = p.send(j, files...); err != nil {
+		p.kill()
+		return nil, err
+	}
+	return p, nil
+}
+
+func startParent(k kind) (*parent, error) {
+	self, err := Self()
+	if err != nil {
+		return nil, err
+	}
+	l, theirs, err := newLine()
+	if err != nil {
+		return nil, err
+	}
+	defer theirs.Close() // otherwise this program would not notice its end
+	process := &exec.Cmd{Path: self, Args: []string{parentName, strings.Repeat(" ", maxTitle)}, Dir: "/",
+		ExtraFiles: []*os.File{theirs}, SysProcAttr: &syscall.SysProcAttr{Setsid: true}}
+	if err := process.Start(); err != nil {
+		l.socket.Close()
+		return nil, err
+	}
+	return &parent{line: l, process: process, kind: k}, nil
+}
+
+// takeIdle removes the most recent parent that fits from the pool. It returns nil if there is none.
+func takeIdle(fits func(*parent) bool) *parent {
+	pool.Lock()
+	defer pool.Unlock()
+	for i, p := range slices.Backward(pool.idle) {
+		if fits(p) {
+			p.expiry.Stop()
+			pool.idle = slices.Delete(pool.idle, i, i+1)
+			return p
+		}
+	}
+	return nil
+}
+
+// release puts a parent into the pool if its last report allows that. Otherwise it waits for the parent's end.
+func (p *parent) release(last report) {
+	if !last.Idle {
+		p.close()
+		return
+	}
+	pool.Lock()
+	defer pool.Unlock()
+	pool.idle = append(pool.idle, p)
+	p.expiry = time.AfterFunc(maxIdle, func() {
+		if takeIdle(func(other *parent) bool { return other == p }) != nil {
+			p.dismiss()
+		}
+	})
+}
+
+// close tells a parent that no more jobs follow, and waits for its end.
+func (p *parent) close() {
+	p.socket.Close()
+	_ = p.process.Wait()
+}
+
+// dismiss ends an idle parent, even if somebody has stopped it.
+func (p *parent) dismiss() {
+	defer time.AfterFunc(unkillable, func() { _ = p.process.Process.Kill() }).Stop()
+	p.close()
+}
+
+func (p *parent) kill() {
+	_ = p.process.Process.Kill()
+	p.close()
+}
+
+// EndIdle ends the parent processes that have no command, and waits for them. Without it they end after a second, or with this program.
+func EndIdle() {
+	var ending sync.WaitGroup
+	all := func(*parent) bool { return true }
+	for p := takeIdle(all); p != nil; p = takeIdle(all) {
+		ending.Go(p.dismiss)
+	}
+	ending.Wait()
+}

@@ -12,7 +12,7 @@ func (q *Queue) keepAhead(j *job, st stage) (found bool) {
 	}
 	top := q.root
 	if q.findWanted(); q.kept.covered && q.reservers == 0 {
-		if top = j.leaf.topLimit(); top == nil {
+		if top = j.leaf.topLimit(); top == nil || top.hasOneLeaf() && !q.isNearLimit(j.leaf) {
 			return false
 		}
 	}
@@ -43,11 +43,24 @@ func (t *team) topLimit() (top *team) {
 	return top
 }
 
+// isNearLimit reports whether a limit may be too small for a job of leaf t.
+func (q *Queue) isNearLimit(t *team) bool {
+	var buffer [4]allowance
+	for r, most := range t.largest {
+		for _, a := range q.allowances(buffer[:0], t, r, q.guarantees > 0, firm) {
+			if a.team != q.root && a.amount < most {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // keepInRole is keepAhead for the jobs of leaf t that come before end. None of them fits, and next does.
 func (q *Queue) keepInRole(t *team, st stage, end, next *job) bool {
 	k := &q.kept
 	top := next.leaf.topLimit()
-	limited, reserved := top != nil && t.within(top), q.reservers > 0 && t.reserver() != nil
+	limited, reserved := top != nil && t.within(top) && q.isNearLimit(t), q.reservers > 0 && t.reserver() != nil
 	if !limited && !reserved && (k.covered || !t.live.meets(k.wanted)) {
 		return false
 	}
@@ -110,7 +123,15 @@ func (q *Queue) keepFor(j *job) bool {
 	if j.claim != nil {
 		q.dropClaim(j.claim)
 	}
-	return q.renew(q.newClaim(j, short))
+	version, failures := k.version, k.failures
+	if q.renew(q.newClaim(j, short)) {
+		return true
+	}
+	if k.version, k.failures = version, failures; q.contested { // the claims are as they were
+		j.tried = version
+		k.failures++
+	}
+	return false
 }
 
 // loseHope is giveUp for a job that may have a claim.
@@ -242,65 +263,4 @@ func (q *Queue) handOverClaims() bool {
 		k.outranked = nil
 	}
 	return changed
-}
-
-// turnovers is how often the other jobs may take turns on their part of the cluster, while the first job of a role
-// waits. Then that job comes first, even if its role has more than its share. It is large, so that it only matters for
-// roles whose jobs do not end.
-const turnovers = 100
-
-// review looks for jobs that have waited for too long. It does that rarely, so that each start costs little.
-func (q *Queue) review() {
-	k := &q.kept
-	if q.cfg.Behind == Pass || q.starts < k.reviewAt {
-		return
-	}
-	k.reviewAt = q.starts + int64(max(len(q.leaves), 16))
-	for _, t := range q.leaves {
-		j := t.firstHopeful(nil, anyLane, anyJob)
-		if j != t.head && (t.head == nil || !t.head.demand().hopeless()) {
-			t.head, t.headSince, t.reviewAt = j, q.starts, q.starts+turnovers
-		}
-		if q.starts < t.reviewAt {
-			continue
-		}
-		for j != nil && j.claim == nil && q.isNever(j) {
-			q.giveUp(j)
-			j = t.firstHopeful(nil, anyLane, anyJob)
-		}
-		if t.head = j; j == nil || j.late {
-			continue
-		}
-		waited, width := q.starts-t.headSince, int64(0)
-		for r := q.youngest; r != nil && r.seq > t.headSince && width*turnovers <= waited; r = r.prev {
-			width++
-		}
-		if t.reviewAt = q.starts + waited/4; width*turnovers <= waited {
-			j.late, j.passed, k.late = true, patience, append(k.late, j)
-			if j.claim != nil {
-				j.claim.firm = true
-				q.doubt(j.claim)
-			}
-		}
-	}
-}
-
-// tendLate starts the jobs that have waited for too long, or gives them claims.
-func (q *Queue) tendLate() {
-	k := &q.kept
-	if len(k.late) == 0 {
-		return
-	}
-	k.late = slices.DeleteFunc(k.late, func(j *job) bool {
-		j.late = !j.demand().hopeless() && j.leaf.firstHopeful(j, anyLane, anyJob) == nil
-		return !j.late
-	})
-	for _, j := range slices.Clone(k.late) {
-		if !j.late || j.demand().hopeless() || q.startIfFits(j) {
-			continue
-		}
-		if _, ok := q.mayClaim(j); ok {
-			q.keepFor(j)
-		}
-	}
 }

@@ -141,6 +141,7 @@ func (c *copier) jobs() {
 func (c *copier) copyRun(r *run, k *job) *run {
 	s := newRun(k)
 	s.seq, s.since, s.stopping, s.promised, s.doubted, s.stopFor = r.seq, r.since, r.stopping, r.promised, r.doubted, r.stopFor
+	s.wasLate = r.wasLate
 	for _, p := range r.places {
 		s.places = append(s.places, place{agent: c.agent(p.agent), run: s, count: p.count, parts: slices.Clone(p.parts), left: slices.Clone(p.left)})
 	}

@@ -29,14 +29,15 @@ type line struct {
 	live    set            // the classes of its lanes, without those that a limit refuses
 	easedAt uint64         // the sum of eased above the leaf for which live is right
 	lanes   []*lane        // sorted by their first jobs
+	largest vec            // no waiting job needs more in all
 	laneOf  map[*class]*lane
 	jobs    int // waiting and running
 	runs    []*run
 	victims tree     // running jobs that can be stopped; the first is stopped first
 	holders []*claim // the claims of its jobs
 
-	head      *job          // its first job at the last review
-	headSince int64         // Queue.starts when it became the first
+	head      *job          // its senior job at the last review
+	headSince int64         // Queue.starts when it became the senior
 	reviewAt  int64         // Queue.starts from which it may be late
 	looked    [rules]uint64 // the round in which none of its jobs could stop others
 }
@@ -118,6 +119,13 @@ func (q *Queue) enqueue(j *job) {
 	if l.jobs.insert(&j.node); l.jobs.first != was {
 		q.sortLane(l, was != nil)
 	}
+	if t.waiting == 0 {
+		t.largest = t.largest[:0]
+	}
+	t.largest.widen(len(j.needs()))
+	for r := range j.needs() {
+		t.largest[r] = max(t.largest[r], j.demand().total(r))
+	}
 	t.live.add(c.id)
 	c.welcome(j)
 	q.kept.wanted.add(c.id)
@@ -129,7 +137,6 @@ func (q *Queue) enqueue(j *job) {
 			}
 		}
 	}
-	q.stops.welcome(q, j)
 	q.search.pass++
 }
 

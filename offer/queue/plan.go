@@ -42,12 +42,7 @@ func (q *Queue) renew(c *claim) bool {
 		q.attach(c)
 		return true
 	}
-	failures := q.kept.failures
-	q.dropClaim(c)
-	if q.contested {
-		q.kept.version--
-		j.tried, q.kept.failures, q.kept.wantedAt = q.kept.version, failures+1, 0
-	} else {
+	if q.dropClaim(c); !q.contested {
 		q.giveUp(j)
 	}
 	return false

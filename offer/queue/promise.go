@@ -70,7 +70,9 @@ func (q *Queue) takeBack(r *run) {
 	j := r.job
 	q.end(r)
 	j.attempt--
-	j.front, j.spared = r.wasFront, q.input
+	if j.front, j.passed, j.spared = r.before.front, r.before.passed, q.input; r.before.head {
+		j.leaf.head = j
+	}
 	q.enqueue(j)
 }
 

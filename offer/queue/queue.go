@@ -194,7 +194,9 @@ func (q *Queue) Submit(now offer.Time, j Job) error {
 		return fmt.Errorf("submit job %q: %w", j.ID, err)
 	}
 	q.change(now)
-	q.enqueue(q.add(&j, m))
+	k := q.add(&j, m)
+	q.enqueue(k)
+	q.stops.welcome(q, k)
 	return nil
 }
 

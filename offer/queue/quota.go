@@ -148,10 +148,12 @@ func (q *Queue) bind(r *run, sign int64) {
 		g := r.places[i].agent
 		for _, p := range r.places[i].parts {
 			at, top := int(p.at), q.root
-			switch p.source {
-			case onDevice:
+			switch {
+			case p.source == onDevice:
 				continue
-			case unreserved:
+			case p.source == unreserved && r.promised: // counts in full, even if a stopping job still holds it
+				q.free[firm].add(at, -sign*p.amount)
+			case p.source == unreserved:
 				before := max(g.empty.free.get(at)-g.bound.get(at), 0)
 				if g.bound.add(at, sign*p.amount); g.active {
 					q.free[firm].add(at, max(g.empty.free.get(at)-g.bound[at], 0)-before)

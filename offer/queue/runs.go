@@ -38,7 +38,8 @@ type run struct {
 	at         int // index in line.runs
 
 	fresh    bool // it began in this Poll, so the program does not know of it yet
-	wasFront bool
+	before   waited
+	wasLate  bool // it is not stopped for shares, or it would never get to its end
 	lifted   bool // a trial has taken it off the books
 	stopping bool
 	promised bool
@@ -50,6 +51,12 @@ type run struct {
 
 	onePlace [1]place // memory for the usual case
 	twoParts [2]part
+}
+
+// waited is what a job had earned by waiting, in case its start is taken back.
+type waited struct {
+	front, head bool
+	passed      uint8
 }
 
 // place has some members of a job on one agent.
@@ -114,7 +121,7 @@ func (q *Queue) unlist(r *run) {
 // begin records that a job runs. Its room is taken already.
 func (q *Queue) begin(r *run, since offer.Time) {
 	j := r.job
-	r.since, r.wasFront = since, j.front
+	r.since = since
 	j.front, j.passed, j.missed, j.upset = false, 0, 0, 0
 	q.list(r)
 	q.link(r)

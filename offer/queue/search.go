@@ -96,9 +96,6 @@ func (q *Queue) firstFit(st stage) (found *job) {
 
 // revive lets all lanes of a leaf try again, if its limits may allow more.
 func (q *Queue) revive(t *team) {
-	if q.quota.Len() == 0 && t.easedAt == q.root.eased {
-		return
-	}
 	eased := uint64(0)
 	for u := t.parent; u != nil; u = u.parent {
 		eased += u.eased

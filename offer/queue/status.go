@@ -83,11 +83,13 @@ func (q *Queue) statusOf(j *job) Status {
 	for i, amount := range j.needs() {
 		if i == gpus && j.class.gpus == sharedDevice {
 			spec.GPUShare = float64(amount) / whole
-		} else if amount > 0 {
-			needs = append(needs, resource.Resource{Name: q.names.list[i], Kind: resource.KindScalar, Scalar: resource.Scalar(amount)})
+			continue
+		}
+		for left := resource.Scalar(amount); left > 0; left -= resource.MaxScalar { // only a sum can be larger
+			needs = append(needs, resource.Resource{Name: q.names.list[i], Kind: resource.KindScalar, Scalar: min(left, resource.MaxScalar)})
 		}
 	}
-	spec.Needs, _ = resource.New(needs...) // they came from valid resources
+	spec.Needs, _ = resource.Build([]resource.Option{resource.ForeignNames(), resource.Stored()}, needs...) // they were valid before
 	if m := j.class.match; m != nil {
 		spec.Constraints = cloneGroups(m.groups)
 	}

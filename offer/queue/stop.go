@@ -42,17 +42,17 @@ type stops struct {
 	young    tree   // running jobs before the end of MinRun, by that time
 	victims  int    // jobs in line.victims
 
-	rounds    [rules]round
+	rounds    [rules + 1]round // the last one has only the credit of the newcomers
 	polls     int64
-	newcomers []*job     // jobs that have begun to wait since the last Poll
+	newcomers []*job     // jobs that were submitted since the last Poll
 	retry     offer.Time // when to look at what this Poll has left out
 	steps     int        // counts the work of attempts
 }
 
 // round is a look at all roles, for one rule.
 //
-// An attempt that fails can cost as much as the cluster has jobs. So a large queue spreads a round over several Polls:
-// each call earns some credit, and failed attempts spend it. A new job always gets its own attempt at once.
+// An attempt can cost as much as the cluster has jobs. So a large queue spreads a round over several Polls:
+// each call earns some credit, and attempts spend it. A new job need not wait for a round.
 type round struct {
 	number uint64
 	open   bool
@@ -62,8 +62,8 @@ type round struct {
 
 const (
 	smallQueue   = 2000 // jobs; up to it, every Poll completes its rounds
-	earned       = 40   // steps for each call
-	maxCredit    = 100_000
+	earned       = 12   // steps for each call
+	maxCredit    = 50_000
 	maxNewcomers = 16
 	retryAfter   = time.Second
 )
@@ -73,6 +73,8 @@ func (s *stops) earn() {
 		s.rounds[i].credit = min(s.rounds[i].credit+earned, maxCredit)
 	}
 }
+
+func (r *round) pay(steps int) { r.credit = max(r.credit-max(steps, 0), -maxCredit) }
 
 func (s *stops) refill() {
 	for i := range s.rounds {
@@ -172,7 +174,12 @@ func (q *Queue) reclaim() bool {
 	for !complete && len(s.newcomers) > 0 {
 		j := s.newcomers[0]
 		s.newcomers = slices.Delete(s.newcomers, 0, 1)
-		if j.lane != nil && (q.cfg.Behind != Wait || j == j.leaf.lanes[0].first()) && q.stopByAnyRule(j, false) {
+		if j.lane == nil || q.cfg.Behind == Wait && j != j.leaf.lanes[0].first() || !q.hasCredit(rules) {
+			continue
+		}
+		before := s.steps
+		stopped := q.stopByAnyRule(j, false)
+		if s.rounds[rules].pay(s.steps - before); stopped {
 			return true
 		}
 	}
@@ -199,12 +206,12 @@ func (q *Queue) continueRound(rule int) (stopped bool) {
 		if r.open = !q.hasCredit(rule); r.open {
 			return false
 		}
-		if stopped = q.stopInRole(t, 1<<rule); stopped {
-			r.open = true
-			return false
+		stopped = q.stopInRole(t, 1<<rule)
+		if r.pay(1 + s.steps - before); !stopped {
+			t.looked[rule] = r.number
 		}
-		t.looked[rule], r.credit = r.number, max(r.credit-1-(s.steps-before), -maxCredit)
-		return true
+		r.open = stopped
+		return !stopped
 	})
 	return stopped
 }
@@ -215,7 +222,7 @@ func (q *Queue) stopInRole(t *team, rule Reclaim) bool {
 		first, next := t.lanes[0].first(), t.firstHopeful(nil, anyLane, anyJob)
 		return q.stopBy(first, rule) == madeRoom || next != nil && next != first && q.stopBy(next, rule) == madeRoom
 	}
-	lowest := t.victims.first
+	lowest, most := t.victims.first, q.stops.steps+maxCredit/4
 	var failed []*job // a job that needs more than one of them fails, too
 	for _, heads := range []bool{true, false} {
 		for _, l := range t.lanes {
@@ -240,6 +247,9 @@ func (q *Queue) stopInRole(t *team, rule Reclaim) bool {
 					return true
 				case noRoom:
 					failed = append(failed, n.job)
+				}
+				if q.stops.steps > most && len(q.jobs) > smallQueue {
+					return false
 				}
 				if heads {
 					break
@@ -267,11 +277,12 @@ func (q *Queue) stopByAnyRule(j *job, onCredit bool) bool {
 			continue
 		}
 		before := s.steps
-		if q.stopBy(j, 1<<rule) == madeRoom {
-			return true
+		result := q.stopBy(j, 1<<rule)
+		if onCredit {
+			s.rounds[rule].pay(s.steps - before)
 		}
-		if r := &s.rounds[rule]; onCredit {
-			r.credit = max(r.credit-(s.steps-before), -maxCredit)
+		if result == madeRoom {
+			return true
 		}
 	}
 	return false
@@ -295,6 +306,7 @@ func (q *Queue) stopBy(j *job, rule Reclaim) outcome {
 	h := hunt{rule: rule}
 	result := h.run(q, j)
 	if result == madeRoom {
+		q.stops.steps -= 8 * len(h.chosen) // only the work that was in vain counts
 		q.promise(j, &h)
 	}
 	return result

@@ -95,10 +95,11 @@ func (t *tally) text(q *Queue) string {
 	switch {
 	case len(parts) == 0:
 		return room
-	case t.all == 1:
-		return "the only agent " + strings.TrimPrefix(parts[0], "1 ")
-	case t.fit > 0:
+	case t.fit > 0 || lack != "":
 		parts = append(parts, "and "+room)
+	}
+	if t.all == 1 {
+		return "the only agent " + strings.TrimPrefix(strings.Join(parts, ", "), "1 ")
 	}
 	return fmt.Sprintf("of %d agents %s", t.all, strings.Join(parts, ", "))
 }

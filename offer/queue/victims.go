@@ -208,7 +208,7 @@ type cursor struct {
 // may reports whether the rule allows to stop v in addition to the lifted jobs.
 func (h *hunt) may(v victim) bool {
 	d := v.run.job.demand()
-	if h.rule == ForShares && h.q.shareWith(v.side, d, -1) < v.share {
+	if h.rule == ForShares && (v.run.wasLate || h.q.shareWith(v.side, d, -1) < v.share) {
 		return false
 	}
 	for t := v.leaf; t != v.side.parent; t = t.parent {

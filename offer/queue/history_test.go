@@ -1,0 +1,324 @@
+package queue_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
+)
+
+var someRoles = []role.Name{"a", "b", "c", "b/x", "b/y", "b/x/deep"}
+
+// history makes random calls, and judges each answer of the queue by its own books.
+//
+// The twin gets the same valid calls, but no questions and no calls that are refused. From time to time it is replaced
+// by its Fork, which remembers no search. Both queues must always decide alike.
+type history struct {
+	books
+	t       *testing.T
+	seed    uint64
+	rand    *rand.Rand
+	q, twin *queue.Queue
+	roles   []role.Name
+	lost    []queue.Lost
+	log     []string
+	numbers int
+	seen    map[string]int // what has happened in all histories
+
+	quotas, reservations, exact bool
+}
+
+// eachSeed runs a test with many seeds.
+func eachSeed(t *testing.T, all, some int, test func(seed uint64)) {
+	for seed := range uint64(long.Or(t, all, some)) {
+		test(seed)
+	}
+}
+
+func newHistory(t *testing.T, seed uint64, seen map[string]int, adjust func(*history)) *history {
+	h := &history{t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 7)), seen: seen}
+	h.guarantees, h.limits, h.weights = map[role.Name]amounts{}, map[role.Name]amounts{}, map[role.Name]float64{}
+	h.cfg = queue.Config{Behind: queue.Behind(seed % 3), Fill: queue.Fill(h.n(3))}
+	if h.oneIn(5) {
+		h.cfg.Share = cpuShare
+	}
+	h.roles = someRoles[:pick(h, 1, 3, 3, 6, 6)]
+	h.quotas, h.exact = h.oneIn(2), h.oneIn(3)
+	h.reservations = !h.quotas && h.oneIn(2)
+	adjust(h)
+	h.note("%+v", h.cfg)
+	var err error
+	h.q, err = queue.New(h.cfg)
+	require.NoError(t, err)
+	h.twin = h.q.Fork()
+	return h
+}
+
+func (h *history) n(n int) int            { return h.rand.IntN(n) }
+func (h *history) oneIn(n int) bool       { return h.n(n) == 0 }
+func pick[T any](h *history, list ...T) T { return list[h.n(len(list))] }
+
+func (h *history) note(format string, args ...any) {
+	h.log = append(h.log, fmt.Sprint(time.Duration(h.now), " ")+fmt.Sprintf(format, args...))
+}
+
+// want ends the test, and prints the history, unless ok is true.
+func (h *history) want(ok bool, format string, args ...any) {
+	if !ok {
+		h.t.Helper()
+		h.t.Fatalf("%s\nseed %d: %s", strings.Join(h.log[max(len(h.log)-400, 0):], "\n"), h.seed, fmt.Sprintf(format, args...))
+	}
+}
+
+// call makes a valid call on both queues.
+func (h *history) call(do func(*queue.Queue) error, format string, args ...any) {
+	h.note(format, args...)
+	for _, q := range []*queue.Queue{h.q, h.twin} {
+		err := do(q)
+		h.want(err == nil, "%v", err)
+	}
+}
+
+func (h *history) anyTotal() amounts {
+	return amounts{1000 * (1 + h.n(8)), 1000 * pick(h, 8, 16, 16), 1000 * pick(h, 0, 0, 1, 2, 4), 1000 * pick(h, 0, 2)}
+}
+
+func (h *history) anyWindow() offer.Window {
+	return offer.Window{Start: h.now.Add(minutes(1 + h.n(20))), Duration: pick(h, 0, minutes(5), minutes(30), offer.Endless)}
+}
+
+func (h *history) addMachine(m *machine) {
+	h.numbers++
+	m.id = offer.AgentID(fmt.Sprint("m", h.numbers))
+	attributes, _ := resource.ParseAttributes("pool:" + m.pool)
+	spec := offer.AgentSpec{ID: m.id, Total: m.resources(), Attributes: attributes, Inactive: m.drained, Window: m.window}
+	h.call(func(q *queue.Queue) error { return q.AddAgent(h.now, spec) }, "add %+v", *m)
+	h.machines = append(h.machines, m)
+}
+
+func (h *history) anyMachine() *machine {
+	m := &machine{total: h.anyTotal(), pool: pick(h, "x", "y"), drained: h.oneIn(15)}
+	if h.reservations && h.oneIn(2) {
+		m.owner, m.reserved = pick(h, h.roles...), amounts{1000 * (1 + h.n(4)), 0, 1000 * h.n(2)}
+	}
+	if h.oneIn(8) {
+		m.window = h.anyWindow()
+	}
+	return m
+}
+
+func (h *history) anyTask() *task {
+	k := &task{needs: amounts{1000 * pick(h, 1, 1, 1, 2, 2, 3, 5), 1000 * h.n(7), pick(h, 0, 0, 0, 0, 0, 0, 250, 600, 1000, 2000), 0}}
+	if h.oneIn(10) {
+		k.needs[0], k.needs[3] = 1000*h.n(2), 1000
+	}
+	k.Role, k.Count, k.Priority, k.Protected = pick(h, h.roles...), pick(h, 1, 1, 1, 1, 2, 4), pick(h, 0, 0, 1, 2), h.oneIn(6)
+	if h.exact || h.oneIn(2) {
+		k.Takes = minutes(1 + h.n(20))
+	}
+	k.pool = pick(h, "", "", "", "", "x", "y")
+	return k
+}
+
+func (h *history) submit(k *task) *task {
+	h.numbers++
+	k.number, k.ID = h.numbers, queue.JobID(fmt.Sprint("j", h.numbers))
+	needs := k.needs
+	if needs[gpu] < 1000 {
+		k.GPUShare, needs[gpu] = float64(needs[gpu])/1000, 0
+	}
+	if k.Needs = resource.MustParse(needs.text("")); k.pool != "" {
+		k.Constraints = []offer.ConstraintGroup{{Attributes: []offer.Constraint{{Name: "pool", Is: offer.Equals, Value: k.pool}}}}
+	}
+	h.call(func(q *queue.Queue) error { return q.Submit(h.now, k.Job) }, "submit %s of %s: %d × %v, pool %q, takes %v, priority %d, protected %v",
+		k.ID, k.Role, k.Count, k.needs, k.pool, k.Takes, k.Priority, k.Protected)
+	h.tasks = append(h.tasks, k)
+	return k
+}
+
+func (h *history) finish(k *task) {
+	h.call(func(q *queue.Queue) error { return q.FinishAttempt(h.now, k.ID, k.attempt) }, "finish %s", k.ID)
+	h.tasks = except(h.tasks, k)
+}
+
+func (h *history) requeue(k *task) {
+	h.call(func(q *queue.Queue) error { return q.RequeueAttempt(h.now, k.ID, k.attempt) }, "requeue %s", k.ID)
+	k.on, k.stopFor, k.front = nil, "", true
+}
+
+// setQuota sets a random quota for all roles.
+func (h *history) setQuota() {
+	clear(h.guarantees)
+	clear(h.limits)
+	var list []quota.Config
+	for _, name := range slices.Backward(someRoles) { // children first
+		g := h.guarantees[name]
+		if h.oneIn(3) && slices.Contains(h.roles, name) {
+			g = g.plus(amounts{1000 * h.n(5), 0, 1000 * pick(h, 0, 0, 1)}, 1)
+		}
+		if parent, ok := name.Parent(); ok {
+			h.guarantees[parent] = h.guarantees[parent].plus(g, 1)
+		}
+		if h.guarantees[name] = g; h.oneIn(3) {
+			h.limits[name] = amounts{g[0] + 1000*(1+h.n(6)), 0, pick(h, 0, g[gpu]+1000)}
+		}
+		c, err := quota.Parse(string(name), g.text(""), h.limits[name].text(""))
+		require.NoError(h.t, err)
+		list = append(list, c)
+	}
+	h.call(func(q *queue.Queue) error { return q.SetQuota(h.now, list...) }, "guarantees %v, limits %v", h.guarantees, h.limits)
+}
+
+func (h *history) changeMachine(m *machine) {
+	switch h.n(5) {
+	case 0:
+		h.call(func(q *queue.Queue) error { return q.RemoveAgent(h.now, m.id) }, "remove %s", m.id)
+		h.machines = slices.DeleteFunc(h.machines, func(o *machine) bool { return o == m })
+		for _, k := range h.where(func(k *task) bool { return slices.Contains(k.on, m) }) {
+			k.on, k.stopFor, k.front, h.lost = nil, "", true, append(h.lost, queue.Lost{Job: k.ID})
+		}
+	case 1:
+		m.drained = !m.drained
+		h.call(func(q *queue.Queue) error { return q.SetAgentActive(h.now, m.id, !m.drained) }, "%s drained: %v", m.id, m.drained)
+	case 2:
+		m.window = pick(h, offer.Window{}, h.anyWindow())
+		h.call(func(q *queue.Queue) error { return q.SetWindow(h.now, m.id, m.window) }, "%s has window %v", m.id, m.window)
+	default:
+		if m.owner == "" {
+			m.total = h.anyTotal()
+			h.call(func(q *queue.Queue) error { return q.UpdateAgent(h.now, m.id, m.resources()) }, "%s has %v", m.id, m.total)
+		}
+	}
+}
+
+// refuse makes calls that must be refused. The twin shows that they change nothing, not even the time.
+func (h *history) refuse() {
+	later, cpu := h.now.Add(time.Hour), resource.MustParse("cpus:1;new:1")
+	errs := []error{
+		h.q.Submit(later, queue.Job{ID: "bad", Role: "new", Needs: cpu, Count: -1}),
+		h.q.Submit(later, queue.Job{ID: "bad", Role: "new", Needs: cpu, GPUShare: 0.0005}),
+		h.q.Restore(later, 0, queue.Job{ID: "bad", Role: "new", Needs: cpu}, "nowhere"),
+		h.q.Finish(later, "bad"), h.q.Cancel(later, "bad"), h.q.RemoveAgent(later, "bad"), h.q.UpdateAgent(later, "bad", cpu),
+		h.q.SetWeights(later, role.Weight{Role: "a", Weight: 9}, role.Weight{Role: "b", Weight: -1}),
+		h.q.SetQuota(later, quota.Config{Role: "a"}, quota.Config{Role: "a"}),
+		h.q.SetPastUse(later, queue.PastUse{Role: "a", Share: 1}, queue.PastUse{Role: "b", Share: -1}),
+	}
+	for _, k := range h.tasks {
+		errs = append(errs, h.q.Submit(later, k.Job), h.q.FinishAttempt(later, k.ID, k.attempt-1), h.q.RequeueAttempt(later, k.ID, k.attempt+1))
+		if k.on == nil {
+			errs = append(errs, h.q.Finish(later, k.ID), h.q.FinishAttempt(later, k.ID, k.attempt))
+		}
+	}
+	for _, m := range h.machines {
+		errs = append(errs, h.q.AddAgent(later, offer.AgentSpec{ID: m.id}), h.q.SetWindow(later, m.id, offer.Window{Duration: -2}))
+	}
+	h.want(!slices.Contains(errs, nil), "bad call %d is accepted", slices.Index(errs, nil))
+}
+
+// step makes one random call.
+func (h *history) step() {
+	running := h.running()
+	switch n := h.n(100); {
+	case n < 35 && len(h.tasks) < 30:
+		h.submit(h.anyTask())
+	case n < 50 && len(running) > 0:
+		h.finish(pick(h, running...))
+	case n < 52 && len(running) > 0:
+		h.requeue(pick(h, running...))
+	case n < 55 && len(h.tasks) > 0:
+		k := pick(h, h.tasks...)
+		h.call(func(q *queue.Queue) error { return q.Cancel(h.now, k.ID) }, "cancel %s", k.ID)
+		h.tasks = except(h.tasks, k)
+	case n < 58 && len(h.machines) < 5:
+		h.addMachine(h.anyMachine())
+	case n < 62 && len(h.machines) > 0:
+		h.changeMachine(pick(h, h.machines...))
+	case n < 63 && h.quotas:
+		h.setQuota()
+	case n < 64:
+		w := role.Weight{Role: pick(h, h.roles...), Weight: float64(1 + h.n(3))}
+		h.weights[w.Role] = w.Weight
+		h.call(func(q *queue.Queue) error { return q.SetWeights(h.now, w) }, "weight %v", w)
+	case n < 65:
+		h.refuse()
+	case n < 68:
+		h.twin = h.twin.Fork()
+	case n < 72 && len(h.stopping()) > 0:
+		h.requeue(pick(h, h.stopping()...))
+	case n < 82:
+		h.now = h.now.Add(minutes(pick(h, 1, 1, 2, 5, 10, 90)))
+		h.poll()
+	default:
+		h.poll()
+	}
+	if h.oneIn(8) && len(h.tasks) > 0 {
+		h.q.Order()
+		h.q.PastUse(h.now.Add(time.Hour))
+		h.judgeReason(pick(h, h.tasks...), false)
+	}
+}
+
+// play makes a random history. Then all jobs end, and every job that can ever start must have started.
+func (h *history) play(steps int) {
+	for range 1 + h.n(3) {
+		h.addMachine(h.anyMachine())
+	}
+	if h.quotas {
+		h.setQuota()
+	}
+	for range steps {
+		if h.step(); h.cfg.Reclaim != 0 && h.oneIn(15) {
+			h.settleStops()
+		}
+	}
+	h.judgeLists()
+	h.now = h.now.Add(time.Hour) // after all maintenance that ends
+	for h.poll(); len(h.running()) > 0; h.poll() {
+		h.finish(pick(h, h.running()...))
+	}
+	for _, k := range h.tasks {
+		h.want(h.isNever(k), "nothing runs, and %s %s", k.ID, h.q.Explain(k.ID))
+	}
+}
+
+// wantSeen fails if the histories have missed one of these situations.
+func wantSeen(t *testing.T, seen map[string]int, situations ...string) {
+	t.Log(seen)
+	for _, s := range situations {
+		require.Positive(t, seen[s], "no history has %q", s)
+	}
+}
+
+// Promises for every history: calls return, refused calls and questions change nothing, starts are safe, nothing stays
+// due, no job that fits waits without a reason, and each reason is true.
+func TestPropertyRandomHistories(t *testing.T) {
+	seen := map[string]int{}
+	eachSeed(t, 1500, 45, func(seed uint64) { newHistory(t, seed, seen, func(*history) {}).play(120) })
+	wantSeen(t, seen, "start", "lost", "plain order", "too full", "limit", "guarantee", "kept room", "in line", "never", "maintenance")
+}
+
+// The same promises, and the rules of stops, hold with every combination of the settings.
+func TestPropertyRandomHistoriesWithStops(t *testing.T) {
+	seen := map[string]int{}
+	eachSeed(t, 1680, 42, func(seed uint64) {
+		newHistory(t, seed, seen, func(h *history) {
+			h.cfg.Reclaim, h.cfg.MinRun = queue.Reclaim(1+seed%7), pick(h, 0, 0, minutes(3))
+			h.cfg.HalfLife = pick(h, 0, 0, minutes(30))
+			if h.cfg.Reclaim&queue.ForGuarantees != 0 {
+				h.quotas, h.reservations = true, false
+			}
+		}).play(120)
+	})
+	wantSeen(t, seen, "stop for guarantee", "stop for share", "stop for priority", "stop of a gang", "needed stop", "kept promise")
+}

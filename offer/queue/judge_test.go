@@ -1,0 +1,341 @@
+package queue_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/role"
+)
+
+// poll polls both queues, judges the answer and enters it into the books.
+func (h *history) poll() queue.Batch {
+	var out, twins queue.Batch
+	h.q.Poll(h.now, &out)
+	h.twin.Poll(h.now, &twins)
+	text := fmt.Sprint(out)
+	h.note("poll: %s", text)
+	h.want(text == fmt.Sprint(twins), "the twin says %v", twins)
+
+	h.want(len(out.Lost) == len(h.lost) && !slices.ContainsFunc(h.lost, func(l queue.Lost) bool { return !slices.Contains(out.Lost, l) }), "lost are %v", h.lost)
+	h.seen["lost"], h.lost = h.seen["lost"]+len(h.lost), nil
+	for _, s := range out.Start {
+		h.judgeStart(s)
+	}
+	h.judgeStops(out)
+
+	at, due := h.q.NextDeadline()
+	h.want(!due || at > h.now, "a Poll is still due")
+	twinAt, twinDue := h.twin.NextDeadline()
+	h.want(at == twinAt && due == twinDue, "the next Poll is at %v, that of the twin at %v", at, twinAt)
+	running := h.running()
+	for _, k := range h.waiting() {
+		if h.fits(k, running) || h.oneIn(10) {
+			h.judgeReason(k, true)
+		}
+	}
+	if h.oneIn(10) {
+		err := h.q.Check()
+		h.want(err == nil, "%v", err)
+	}
+	return out
+}
+
+// judgeStart checks that a start overbooks nothing, and respects constraints, maintenance and quota.
+func (h *history) judgeStart(s queue.Start) {
+	k, running := h.task(s.Job), h.running()
+	h.want(k != nil && k.on == nil && len(s.On) == k.Count && s.Attempt == k.attempt+1, "%v does not suit the job", s)
+	h.want(h.quotaAllows(k, running), "quota does not allow %s", k.ID)
+	h.want((s.Devices != nil) == (k.needs[gpu] > 0), "%s has the devices %v", k.ID, s.Devices)
+	if h.cfg.Behind == queue.Pass && h.cfg.Reclaim == 0 && !h.reservations {
+		h.judgeOrder(k, s, running)
+	}
+	running = append(running, k)
+	k.attempt, k.since, k.front, k.devices, k.reserved = s.Attempt, h.now, false, s.Devices, nil
+	for i, id := range s.On {
+		m := h.machine(id)
+		h.want(m != nil && m.room(k, running) > 0 && !m.isDown(k, h.now), "member %d of %s does not fit on %s", i, k.ID, id)
+		_, reserved, devices := m.free(running)
+		for r := range reserved {
+			if reserved[r] = min(reserved[r], k.needs[r]); !k.Role.IsWithin(m.owner) {
+				reserved[r] = 0
+			}
+		}
+		if s.Devices != nil {
+			h.want(len(s.Devices[i]) == (k.needs[gpu]+999)/1000, "member %d of %s has the devices %v", i, k.ID, s.Devices[i])
+			for _, d := range s.Devices[i] {
+				devices[d] += min(k.needs[gpu], 1000)
+				h.want(d >= 0 && d < m.gpus() && devices[d] <= 1000, "%s overbooks device %d of %s", k.ID, d, id)
+			}
+		}
+		k.on, k.reserved = append(k.on, m), append(k.reserved, reserved)
+	}
+	h.seen["start"]++
+}
+
+// judgeOrder is a plain queue for Pass. The job must be the first that fits, in the role with the smallest share that
+// has one. Each member must go to the agent that Fill says, as if it had its own Poll.
+func (h *history) judgeOrder(k *task, s queue.Start, running []*task) {
+	guarantees := slices.ContainsFunc(someRoles, func(name role.Name) bool { return h.guarantees[name] != amounts{} })
+	for _, l := range h.waiting() {
+		sooner := l.Role == k.Role && l.before(k) ||
+			len(h.roles) <= 3 && h.share(held(running, l.Role), l.Role) < h.share(held(running, k.Role), k.Role)
+		h.want(guarantees || !sooner || !h.fits(l, running), "%s starts before %s", k.ID, l.ID)
+	}
+	h.seen["plain order"]++
+	if h.cfg.Fill == queue.LeastWaste {
+		return
+	}
+	placed := *k
+	placed.reserved, placed.devices = make([]amounts, k.Count), nil
+	var want []offer.AgentID
+	for range k.Count {
+		with := append(slices.Clone(running), &placed)
+		var best *machine
+		for _, m := range h.machines {
+			left := m.room(k, running) - len(slices.DeleteFunc(slices.Clone(placed.on), func(o *machine) bool { return o != m }))
+			if left > 0 && !m.isDown(k, h.now) && (best == nil || h.isFilledFirst(m, best, with)) {
+				best = m
+			}
+		}
+		h.want(best != nil, "%s does not fit", k.ID)
+		placed.on, want = append(placed.on, best), append(want, best.id)
+	}
+	h.want(slices.Equal(slices.Sorted(slices.Values(want)), slices.Sorted(slices.Values(s.On))), "%s belongs on %v", k.ID, want)
+}
+
+func (h *history) isFilledFirst(m, o *machine, running []*task) bool {
+	fill := func(m *machine) float64 {
+		free, _, _ := m.free(running)
+		sum, n := 0.0, 0.0
+		for r, total := range m.total {
+			if total > 0 {
+				sum, n = sum+float64(total-max(free[r], 0))/float64(total), n+1
+			}
+		}
+		return sum / n
+	}
+	switch {
+	case (m.gpus() == 0) != (o.gpus() == 0):
+		return m.gpus() == 0
+	case fill(m) != fill(o):
+		return fill(m) > fill(o) == (h.cfg.Fill == queue.Pack)
+	}
+	return m.id < o.id
+}
+
+// judgeReason checks Why and Explain. After a Poll, a job that fits must wait for another job.
+func (h *history) judgeReason(k *task, polled bool) {
+	why, text, running := h.q.Why(k.ID), h.q.Explain(k.ID), h.running()
+	want := func(ok bool) {
+		h.t.Helper()
+		h.want(ok, "%s %s (%+v)", k.ID, text, why)
+	}
+	want(strings.Contains(text, why.Resource) && strings.Contains(text, string(why.Role)) && strings.Contains(text, string(why.Job)))
+	want(why.Never == strings.Contains(text, "never") && !strings.Contains(text, " ,") && !strings.Contains(text, "  "))
+	switch {
+	case k.stopFor != "":
+		want(why == queue.Reason{Cause: queue.BeingStopped, Job: k.stopFor})
+		return
+	case k.on != nil:
+		want(why == queue.Reason{Cause: queue.Runs})
+		return
+	case len(h.machines) == 0:
+		want(why.Cause == queue.NoAgents)
+		return
+	}
+	fits, r, other := h.fits(k, running), slices.Index(kinds[:], why.Resource), h.task(why.Job)
+	want(why.Never == (h.isNever(k) && !fits) || fits && h.isNever(k))
+	if why.Never {
+		running = nil
+		h.seen["never"]++
+	}
+	anywhere := func(*machine) bool { return true }
+	switch why.Cause {
+	case queue.NextPoll:
+		want(!polled && (fits || h.cfg.Reclaim != 0))
+	case queue.AwaitsStop:
+		want(other != nil && other.stopFor != "")
+	case queue.KeptRoom, queue.InLine:
+		promised := h.q.Why(why.Job).Cause == queue.AwaitsStop || !polled && h.cfg.Reclaim != 0 || h.q.Why(why.Job).Never
+		want((fits || promised) && other != nil && other.on == nil && other != k && (h.cfg.Behind != queue.Pass || promised))
+		want(!polled || promised || !h.isNever(other))
+		h.seen[map[queue.Cause]string{queue.KeptRoom: "kept room", queue.InLine: "in line"}[why.Cause]]++
+	case queue.TooFull, queue.TooSmall:
+		lacks := func(m *machine) bool { return !m.drained && m.roomIn(r, k, running) < k.Count }
+		want(!fits && r >= 0 && k.needs[r] > 0 && slices.ContainsFunc(h.machines, lacks) && (why.Cause == queue.TooSmall) == why.Never)
+		want(!h.hasAgents(k, running, anywhere))
+		h.seen["too full"]++
+	case queue.Maintenance:
+		want(!fits && h.hasAgents(k, running, anywhere))
+		h.seen["maintenance"]++
+	case queue.Limit:
+		want(h.exceedsLimit(k, running, why.Role, r))
+		h.seen["limit"]++
+	case queue.Guarantee:
+		want(h.harmsGuarantees(k, running, r) && h.guarantees[why.Role][r] > 0 && !k.Role.IsWithin(why.Role))
+		h.seen["guarantee"]++
+	case queue.Inactive:
+		want(why.Never && slices.ContainsFunc(h.machines, func(m *machine) bool { return m.drained }))
+	case queue.Excluded:
+		want(why.Never && !slices.ContainsFunc(h.machines, func(m *machine) bool { return !m.drained && m.pool == k.pool }))
+	default:
+		want(false)
+	}
+}
+
+// judgeLists checks Jobs, Counts and Held, and that Jobs is enough to restore the queue.
+func (h *history) judgeLists() {
+	list, running := h.q.Jobs(), h.running()
+	waits, runs := h.q.Counts()
+	h.want(len(list) == len(h.tasks) && runs == len(running) && waits+runs == len(list), "%d + %d jobs: %v", waits, runs, list)
+	restored, err := queue.New(h.cfg)
+	h.want(err == nil, "%v", err)
+	for _, m := range h.machines {
+		h.want(restored.AddAgent(h.now, offer.AgentSpec{ID: m.id, Total: m.resources()}) == nil, "cannot add %s", m.id)
+	}
+	for i, s := range list {
+		k := h.task(s.Job.ID)
+		h.want(k != nil && s.Job.Role == k.Role && s.Job.Needs.Equal(k.Needs) && s.Job.GPUShare == k.GPUShare && s.Attempt == k.attempt, "%+v", s)
+		h.want((s.State == queue.Waiting) == (k.on == nil) && (s.State == queue.Waiting) == (i >= runs) && s.For == k.stopFor, "%+v", s)
+		h.want(k.on == nil || s.Started == k.since && fmt.Sprint(s.Devices) == fmt.Sprint(k.devices) &&
+			slices.EqualFunc(s.On, k.on, func(id offer.AgentID, m *machine) bool { return id == m.id }), "%+v", s)
+		err := restored.RestoreStatus(h.now, s)
+		h.want(err == nil, "%v", err)
+		if s.State == queue.Stopping {
+			list[i].State, list[i].For = queue.Running, ""
+		}
+	}
+	h.want(fmt.Sprint(restored.Jobs()) == fmt.Sprint(list) && restored.Check() == nil, "the restored queue has %v", restored.Jobs())
+	for _, name := range someRoles {
+		for r, amount := range held(running, name) {
+			h.want(int(h.q.Held(name).Get(kinds[r])) == amount, "%s holds %s", name, h.q.Held(name))
+		}
+	}
+}
+
+// branches returns the roles where the paths of two roles part. "" stands for the own jobs of the role above.
+func branches(a, b role.Name) (role.Name, role.Name) {
+	top := func(a, b role.Name) (name role.Name) {
+		for _, n := range path(a) {
+			if !b.IsWithin(n) {
+				name = n
+			}
+		}
+		return name
+	}
+	return top(a, b), top(b, a)
+}
+
+// judgeStops checks the stops of one Poll. It can check the amounts only if the Poll has done nothing else.
+func (h *history) judgeStops(out queue.Batch) {
+	alone := len(h.stopping()) == 0 && len(out.Start) == 0
+	var victims []*task
+	for _, s := range out.Stop {
+		v, k := h.task(s.Job), h.task(s.For)
+		h.want(h.cfg.Reclaim != 0 && v != nil && v.on != nil && v.stopFor == "" && s.Attempt == v.attempt, "%v cannot be stopped", s)
+		h.want(!v.Protected && h.now >= v.since.Add(h.cfg.MinRun), "%s is protected or too young", v.ID)
+		h.want(!slices.ContainsFunc(out.Start, func(t queue.Start) bool { return t.Job == v.ID }), "%s starts and stops", v.ID)
+		h.want(k != nil && k.on == nil, "%s does not wait", s.For)
+		if v.Role == k.Role {
+			h.want(h.cfg.Reclaim&queue.ForPriority != 0 && v.Priority < k.Priority, "%s may not stop %s", k.ID, v.ID)
+			h.seen["stop for priority"]++
+		}
+		if v.Count > 1 {
+			h.seen["stop of a gang"]++
+		}
+		v.stopFor, victims = s.For, append(victims, v)
+	}
+	if len(victims) == 0 {
+		return
+	}
+	k, running := h.task(out.Stop[0].For), h.running()
+	victims = slices.DeleteFunc(victims, func(v *task) bool { return v.stopFor != k.ID })
+	if !alone {
+		return
+	}
+	after := except(running, victims...)
+	h.want(h.fits(k, after), "%s does not fit after its stops", k.ID)
+	for _, v := range victims {
+		h.want(!h.fits(k, append(slices.Clone(after), v)), "%s does not need the stop of %s", k.ID, v.ID)
+		h.seen["needed stop"]++
+		switch {
+		case v.Role == k.Role:
+		case h.cfg.Reclaim&queue.ForGuarantees != 0 && h.mayStopForGuarantee(k, v, running):
+			h.seen["stop for guarantee"]++
+		default:
+			h.want(h.cfg.Reclaim&queue.ForShares != 0 && h.mayStopForShare(k, v, running, after), "%s may not stop %s", k.ID, v.ID)
+			h.seen["stop for share"]++
+		}
+	}
+}
+
+func (h *history) mayStopForGuarantee(k, v *task, running []*task) bool {
+	exceeds := func(name role.Name, list []*task) bool {
+		for r, amount := range h.guarantees[name] {
+			if amount > 0 && held(list, name)[r] > amount {
+				return true
+			}
+		}
+		return false
+	}
+	at := slices.IndexFunc(path(k.Role), func(name role.Name) bool { return h.guarantees[name] != amounts{} })
+	if at < 0 || exceeds(path(k.Role)[at], append(slices.Clone(running), k)) {
+		return false
+	}
+	return !slices.ContainsFunc(path(v.Role), func(name role.Name) bool {
+		return !k.Role.IsWithin(name) && h.guarantees[name] != amounts{} && !exceeds(name, running)
+	})
+}
+
+func (h *history) mayStopForShare(k, v *task, running, after []*task) bool {
+	for _, name := range path(v.Role) {
+		for r, amount := range h.guarantees[name] {
+			if !k.Role.IsWithin(name) && v.needs[r] > 0 && held(after, name)[r] < amount {
+				return false
+			}
+		}
+	}
+	share := func(branch role.Name, of *task, list []*task) float64 {
+		if branch == "" {
+			list = slices.DeleteFunc(slices.Clone(list), func(l *task) bool { return l.Role != of.Role })
+			return h.share(held(list, of.Role), "")
+		}
+		return h.share(held(list, branch), branch)
+	}
+	mine, theirs := branches(k.Role, v.Role)
+	return h.cfg.HalfLife > 0 || share(mine, k, append(slices.Clone(after), k)) <= share(theirs, v, after)
+}
+
+// settleStops answers all stops while time stands still. Each job for which others were stopped must start, no two
+// roles may stop each other, and it must all come to an end.
+func (h *history) settleStops() {
+	for _, v := range h.stopping() {
+		h.requeue(v)
+	}
+	h.twin = h.twin.Fork()
+	stopped, owed := map[[2]role.Name]bool{}, map[queue.JobID]bool{}
+	for round := 0; ; round++ {
+		h.want(round < 100, "stops do not come to an end")
+		out := h.poll()
+		for _, s := range out.Start {
+			if owed[s.Job] {
+				delete(owed, s.Job)
+				h.seen["kept promise"]++
+			}
+		}
+		for _, s := range out.Stop {
+			by, of := h.task(s.For).Role, h.task(s.Job).Role
+			h.want(by == of || !stopped[[2]role.Name{of, by}], "%s and %s stop each other", by, of)
+			stopped[[2]role.Name{by, of}], owed[s.For] = true, true
+		}
+		list := h.stopping()
+		if len(list) == 0 {
+			h.want(len(owed) == 0, "jobs were stopped in vain for %v", owed)
+			return
+		}
+		h.requeue(pick(h, list...))
+	}
+}

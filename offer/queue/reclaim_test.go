@@ -1,0 +1,245 @@
+package queue_test
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
+)
+
+// The roles come one after the other, each with more jobs than it can run.
+func TestWhatRolesHoldAfterStops(t *testing.T) {
+	each := func(guarantee, limit string, names ...string) (list []quota.Config) {
+		for _, name := range names {
+			list = append(list, quotaOf(name, guarantee, limit))
+		}
+		return list
+	}
+	for _, c := range []struct {
+		name    string
+		cpus    int
+		reclaim queue.Reclaim
+		quota   []quota.Config
+		roles   []role.Name
+		sizes   []int // of the jobs; the default is 1
+		jobs    []int
+		protect role.Name
+		want    []int
+		stops   int
+	}{
+		{name: "guarantees", cpus: 12, reclaim: queue.ForGuarantees, quota: each("cpus:5", "cpus:10", "a", "b"), want: []int{7, 5}, stops: 3},
+		{name: "shares", cpus: 12, reclaim: queue.ForShares, quota: each("", "cpus:10", "a", "b"), want: []int{6, 6}, stops: 4},
+		{name: "protected", cpus: 16, reclaim: queue.ForGuarantees, quota: each("cpus:3", "cpus:8", "a", "b", "c"), protect: "b", want: []int{5, 8, 3}, stops: 3},
+		{
+			name: "across a guarantee", cpus: 1000, reclaim: queue.ForGuarantees, sizes: []int{999, 500}, jobs: []int{1, 1}, want: []int{0, 500}, stops: 1,
+			quota: []quota.Config{quotaOf("a", "cpus:5", ""), quotaOf("b", "cpus:995", "")},
+		},
+		{name: "an odd number", cpus: 11, reclaim: queue.ForShares, want: []int{6, 5}, stops: 5},
+		{name: "off", cpus: 11, want: []int{11, 0}},
+		{name: "a guarantee stays met", cpus: 12, reclaim: queue.ForShares, quota: each("cpus:9", "", "a"), want: []int{9, 3}, stops: 3},
+		{name: "protected jobs borrow nothing", cpus: 12, reclaim: queue.ForGuarantees, quota: each("cpus:5", "", "b"), protect: "a", want: []int{7, 5}},
+		{name: "a tree", cpus: 12, reclaim: queue.ForShares, roles: []role.Name{"a", "b/x", "b/y"}, want: []int{6, 3, 3}, stops: 9},
+		{name: "one stop for four jobs", cpus: 8, reclaim: queue.ForShares, sizes: []int{4, 1}, jobs: []int{3, 9}, want: []int{4, 4}, stops: 1},
+		{name: "a large queue", cpus: 1500, reclaim: queue.ForShares, want: []int{750, 750}, stops: 750},
+	} {
+		for behind := range queue.Pass + 1 {
+			if c.cpus > 1000 && behind != queue.Backfill {
+				continue
+			}
+			f := newFloor(t, queue.Config{Reclaim: c.reclaim, Quota: c.quota, Behind: behind}, fmt.Sprint("cpus:", c.cpus))
+			if c.roles == nil {
+				c.roles = []role.Name{"a", "b", "c"}[:len(c.want)]
+			}
+			for i, name := range c.roles {
+				size, jobs := 1, c.cpus+1
+				if c.sizes != nil {
+					size, jobs = c.sizes[i], c.jobs[i]
+				}
+				f.add(jobs, name, size, 0, func(j *queue.Job) { j.Protected = name == c.protect })
+				f.pass(time.Minute)
+			}
+			f.add(1, "a", 1_000_000, 0)
+			f.pass(time.Minute)
+			var got []int
+			for _, name := range c.roles {
+				got = append(got, f.cpus(name))
+			}
+			require.Equal(t, c.want, got, "%s, Behind %d", c.name, behind)
+			require.Equal(t, c.stops, f.stops, "%s, Behind %d", c.name, behind)
+		}
+	}
+}
+
+func TestWhichJobIsStopped(t *testing.T) {
+	r := newRig(t, queue.Config{Reclaim: queue.ForPriority}, "cpus:5")
+	for _, j := range []struct {
+		id       queue.JobID
+		priority int
+		count    int
+	}{{"gang", 1, 2}, {"old", 0, 1}, {"new", 0, 1}, {"high", 2, 1}} {
+		r.submit(j.id, "a", "cpus:1", priority(j.priority), count(j.count))
+		r.now++
+		r.poll()
+	}
+	for i, want := range [][]queue.Stop{{{"new", "0", 1}}, {{"old", "1", 1}}, {{"gang", "2", 1}}, {}, {}} {
+		r.submit(queue.JobID(fmt.Sprint(i)), "a", "cpus:1", priority(2))
+		require.Empty(t, r.poll())
+		require.ElementsMatch(t, want, r.out.Stop, "no job has stopped yet, and the gang has room for two")
+	}
+	require.Equal(t, "runs on n1, and is being stopped for job 2", r.Explain("gang"))
+	require.Equal(t, queue.Reason{Cause: queue.AwaitsStop, Job: "gang"}, r.Why("2"))
+	require.NoError(t, r.Requeue(r.now, "gang"))
+	require.Equal(t, []queue.JobID{"2", "0"}, r.poll(), "a job with a promise need not wait if there is other room")
+	r.finish("old")
+	require.Equal(t, []queue.JobID{"1"}, r.poll())
+}
+
+// A role that keeps its guarantee loses a job before one that would fall below it, even if that job is younger.
+func TestStopsSpareGuarantees(t *testing.T) {
+	cfg := queue.Config{Reclaim: queue.ForGuarantees, Quota: []quota.Config{quotaOf("b", "cpus:1", ""), quotaOf("c", "cpus:2", "")}}
+	r := newRig(t, cfg, "cpus:4")
+	for _, name := range []role.Name{"a", "b", "c"} {
+		r.submit(queue.JobID(name), name, "cpus:2")
+		r.now++
+		r.poll()
+	}
+	require.Equal(t, []queue.Stop{{"a", "c", 1}}, r.out.Stop)
+}
+
+// The free part of the room is kept, too, while the other part is being stopped.
+func TestRoomIsKeptDuringAStop(t *testing.T) {
+	r := newRig(t, queue.Config{Reclaim: queue.ForPriority, Behind: queue.Pass}, "cpus:2")
+	r.submit("low", "a", "cpus:1")
+	r.poll()
+	r.submit("high", "a", "cpus:2", priority(1))
+	r.poll()
+	r.submit("other", "b", "cpus:1")
+	require.Empty(t, r.poll())
+	require.Equal(t, queue.Reason{Cause: queue.KeptRoom, Job: "high"}, r.Why("other"))
+	require.NoError(t, r.Cancel(0, "high"))
+	require.Equal(t, []queue.JobID{"other"}, r.poll())
+}
+
+func TestWhyAJobStopsNobody(t *testing.T) {
+	for want, change := range map[queue.NoStop]func(*queue.Job){
+		queue.NotEntitled: priority(1), queue.VictimsProtected: protected, queue.VictimsTooYoung: priority(0),
+		queue.NotEnough: func(j *queue.Job) { j.Priority = int(j.ID[0] - '0') },
+	} {
+		r := newRig(t, queue.Config{Reclaim: queue.ForPriority, MinRun: time.Minute}, "cpus:2")
+		r.submit("0", "a", "cpus:1", change)
+		r.submit("1", "a", "cpus:1", change)
+		r.poll()
+		r.submit("x", "a", "cpus:2", priority(1))
+		r.poll()
+		require.Empty(t, r.out.Stop)
+		require.Equal(t, queue.Reason{Cause: queue.TooFull, Resource: "cpus", NoStop: want}, r.Why("x"))
+		require.Contains(t, r.Explain("x"), "stop")
+		if want == queue.VictimsTooYoung {
+			r.now, _ = r.NextDeadline()
+			require.Equal(t, offer.Time(time.Minute), r.now)
+			r.poll()
+			require.Len(t, r.out.Stop, 2)
+		}
+	}
+}
+
+// A job that would start and be stopped in one Poll does not start.
+func TestNoJobStartsOnlyToBeStopped(t *testing.T) {
+	r := newRig(t, queue.Config{Reclaim: queue.ForPriority, Behind: queue.Pass}, "cpus:2")
+	r.submit("low", "a", "cpus:1")
+	r.poll()
+	r.submit("high", "a", "cpus:2", priority(1))
+	r.submit("small", "a", "cpus:1")
+	require.Empty(t, r.poll())
+	require.Equal(t, []queue.Stop{{"low", "high", 1}}, r.out.Stop)
+	s, _ := r.Status("small")
+	require.Zero(t, s.Attempt)
+}
+
+// timeOfA returns the percentage of the cpu time that role a gets in some days, while both roles have enough jobs.
+func timeOfA(f *floor, days, cpus int, runs map[role.Name]time.Duration) float64 {
+	used := map[role.Name]int{}
+	for range days * 24 * 6 {
+		for _, name := range []role.Name{"a", "b"} {
+			if runs[name] > 0 {
+				f.add(16/cpus+1-f.waiting[name], name, cpus, runs[name])
+			}
+		}
+		f.pass(minutes(10))
+		used["a"], used["b"] = used["a"]+f.cpus("a"), used["b"]+f.cpus("b")
+	}
+	return 100 * float64(used["a"]) / float64(used["a"]+used["b"])
+}
+
+func TestFairnessOverTime(t *testing.T) {
+	type lengths = map[role.Name]time.Duration
+	for halfLife, want := range map[time.Duration][]float64{0: {86, 14, 50, 50}, 24 * time.Hour: {50.6, 73.9, 23, 50}} {
+		cfg := queue.Config{HalfLife: halfLife}
+		got := []float64{timeOfA(newFloor(t, cfg, "cpus:16"), 30, 16, lengths{"a": time.Hour, "b": minutes(10)})}
+		f := newFloor(t, cfg, "cpus:16")
+		cfg.Weights = []role.Weight{{Role: "a", Weight: 3}}
+		got = append(got, timeOfA(newFloor(t, cfg, "cpus:16"), 30, 16, lengths{"a": minutes(10), "b": time.Hour}))
+		runs := minutes(long.Or(t, 10, 60))
+		timeOfA(f, 7, 1, lengths{"a": runs})
+		both := lengths{"a": runs, "b": runs}
+		got = append(got, timeOfA(f, 1, 1, both))
+		timeOfA(f, 5, 1, both)
+		got = append(got, timeOfA(f, 1, 1, both))
+		t.Logf("half-life %v: %.1f", halfLife, got)
+		require.InDeltaSlice(t, want, got, 2)
+	}
+}
+
+// The past forgets half in each half-life, however often the queue is called. A new queue continues with it.
+func TestPastUse(t *testing.T) {
+	cfg := queue.Config{HalfLife: time.Hour, Reclaim: queue.ForShares}
+	f := newFloor(t, cfg, "cpus:4")
+	f.add(1, "a/x", 2, time.Hour)
+	f.settle()
+	f.pass(time.Hour)
+	want := 0.25
+	for range 7 {
+		require.InDelta(t, want, f.PastUse(f.now)[1].Share, 1e-4)
+		f.pass(minutes(7))
+		want *= math.Exp2(-7.0 / 60)
+	}
+	past := f.PastUse(f.now)
+	require.Equal(t, []queue.PastUse{{"a", past[1].Share}, {"a/x", past[1].Share}}, past)
+	require.Equal(t, "0x1.22b06f6ac97bep-03", fmt.Sprintf("%x", past[1].Share), "every processor computes these bits")
+
+	g := newFloor(t, cfg, "cpus:4")
+	g.now = f.now
+	require.NoError(t, g.SetPastUse(g.now, past...))
+	require.Equal(t, past, g.PastUse(g.now))
+	g.add(1, "a/x", 4, 0)
+	b := g.add(1, "b", 4, 0)
+	g.settle()
+	require.Equal(t, []queue.JobID{b}, g.running)
+	require.ErrorIs(t, newRig(t, queue.Config{}).SetPastUse(0, past...), queue.ErrConfig)
+}
+
+// As the past fades, a role gets its part back by stops. NextDeadline says when.
+func TestStopsFollowThePast(t *testing.T) {
+	f := newFloor(t, queue.Config{HalfLife: time.Hour, Reclaim: queue.ForShares}, "cpus:4")
+	require.NoError(t, f.SetPastUse(0, queue.PastUse{Role: "a", Share: 1}))
+	f.add(4, "a", 1, 0)
+	f.add(4, "b", 1, 0)
+	var held []int
+	for f.settle(); ; f.settle() {
+		held = slices.Compact(append(held, f.cpus("a")))
+		at, due := f.NextDeadline()
+		if f.now = at; !due {
+			break
+		}
+	}
+	require.Equal(t, []int{0, 1, 2}, held)
+}

@@ -177,9 +177,9 @@ func (s set) meets(t set) bool {
 }
 
 // without removes element i of list. The last element takes its place.
-func without[T any](list []*T, i int) []*T {
+func without[T any](list []T, i int) []T {
 	last := len(list) - 1
 	list[i] = list[last]
-	list[last] = nil
+	clear(list[last:])
 	return list[:last]
 }

@@ -3,6 +3,8 @@ package queue
 import (
 	"maps"
 	"slices"
+
+	"github.com/proffer-go/proffer/offer"
 )
 
 // Fork returns an independent copy of the queue. After equal calls, both start equal jobs. It copies all records.
@@ -114,10 +116,9 @@ func (c *copier) jobs() {
 		f.adopt(&k, j.node.own, j.class.gpus, c.match(j.class.match), j.class.protected)
 		return &k
 	}
-	f.lasts = q.lasts
+	f.lasts, f.updates = q.lasts, q.updates
 	for r := q.oldest; r != nil; r = r.next {
-		s := c.copyRun(r, add(r.job))
-		f.link(s)
+		f.link(c.copyRun(r, add(r.job)), offer.Time(r.job.node.key[0]))
 	}
 	for _, j := range q.waitingJobs() {
 		k := add(j)

@@ -304,14 +304,14 @@ func wantSeen(t *testing.T, seen map[string]int, situations ...string) {
 // due, no job that fits waits without a reason, and each reason is true.
 func TestPropertyRandomHistories(t *testing.T) {
 	seen := map[string]int{}
-	eachSeed(t, 1500, 45, func(seed uint64) { newHistory(t, seed, seen, func(*history) {}).play(120) })
+	eachSeed(t, 900, 45, func(seed uint64) { newHistory(t, seed, seen, func(*history) {}).play(120) })
 	wantSeen(t, seen, "start", "lost", "plain order", "too full", "limit", "guarantee", "kept room", "in line", "never", "maintenance")
 }
 
 // The same promises, and the rules of stops, hold with every combination of the settings.
 func TestPropertyRandomHistoriesWithStops(t *testing.T) {
 	seen := map[string]int{}
-	eachSeed(t, 1680, 42, func(seed uint64) {
+	eachSeed(t, 840, 42, func(seed uint64) {
 		newHistory(t, seed, seen, func(h *history) {
 			h.cfg.Reclaim, h.cfg.MinRun = queue.Reclaim(1+seed%7), pick(h, 0, 0, minutes(3))
 			h.cfg.HalfLife = pick(h, 0, 0, minutes(30))

@@ -53,6 +53,7 @@ type job struct {
 	seq       int64 // number in the order of submission
 	submitted offer.Time
 	attempt   int
+	seniority int64  // the starts of others while it was the senior of its role, before earlier attempts
 	spared    uint64 // the job is not stopped while Queue.input has this value
 	tried     uint64 // no room can be kept for it while Queue.kept.version has this value
 	passed    uint8  // jobs that have started before it, out of turn; up to patience

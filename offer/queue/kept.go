@@ -288,7 +288,10 @@ func (q *Queue) tend(c *claim) {
 		return
 	}
 	if c.stale || c.eased && q.isTight(c) {
-		q.renew(c)
+		was := c.binding
+		if q.renew(c) && c.binding && !was { // from now on, no search finds its job
+			q.kept.again = true
+		}
 	}
 }
 

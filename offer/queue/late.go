@@ -41,7 +41,10 @@ func (q *Queue) review() {
 	for _, t := range q.leaves {
 		j := t.senior()
 		if j != t.head && (t.head == nil || !t.head.demand().hopeless()) {
-			t.head, t.headSince, t.reviewAt = j, q.starts, q.starts+turnovers
+			if t.head, t.headSince = j, q.starts; j != nil {
+				t.headSince -= j.seniority
+			}
+			t.reviewAt = t.headSince + turnovers
 		}
 		if q.starts < t.reviewAt {
 			continue
@@ -80,6 +83,13 @@ func (q *Queue) tendLate() {
 	for _, j := range slices.Clone(k.late) {
 		if !j.late || j.demand().hopeless() || q.startIfFits(j) {
 			continue
+		}
+		if short := q.shortage(j.leaf, j.class, j.demand(), firm); short.team != nil {
+			for _, c := range slices.Clone(short.team.keepers) {
+				if c.resource == short.resource && !c.job.late {
+					q.dropClaim(c)
+				}
+			}
 		}
 		if _, ok := q.mayClaim(j); ok {
 			q.keepFor(j)

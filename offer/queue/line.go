@@ -31,8 +31,8 @@ type line struct {
 	lanes   []*lane        // sorted by their first jobs
 	largest vec            // no waiting job needs more in all
 	laneOf  map[*class]*lane
-	jobs    int // waiting and running
-	runs    []*run
+	jobs    int      // waiting and running
+	runs    []keyed  // by the end of their estimates, and by seq; never: no estimate
 	victims tree     // running jobs that can be stopped; the first is stopped first
 	holders []*claim // the claims of its jobs
 
@@ -64,13 +64,17 @@ type class struct {
 type lane struct {
 	head  key // of its first job
 	class *class
+	least demand // of its jobs; a copy that is close in memory
+	small [6]int64
 	jobs  tree
 	leaf  *team
 	at    int // index in class.lanes
 }
 
-func (l *lane) first() *job   { return l.jobs.first.job }
-func (l *lane) least() demand { return demand(l.jobs.root.least) }
+func (l *lane) first() *job { return l.jobs.first.job }
+
+// sum updates l.least.
+func (l *lane) sum() { l.least = append(l.small[:0], l.jobs.root.least...) }
 
 // classFor returns the class of a job. It creates the class if necessary.
 func (q *Queue) classFor(d demand, use gpuUse, m *match, protected bool) *class {
@@ -119,7 +123,7 @@ func (q *Queue) enqueue(j *job) {
 	if l.jobs.insert(&j.node); l.jobs.first != was {
 		q.sortLane(l, was != nil)
 	}
-	if t.waiting == 0 {
+	if l.sum(); t.waiting == 0 {
 		t.largest = t.largest[:0]
 	}
 	t.largest.widen(len(j.needs()))
@@ -150,14 +154,16 @@ func (q *Queue) dequeue(j *job) {
 		j.late, q.kept.late = false, slices.DeleteFunc(q.kept.late, func(k *job) bool { return k == j })
 	}
 	if t.head == j {
-		t.head = nil
+		t.head, j.seniority = nil, q.starts-t.headSince
 	}
 	c.leave(j)
 	first := l.jobs.first == &j.node
 	if l.jobs.remove(&j.node); first {
 		q.sortLane(l, true)
 	}
-	if l.jobs.root == nil {
+	if l.jobs.root != nil {
+		l.sum()
+	} else {
 		delete(t.laneOf, c)
 		t.live.remove(c.id)
 		c.lanes[len(c.lanes)-1].at = l.at
@@ -224,6 +230,7 @@ func (q *Queue) giveUp(j *job) {
 func (j *job) markHopeless(mark int64) {
 	j.node.own[len(j.node.own)-1] = mark
 	j.node.sumUp()
+	j.lane.sum()
 }
 
 // hopeAgain undoes giveUp for all jobs, after agents, quota or expectations have changed.

@@ -35,13 +35,15 @@ func (q *Queue) askOfLane(l *lane, p passing) ask {
 			p = passesAll // one of its jobs may use some kept room
 		}
 	}
-	return ask{leaf: l.leaf, class: l.class, demand: l.least(), passes: p}
+	return ask{leaf: l.leaf, class: l.class, demand: l.least, passes: p}
 }
 
 // obeys reports whether the job must leave the room of c alone.
 func (a *ask) obeys(c *claim) bool {
 	switch {
 	case !c.binding || a.passes == passesAll || c.job == a.job:
+		return false
+	case c.limit != nil && a.job != nil && a.job.late: // or each could wait for the other
 		return false
 	case a.passes == passesUnguaranteed && c.job.leaf != a.leaf && !c.isGuaranteed():
 		return false
@@ -112,7 +114,7 @@ type gathering struct {
 	tight   []*agent // agents that have more room if a claim loses some of its spare members
 	budget  vec      // the unreserved resources that it may still take; empty: any
 	plenty  bool     // more agents could be added to slots, without regard to the others
-	owned   bool     // only reserved resources are needed
+	owned   bool     // the agents with reservations for the role are enough
 }
 
 // fits reports whether the job of a can start. If so, search.slots has room for it.
@@ -153,7 +155,12 @@ func (q *Queue) gather(a *ask) bool {
 		if q.eachAgent(a, true, take); s.missing <= 0 {
 			return true
 		}
-		s.owned, s.plenty = false, q.setBudget(a)
+		s.plenty = q.setBudget(a)
+		q.eachAgent(a, true, func(g *agent) bool { return !a.usesReservation(g) || take(g) })
+		if s.missing <= 0 {
+			return true
+		}
+		s.owned, s.plenty = false, s.plenty && len(s.slots) == 0
 	}
 	if q.eachAgent(a, false, take); s.missing <= 0 {
 		return true
@@ -164,6 +171,20 @@ func (q *Queue) gather(a *ask) bool {
 	}
 	for _, g := range s.tight {
 		if q.consider(a, g, s.missing, true); s.missing <= 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// usesReservation reports whether the job would get some reserved resource on g.
+func (a *ask) usesReservation(g *agent) bool {
+	m := &g.room
+	if a.empty {
+		m = &g.empty
+	}
+	for r, need := range a.demand.needs() {
+		if reserved, _ := g.usable(m, a.leaf, r); need > 0 && reserved > 0 {
 			return true
 		}
 	}
@@ -320,6 +341,7 @@ func (g *agent) lossBy(j *job, n int) int {
 func (q *Queue) choose(a *ask) []slot {
 	s, count := &q.search, a.demand.count()
 	hasGPUs := func(s slot) bool { return s.agent.size.total[gpus] > 0 }
+	isNew := func(g *agent) bool { return g.seen != q.stamp && (!s.owned || a.usesReservation(g)) }
 	onGPUs := slices.ContainsFunc(s.slots, hasGPUs)
 	switch {
 	case !s.plenty || q.cfg.Fill == Pack || q.cfg.Fill == Spread && count == 1 || q.cfg.Fill == LeastWaste && !onGPUs:
@@ -328,7 +350,7 @@ func (q *Queue) choose(a *ask) []slot {
 		q.stamp++
 		s.slots = s.slots[:0]
 		q.eachAgent(a, s.owned, func(g *agent) bool {
-			if g.seen != q.stamp && (onGPUs || g.size.total[gpus] == 0) {
+			if isNew(g) && (onGPUs || g.size.total[gpus] == 0) {
 				q.consider(a, g, count, false)
 			}
 			return len(s.slots) < count
@@ -339,7 +361,7 @@ func (q *Queue) choose(a *ask) []slot {
 	s.slots = s.slots[:0]
 	for t := a.leaf.parent; t != nil && (t != q.root || !s.owned); t = t.parent {
 		t.agents.each(a.demand.needs(), func(g *agent) bool {
-			if g.seen != q.stamp {
+			if isNew(g) {
 				q.consider(a, g, count, false)
 			}
 			return true
@@ -355,7 +377,7 @@ func (q *Queue) distribute(j *job, rank func(*agent) key) []slot {
 	if j.count() == 1 {
 		best, least := 0, key{}
 		for i, slot := range s.slots {
-			if k := rank(slot.agent); i == 0 || k.before(&least) {
+			if k := rank(slot.agent); i == 0 || k.before(&least) || k == least && slot.agent.spec.ID < s.slots[best].agent.spec.ID {
 				best, least = i, k
 			}
 		}

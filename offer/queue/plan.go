@@ -89,6 +89,9 @@ func (t *trial) matters(r *run, top *team) bool {
 // first time at which one of them is expected to run for ever.
 func (q *Queue) liftUntilDone(t *trial, list iter.Seq[*run]) offer.Time {
 	top, until := t.job.leaf.topLimit(), never
+	if t.done() {
+		return until
+	}
 	for _, r := range q.stops.stopping {
 		if t.matters(r, top) {
 			t.lift(r)
@@ -121,7 +124,6 @@ func (q *Queue) planByEnds(c *claim) bool {
 	if q.cfg.Behind != Backfill || j.missed >= maxMissed {
 		return false
 	}
-	q.updateEnds()
 	for latest, round := q.now, 0; ; round++ {
 		t := q.trialFor(c, latest)
 		at, until := q.liftByEnds(t, c)
@@ -154,20 +156,22 @@ func (q *Queue) planByEnds(c *claim) bool {
 // liftByEnds lifts jobs in the order of their expected ends, until the trial is done. It also lifts the jobs that end
 // at the same time as the last. It returns that time, and the result of liftUntilDone.
 func (q *Queue) liftByEnds(t *trial, c *claim) (at, until offer.Time) {
-	endOf := func(r *run) offer.Time { return offer.Time(r.job.node.key[0]) }
 	at, until = q.now, q.liftUntilDone(t, func(func(*run) bool) {})
 	top, ties := t.job.leaf.topLimit(), 0
 	done := t.done()
 	for r := range q.byEnds(c.scope()) {
 		if done {
-			if ties++; endOf(r) > at || ties > maxTies {
+			if ties++; q.expectedEnd(r) > at || ties > maxTies {
 				t.cut = t.cut || ties > maxTies
 				break
 			}
 		}
-		if from := q.lastsFrom(r); !r.stopping && from > q.now && endOf(r) != never && t.matters(r, top) {
+		if r.stopping || !t.matters(r, top) {
+			continue
+		}
+		if from, end := q.lastsFrom(r), q.expectedEnd(r); from > q.now && end != never {
 			t.lift(r)
-			at, until, done = endOf(r), min(until, from), done || t.done()
+			at, until, done = end, min(until, from), done || t.done()
 		}
 	}
 	return at, until
@@ -247,10 +251,15 @@ func (c *claim) scope() *team {
 // byEnds yields the running jobs with estimates below top, or all if top is nil, by their expected ends.
 func (q *Queue) byEnds(top *team) iter.Seq[*run] {
 	if top != nil {
-		return q.sorted(top, func(r *run) (key, bool) { return r.job.node.key, r.job.class.estimated })
+		return q.sorted(top, func(k *keyed) bool {
+			if due := offer.Time(k.key[0]); due <= q.now && due != never {
+				k.key[0] = int64(q.expectedEnd(k.run))
+			}
+			return k.key[0] != int64(never)
+		})
 	}
 	return func(yield func(*run) bool) {
-		for n := q.ends.first; n != nil && yield(n.job.run); n = n.next() {
+		for n := q.updateEnds(); n != nil && yield(n.job.run); n = n.next() {
 		}
 	}
 }
@@ -264,7 +273,10 @@ func (q *Queue) byAge(top *team, last int64) iter.Seq[*run] {
 			}
 		}
 		if top != nil {
-			q.sorted(top, func(r *run) (key, bool) { return key{-r.seq}, r.seq <= last })(yield)
+			q.sorted(top, func(k *keyed) bool {
+				k.key[0] = -k.key[1]
+				return k.key[1] <= last
+			})(yield)
 			return
 		}
 		for r := q.youngest; r != nil && (r.seq > last || yield(r)); r = r.prev {
@@ -278,14 +290,15 @@ type keyed struct {
 	run *run
 }
 
-// sorted yields the running jobs below top that have a key, in the order of the keys.
-func (q *Queue) sorted(top *team, keyOf func(*run) (key, bool)) iter.Seq[*run] {
+// sorted yields the running jobs below top that pass, in the order of the keys. pass gets a copy of an element of
+// line.runs, and may change its key.
+func (q *Queue) sorted(top *team, pass func(*keyed) bool) iter.Seq[*run] {
 	return func(yield func(*run) bool) {
 		q.keyed = q.keyed[:0]
 		top.eachBelow(func(t *team) bool {
-			for _, r := range t.runs {
-				if k, ok := keyOf(r); ok {
-					q.keyed = append(q.keyed, keyed{k, r})
+			for _, k := range t.runs {
+				if q.keyed = append(q.keyed, k); !pass(&q.keyed[len(q.keyed)-1]) {
+					q.keyed = q.keyed[:len(q.keyed)-1]
 				}
 			}
 			return true

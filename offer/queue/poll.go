@@ -127,7 +127,7 @@ func (q *Queue) start(a ask) {
 func (q *Queue) launch(a *ask, slots []slot) {
 	j := a.job
 	r := newRun(j)
-	r.wasLate, r.before = j.late, waited{j.front, j.leaf.head == j, j.passed}
+	r.wasLate, r.before = j.late, waited{j.front, j.passed}
 	for _, s := range slots {
 		q.occupy(r, s.agent, s.count, nil)
 	}

@@ -70,9 +70,7 @@ func (q *Queue) takeBack(r *run) {
 	j := r.job
 	q.end(r)
 	j.attempt--
-	if j.front, j.passed, j.spared = r.before.front, r.before.passed, q.input; r.before.head {
-		j.leaf.head = j
-	}
+	j.front, j.passed, j.spared = r.before.front, r.before.passed, q.input
 	q.enqueue(j)
 }
 

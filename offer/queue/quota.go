@@ -300,7 +300,8 @@ func (q *Queue) allowances(list []allowance, t *team, r int, bound bool, l ledge
 		}
 		mine += t.missing(l, r)
 	}
-	if others := t.below[l].get(r); bound && others > mine {
+	// A promise may meet a guarantee before its room is free.
+	if others := t.below[l].get(r); bound && (others > mine || l == firm && t.promised.get(r) > 0 && t.below[idle].get(r) > 0) {
 		list = append(list, allowance{t, r, mine + max(q.free[l].get(r)-others, 0), true})
 	}
 	return list

@@ -16,6 +16,7 @@ type runs struct {
 	begun            []*run
 	lost             []JobID
 	ends             tree // the jobs with an estimate, by their expected end
+	updates          int  // how many of them updateEnds may move
 
 	// A job that has run this long, and twice its estimate, is expected to run for ever. No job waits for its room.
 	// It is at least twice the longest run that has ended, of the runs that no estimate explains.
@@ -55,8 +56,8 @@ type run struct {
 
 // waited is what a job had earned by waiting, in case its start is taken back.
 type waited struct {
-	front, head bool
-	passed      uint8
+	front  bool
+	passed uint8
 }
 
 // place has some members of a job on one agent.
@@ -124,12 +125,13 @@ func (q *Queue) begin(r *run, since offer.Time) {
 	r.since = since
 	j.front, j.passed, j.missed, j.upset = false, 0, 0, 0
 	q.list(r)
-	q.link(r)
+	q.link(r, q.expectedEnd(r))
+	q.updates = min(q.updates+updatesPerStart, maxUpdates)
 	q.useChanged(j.leaf)
 }
 
-// link adds r to the lists of running jobs.
-func (q *Queue) link(r *run) {
+// link adds r to the lists of running jobs. end is its place in Queue.ends.
+func (q *Queue) link(r *run, end offer.Time) {
 	j := r.job
 	j.run = r
 	q.running++
@@ -139,9 +141,13 @@ func (q *Queue) link(r *run) {
 		q.oldest = r
 	}
 	q.youngest = r
-	r.at, j.leaf.runs = len(j.leaf.runs), append(j.leaf.runs, r)
+	due := never
+	if j.class.estimated {
+		due = r.since.Add(j.demand().takes())
+	}
+	r.at, j.leaf.runs = len(j.leaf.runs), append(j.leaf.runs, keyed{key{int64(due), r.seq}, r})
 	if q.tracksEnd(j) {
-		q.expect(r)
+		q.expect(r, end)
 	}
 	q.addVictim(r)
 }
@@ -160,7 +166,7 @@ func (q *Queue) end(r *run) {
 	if q.tracksEnd(j) {
 		q.ends.remove(&j.node)
 	}
-	t.runs[len(t.runs)-1].at = r.at
+	t.runs[len(t.runs)-1].run.at = r.at
 	t.runs = without(t.runs, r.at)
 	if r.prev != nil {
 		r.prev.next = r.next
@@ -191,7 +197,7 @@ func (q *Queue) expectedEnd(r *run) offer.Time {
 	takes := r.job.demand().takes()
 	due := r.since.Add(takes)
 	end := due
-	for late := takes/overdue + 1; end <= q.now; late *= 2 {
+	for late := takes/overdue + 1; takes > 0 && end <= q.now; late *= 2 {
 		if end = due.Add(late); late > math.MaxInt64/2 {
 			return never
 		}
@@ -200,19 +206,34 @@ func (q *Queue) expectedEnd(r *run) offer.Time {
 }
 
 // expect puts r into Queue.ends.
-func (q *Queue) expect(r *run) {
+func (q *Queue) expect(r *run, end offer.Time) {
 	n := &r.job.node
-	n.key = key{int64(q.expectedEnd(r)), r.seq}
+	n.key = key{int64(end), r.seq}
 	q.ends.insert(n)
 }
 
-// updateEnds moves the jobs in Queue.ends that should have ended.
-func (q *Queue) updateEnds() {
-	for q.ends.due(q.now) {
+// If most jobs of a large cluster are overdue, moving all of them in Queue.ends would cost more than all else. So each
+// start pays for a few moves. Until a job has moved, no timed plan counts on its end.
+const (
+	updatesPerStart = 4
+	maxUpdates      = 1000
+)
+
+// updateEnds moves the jobs in Queue.ends that should have ended, and returns the first one that is still to end.
+func (q *Queue) updateEnds() (next *node) {
+	for ; q.ends.due(q.now) && (q.updates > 0 || q.running <= maxUpdates); q.updates = max(q.updates-1, 0) {
 		n := q.ends.first
 		q.ends.remove(n)
-		q.expect(n.job.run)
+		q.expect(n.job.run, q.expectedEnd(n.job.run))
 	}
+	for n := q.ends.root; n != nil; {
+		if offer.Time(n.key[0]) > q.now {
+			next, n = n, n.left
+		} else {
+			n = n.right
+		}
+	}
+	return next
 }
 
 // lastsFrom returns the time from which r is expected to run for ever.

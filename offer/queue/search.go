@@ -189,9 +189,9 @@ func (q *Queue) hasWitness(c *class) bool {
 				return true
 			}
 		}
-		copy(c.least, c.lanes[0].least())
+		copy(c.least, c.lanes[0].least)
 		for _, l := range c.lanes[1:] {
-			for i, v := range l.least() {
+			for i, v := range l.least {
 				c.least[i] = min(c.least[i], v)
 			}
 		}
@@ -321,7 +321,7 @@ func (q *Queue) firstGuaranteed(t *team) (best *job) {
 		if best != nil && !l.head.before(&best.node.key) {
 			break
 		}
-		if t.guarantor(l.least()) == nil {
+		if t.guarantor(l.least) == nil || !q.probe(l.class, l.least, false) && !t.mayUseReservations(l.least.needs()) {
 			continue
 		}
 		best = q.firstIn(l, best, passesUnguaranteed, func(d demand) bool {

@@ -1,7 +1,5 @@
 package queue
 
-import "github.com/proffer-go/proffer/offer"
-
 // trial finds out whether a waiting job would fit if some running jobs were gone. It takes them off the books, and puts
 // them back at the end. The indexes do not notice, so nothing may search them in between.
 type trial struct {
@@ -136,12 +134,11 @@ func (q *Queue) couldHelp(g *agent, c *claim) bool {
 	}
 	move := func(sign int64) {
 		for _, p := range g.places {
-			if j := p.run.job; j.run != nil && j.class.estimated && offer.Time(j.node.key[0]) <= by {
+			if j := p.run.job; j.run != nil && j.class.estimated && q.expectedEnd(j.run) <= by {
 				g.room.give(p.left, sign)
 			}
 		}
 	}
-	q.updateEnds()
 	move(1)
 	defer move(-1)
 	return g.unitsOf(&g.room, c.job, 1) > 0

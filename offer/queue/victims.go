@@ -164,7 +164,8 @@ func (h *hunt) victims() iter.Seq[victim] {
 	if h.asks {
 		var list []victim
 		for _, v := range h.sources {
-			for _, v.run = range v.leaf.runs {
+			for _, k := range v.leaf.runs {
+				v.run = k.run
 				young := h.q.cfg.MinRun > 0 && v.run.since.Add(h.q.cfg.MinRun) > h.q.now
 				if !v.run.stopping && (h.young || !young) && (h.protected || !v.run.job.class.protected) {
 					list = append(list, v)

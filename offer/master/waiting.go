@@ -129,6 +129,8 @@ func (e *explainer) withheld(r room, w WaitingRow, v offer.Verdict) string {
 	switch {
 	case !books.Free.AllocatableTo(w.Role).Quantities().Contains(w.Unit):
 		return fmt.Sprintf("the free resources of %s are offered to a framework that has not answered yet", r.info.Hostname)
+	case v.Gate == offer.GateKept: // the allocator's sentence names a framework that the reader may not be allowed to see
+		return fmt.Sprintf("%s has room, but it is kept for a larger task that waits, too", r.info.Hostname)
 	case (v.Gate == 0 || v.Gate == offer.GateHint || v.Gate == offer.GateHeadroom) && e.m.alloc.Metrics().Unmet > 0:
 		return fmt.Sprintf("the free resources of %s are held back for the guarantees of other roles", r.info.Hostname)
 	}

@@ -94,6 +94,30 @@ func TestTheReasonForWaitingIsTheTrueOne(t *testing.T) {
 	}
 }
 
+func TestASmallTaskIsToldThatRoomIsKept(t *testing.T) {
+	r := newRig(t, func(c *master.Config) {
+		c.Allocator.Rules = offer.DefaultRules(offer.V1)
+		c.Allocator.Rules.KeepWhole = time.Hour
+	})
+	a := r.agent("a", "cpus:4;mem:1024")
+	small := r.scheduler("small", info("bob"))
+	r.launch("small", r.offers(small)[0], task("t", a, "cpus:2"))
+	r.say("small", msg.Suppress{})
+	for _, o := range r.offers(small) {
+		r.say("small", msg.Decline{Offers: []msg.OfferID{o.ID}})
+	}
+	large := r.scheduler("large", info("ann"))
+	r.say("large", msg.SetHint{Role: "ann", Hint: &offer.Hint{Unit: cpus(3), Count: 1}})
+	for _, o := range r.offers(large) {
+		r.say("large", msg.Decline{Offers: []msg.OfferID{o.ID}})
+	}
+	r.say("small", msg.SetHint{Role: "bob", Hint: &offer.Hint{Unit: cpus(1), Count: 1}})
+	r.say("small", msg.Revive{})
+	require.Empty(t, r.offers(small))
+	rows := read[master.WaitingResult](r, msg.GetWaiting{Framework: small}).Frameworks
+	require.Equal(t, "a.example has room, but it is kept for a larger task that waits, too", rows[0].Reason)
+}
+
 func TestAFrameworkWithoutRolesIsToldSo(t *testing.T) {
 	r := newRig(t)
 	rows := read[master.WaitingResult](r, msg.GetWaiting{Framework: r.scheduler("s", info())}).Frameworks

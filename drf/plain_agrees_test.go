@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/proffer-go/proffer/drf"
+	"github.com/proffer-go/proffer/internal/long"
 )
 
 // ordered collects a whole order.
@@ -268,6 +269,7 @@ func TestAgreesWithPlainWhenRescaling(t *testing.T) {
 
 // docs/allocator.md §9: new totals move few keys of a large level, and all of them now and then.
 func TestAgreesWithPlainOnLargeLevels(t *testing.T) {
+	long.Only(t, "sorts hundreds of clients the plain way")
 	rapid.Check(t, func(t *rapid.T) {
 		p := drawPair(t)
 		n := rapid.IntRange(50, 200).Draw(t, "clients")

@@ -71,6 +71,7 @@ func TestLargeListsOfOtherKinds(t *testing.T) {
 
 // docs/resources.md §2
 func TestMillionRangesStayNearLinear(t *testing.T) {
+	long.Only(t, "makes a million ranges")
 	text := func(n int) string {
 		var b strings.Builder
 		b.WriteString("x:[")
@@ -105,6 +106,7 @@ func TestMillionRangesStayNearLinear(t *testing.T) {
 // Many items of one name merge in near-linear time, for every kind.
 // docs/resources.md §7
 func TestManyItemsMergeSoon(t *testing.T) {
+	long.Only(t, "merges very large sets")
 	for what, item := range map[string]func(i int) string{
 		"ranges": func(i int) string {
 			return fmt.Sprintf("x:[%d-%d]", 10*(i*7919%resource.MaxItems), 10*(i*7919%resource.MaxItems)+1)

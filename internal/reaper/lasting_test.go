@@ -16,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/internal/reaper"
 )
 
@@ -83,6 +84,7 @@ func TestLastingFailsToStart(t *testing.T) {
 
 // If no program comes, a lasting command ends by itself: gently, then by force.
 func TestLastingIsNotForEver(t *testing.T) {
+	long.Only(t, "waits for a real timeout")
 	dir := t.TempDir()
 	l := lasting(dir)
 	l.Patience, l.Grace = 50*time.Millisecond, 2*time.Second

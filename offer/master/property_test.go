@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -530,6 +531,7 @@ func (w *wild) linkOf(name string) msg.Link {
 // docs/failures.md §1 for all inputs in any order, from any party: no panic, the books agree after every step, and refused inputs
 // change nothing.
 func TestWildInputs(t *testing.T) {
+	long.Only(t, "checks the whole master after each input")
 	rapid.Check(t, func(rt *rapid.T) {
 		strict := rapid.Bool().Draw(rt, "strict")
 		c := master.Config{Entropy: [16]byte{1}, Node: "master"}

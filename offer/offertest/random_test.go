@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -33,6 +34,7 @@ func (s *endless) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 // false errors.
 // docs/failures.md §1
 func TestBooksAgreeWhateverBreaks(t *testing.T) {
+	long.Only(t, "simulates hours of random faults")
 	rapid.Check(t, func(t *rapid.T) {
 		opts := []offertest.Option{offertest.WithSeed(rapid.Uint64().Draw(t, "seed")), offertest.WithAgents(2, "cpus:2;mem:512"),
 			offertest.WithTasks(offertest.RunFor(rapid.SampledFrom([]time.Duration{2 * time.Minute, time.Hour}).Draw(t, "tasks")))}

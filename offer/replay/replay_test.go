@@ -79,6 +79,7 @@ func plan(seed uint64) simulate.Plan {
 // includes executors and killed nodes.
 // docs/design.md §7
 func TestRandomRunsReplay(t *testing.T) {
+	long.Only(t, "records and replays whole clusters")
 	kinds := map[string]int{}
 	steps := 0
 	rapid.Check(t, func(t *rapid.T) {

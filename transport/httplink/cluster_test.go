@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
@@ -126,6 +127,7 @@ func (server) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 // its name and its registry: all come back as who they were, and their tasks have run on.
 // docs/design.md §5
 func TestAllComeBackToANewMaster(t *testing.T) {
+	long.Only(t, "waits for real retries")
 	store := registry.NewMemory()
 	first := startMaster(t, store)
 	var address atomic.Value // where the name "master" leads to

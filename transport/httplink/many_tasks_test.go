@@ -25,6 +25,7 @@ import (
 // An agent whose report is longer than a message comes back to a new master, with all of its tasks.
 // docs/failures.md §5
 func TestAgentWithMuchToReportComesBack(t *testing.T) {
+	long.Only(t, "sends reports of many MiB")
 	t.Run("data", func(t *testing.T) { comesBack(t, 13, msg.TaskInfo{Data: make([]byte, 1<<20)}) })
 	t.Run("labels", func(t *testing.T) {
 		value := strings.Repeat("v", 4<<10)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
 	"github.com/proffer-go/proffer/transport/httplink"
@@ -32,6 +33,7 @@ func (a asked) Detect(ctx context.Context, self msg.Node, found func(msg.Node)) 
 //
 // docs/failures.md §7
 func TestMastersKeepEveryPromise(t *testing.T) {
+	long.Only(t, "waits for real polls of the masters")
 	transporttest.RunElections(t, transporttest.Elections{Open: func() transporttest.Election {
 		e := inproc.NewElection()
 		addresses := []msg.Node{"127.0.0.1:1"}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
 	"github.com/proffer-go/proffer/transport/httplink"
@@ -92,6 +93,9 @@ func TestKeepsEveryPromise(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "Network" {
+				long.Only(t, "repeats the checks of Network")
+			}
 			transporttest.Run(t, transporttest.Harness{Open: open, Patience: time.Minute})
 		})
 	}

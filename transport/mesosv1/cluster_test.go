@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -64,6 +65,7 @@ func newClusterWith(t *testing.T, resources string, o mesosv1.Options, opts func
 	var running sync.WaitGroup
 	running.Go(func() { _ = node.Run(ctx) })
 	cfg := agent.Config{WorkDir: work, Info: msg.AgentInfo{Hostname: "127.0.0.1", IP: "127.0.0.1", Port: 5051, Resources: resource.MustParse(resources)}}
+	cfg.Timeouts.RegistrationBackoff = time.Millisecond
 	worker, err := host.OpenAgent(ctx, network, cfg, host.Executors{
 		"true":  func(host.StartInfo) framework.Executor { return &runner{ends: msg.TaskFinished} },
 		"false": func(host.StartInfo) framework.Executor { return &runner{ends: msg.TaskFailed} },

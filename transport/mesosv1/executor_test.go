@@ -17,6 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
@@ -198,6 +199,7 @@ func TestExecutorSession(t *testing.T) {
 
 // docs/design.md §4: an executor that does not read is not waited for with any amount of data.
 func TestExecutorDoesNotRead(t *testing.T) {
+	long.Only(t, "waits for a real timeout")
 	api := mesosv1.WrapAgent(inproc.NewLive(inproc.Config{}), "", mesosv1.Options{})
 	in := newBox()
 	port, err := api.Open(t.Context(), "agent", in)
@@ -227,6 +229,7 @@ func TestExecutorDoesNotSubscribe(t *testing.T) {
 
 // docs/failures.md §8: an executor that was told to end has its grace period, then it is killed.
 func TestExecutorLingers(t *testing.T) {
+	long.Only(t, "waits for a real grace period")
 	c := newPrograms(t, mesosv1.Access{}, agent.Timeouts{})
 	c.launch(msg.ExecutorInfo{ID: "e", Command: idle, ShutdownGrace: 2 * time.Second}, "")
 	events := c.subscribe("")

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/transport/host"
@@ -49,6 +50,7 @@ func wholeState(t *testing.T, node *host.MasterNode) string {
 // TestMalformedRequests sends calls of every API that have one mistake each. Each gets the status of docs/http.md §3, and
 // none changes anything.
 func TestMalformedRequests(t *testing.T) {
+	long.Only(t, "sends 1,600 requests")
 	c := newPrograms(t, mesosv1.Access{}, agent.Timeouts{ExecutorShutdownGrace: tick})
 	good := c.goodCalls()
 	before, sent, started := wholeState(t, c.node), 0, time.Now()
@@ -299,6 +301,7 @@ func (g *goodCall) withoutRequired(t *testing.T, send func(malformed)) {
 // A body that does not come in whole in time is 408, and the end of the connection. It changes nothing, even if the
 // part that came is a good call.
 func TestSlowBodies(t *testing.T) {
+	long.Only(t, "waits for a real timeout")
 	c := newCluster(t, "cpus:1", mesosv1.Options{ReadTimeout: 50 * time.Millisecond})
 	require.Eventually(t, func() bool { return strings.Contains(wholeState(t, c.node), "cpus") }, waitFor, tick, "the agent registers")
 	before := wholeState(t, c.node)

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/dynamicpb"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/mesosv1"
@@ -84,6 +85,7 @@ func TestOperatorEvents(t *testing.T) {
 
 // An operator who subscribes and does not read loses the subscription.
 func TestOperatorMustKeepUp(t *testing.T) {
+	long.Only(t, "waits for a real timeout")
 	large := msg.FrameworkInfo{ID: "f", Name: strings.Repeat("x", 1<<20), User: "u"}
 	ended := make(chan error, 1)
 	c := newCluster(t, "cpus:1", mesosv1.Options{WriteTimeout: time.Second,

@@ -17,6 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/transport"
@@ -274,6 +275,7 @@ func (b box) Down(_ msg.Link, cause error)        { b.downs <- cause }
 
 // A subscriber that does not read is full at some time, then it is hung up.
 func TestSlowReader(t *testing.T) {
+	long.Only(t, "waits for a real timeout")
 	api := mesosv1.Wrap(inproc.NewLive(inproc.Config{}), mesosv1.Options{WriteTimeout: time.Second})
 	in := newBox()
 	port, err := api.Open(t.Context(), "master", in)
@@ -300,6 +302,7 @@ func TestSlowReader(t *testing.T) {
 
 // A subscriber that is hung up has limited time for what waits, also where it goes on reading slowly.
 func TestSlowReaderIsNotWaitedFor(t *testing.T) {
+	long.Only(t, "waits for a real timeout")
 	api := mesosv1.Wrap(inproc.NewLive(inproc.Config{}), mesosv1.Options{WriteTimeout: time.Second})
 	in := newBox()
 	port, err := api.Open(t.Context(), "master", in)

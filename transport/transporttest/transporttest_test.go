@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/transport"
 	"github.com/proffer-go/proffer/transport/transporttest"
 )
@@ -68,6 +69,7 @@ func checkNamed(t *testing.T, name string) transporttest.Check {
 // Every check finds a transport that only breaks its promise.
 // docs/design.md §5
 func TestEveryCheckFailsABrokenTransport(t *testing.T) {
+	long.Only(t, "waits for the timeouts of broken transports")
 	faults := map[string][]fault{
 		"DialUp":             {"two ups", "no up"},
 		"DialDown":           {"dial unanswered", "two downs"},

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/agent/process"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -132,6 +133,7 @@ func TestAdoptAgain(t *testing.T) {
 
 // An executor whose agent does not come back ends by itself.
 func TestNobodyAdopts(t *testing.T) {
+	long.Only(t, "waits for a real timeout")
 	r := newRuns(t)
 	sandbox := r.start("c", "trap 'echo > asked' TERM; while true; do sleep 0.01; done", func(s *agent.Start) { s.RecoveryTimeout, s.ShutdownGrace = time.Second, 2*time.Second })
 	r.end()

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/registry"
 	"github.com/proffer-go/proffer/offer/registry/filestore"
 )
@@ -47,6 +48,7 @@ var damages = map[string]func(b []byte, from, to int) []byte{
 // docs/failures.md §7: a log with damage before its last record is refused, for every place and kind of damage. The
 // files stay unchanged. Salvage only loses the damaged records.
 func TestDamageIsNoTornEnd(t *testing.T) {
+	long.Only(t, "writes and syncs many files")
 	log, begins := written(t)
 	last := begins[len(begins)-1]
 	dir := t.TempDir()

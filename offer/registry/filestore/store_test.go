@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/registry"
 	"github.com/proffer-go/proffer/offer/registry/filestore"
 	"github.com/proffer-go/proffer/offer/registry/registrytest"
@@ -114,6 +115,7 @@ func write(t require.TestingT, name string, b []byte) {
 // docs/failures.md §7: after any crash, the log has the first commits without a gap. An incomplete record at its end is
 // removed, and the store can continue.
 func TestTruncatedLogs(t *testing.T) {
+	long.Only(t, "opens a log at every length")
 	dir := t.TempDir()
 	after := fill(t, dir, 4)
 	log := read(t, filepath.Join(dir, "log"))

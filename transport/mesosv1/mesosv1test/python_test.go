@@ -17,6 +17,7 @@ import (
 
 // A framework in Python keeps a server running, whatever fails.
 func TestPythonFramework(t *testing.T) {
+	long.Only(t, "starts Python")
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		t.Skip("there is no python3 here")
@@ -47,6 +48,7 @@ func TestPythonFramework(t *testing.T) {
 
 // A framework in Python gets the same random faults as one in Go.
 func TestPythonFrameworkUnderFaults(t *testing.T) {
+	long.Only(t, "starts Python for each run")
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		t.Skip("there is no python3 here")

@@ -5,6 +5,7 @@ package reaper
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -150,17 +151,19 @@ func readState(dir string) (s state) {
 	return s
 }
 
-// write replaces the state file atomically.
+// write overwrites the state file with one system call. That is cheaper than a new file, and works on a disk that has filled up since the
+// start. The file is read only after the parent has finished with it.
 func (s state) write(dir string) error {
 	text, err := json.Marshal(s)
-	name := filepath.Join(dir, stateFile)
-	if err == nil {
-		err = os.WriteFile(name+".new", text, 0o600)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		err = os.Rename(name+".new", name)
+	f, err := os.OpenFile(filepath.Join(dir, stateFile), os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
 	}
-	return err
+	_, err = fmt.Fprintf(f, "%-256s", text) // the spaces cover a longer earlier record
+	return errors.Join(err, f.Close())
 }
 
 // killGroup kills the remaining processes of the command's process group. If the id of its first process belongs to another process now,

@@ -95,6 +95,7 @@ func startParent(k kind) (*parent, error) {
 	}
 	defer theirs.Close() // otherwise this program would not notice its end
 	process := &exec.Cmd{Path: self, Args: []string{parentName, strings.Repeat(" ", maxTitle)}, Dir: "/",
+		Env:        append(os.Environ(), "GOMAXPROCS=1"), // it mostly waits; more threads would only cost time
 		ExtraFiles: []*os.File{theirs}, SysProcAttr: &syscall.SysProcAttr{Setsid: true}}
 	if err := process.Start(); err != nil {
 		l.socket.Close()

@@ -182,6 +182,7 @@ func (l *Launcher) startLasting(s agent.Start, exited func(host.Exit)) error {
 		msg.EnvVar{Name: "MESOS_DIRECTORY", Value: dir},
 		msg.EnvVar{Name: "MESOS_FRAMEWORK_ID", Value: string(s.Framework.ID)},
 		msg.EnvVar{Name: "MESOS_EXECUTOR_ID", Value: string(s.Executor.ID)},
+		msg.EnvVar{Name: "GOMAXPROCS", Value: "1"}, // it mostly waits; more threads would only cost time
 		msg.EnvVar{Name: settingsVariable, Value: string(settings)})
 	c := reaper.Command{Program: self, Args: append([]string{os.Args[0]}, l.lasting.Arguments...), Dir: dir, Name: string(s.Framework.ID) + "/" + string(s.Executor.ID)}
 	if !s.Command { // the process of a command task's executor may serve other containers later

@@ -11,12 +11,12 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// A closing agent starts nothing. Every task that had no executor yet is dropped, but those that arrive are answered only at the end,
-// so that their resources are not offered again and again. Tasks with an executor are left to the host.
+// A closing agent starts nothing. Every task that no executor has received is dropped. Those that arrive are answered only at the end,
+// so that their resources are not offered again and again. Running tasks are left to the host.
 func TestClosingAgentDropsTasksThatHaveNotStarted(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := running(t)
-		var ends map[msg.TaskID]msg.TaskState
+		ends := map[msg.TaskID]msg.TaskState{}
 		step := func(in msg.Input) {
 			r.step(in)
 			for _, u := range sends[msg.StatusUpdate](r) {
@@ -30,17 +30,22 @@ func TestClosingAgentDropsTasksThatHaveNotStarted(t *testing.T) {
 			step(msg.Envelope{Link: r.link, Body: b})
 			return b.Tasks[0].ID
 		}
-		ends = map[msg.TaskID]msg.TaskState{}
 		want := map[msg.TaskID]msg.TaskState{}
+		var idle []msg.TaskID // their executors have started, and have not subscribed
 		for i, started := range rapid.SliceOfN(rapid.Bool(), 0, 3).Draw(rt, "executors that have started") {
 			if id := launch(fmt.Sprint("early", i)); started {
 				step(msg.Started{Container: r.starts[msg.ExecutorID(id)].Container})
+				idle = append(idle, id)
 			} else {
 				want[id] = msg.TaskDropped
 			}
 		}
 		step(msg.CloseAgent{})
 		require.Equal(rt, want, ends)
+		for _, id := range idle {
+			step(msg.Exited{Container: r.starts[msg.ExecutorID(id)].Container})
+			want[id] = msg.TaskDropped
+		}
 		starts, answered := len(r.starts), len(ends)
 		for i := range rapid.IntRange(0, 3).Draw(rt, "late tasks") {
 			want[launch(fmt.Sprint("late", i))] = msg.TaskDropped

@@ -5,6 +5,8 @@
 // A command of Start ends when this program ends or crashes. A command of StartLasting goes on, and the next run of this program finds it
 // with Adopt.
 //
+// Each command has a parent process, which may get another command afterwards. EndIdle ends those that wait for one.
+//
 // The package does not affect the rest of the program: it gets no orphans and no signals, and its other child processes are not touched.
 package reaper
 

@@ -27,7 +27,7 @@
 // in a status. The download of all files of a command may take an hour. There is no cache.
 //
 // With Options.Limits, a container cannot exceed its mem. It can use idle processors, unless a task has a limit for cpus. Other resources
-// are not limited, only counted.
+// are not limited, only counted. The executor of a command task, which also fetches its files, does not count as a part of the container.
 //
 // A task that needs an image or a store of secrets fails with REASON_CONTAINER_LAUNCH_FAILED, like every task that cannot be started. The
 // message says what to change.

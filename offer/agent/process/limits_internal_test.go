@@ -71,3 +71,14 @@ func TestBlameMemory(t *testing.T) {
 	require.Equal(t, msg.ReasonContainerLimitationMemory, s.Reason)
 	require.Equal(t, "mem:64", s.Limitation.String())
 }
+
+// The separate executor of a command task is outside the container's group, so it must start the command in that group.
+func TestSeparateExecutorLimitsItsCommand(t *testing.T) {
+	t.Setenv(settingsVariable, `{"Command": true, "Group": "/groups/container"}`)
+	e, err := NewExecutor()
+	require.NoError(t, err)
+	command := msg.CommandInfo{Value: "true"}
+	c, err := e.command(&task{info: msg.TaskInfo{ID: "t", Command: &command}}, command)
+	require.NoError(t, err)
+	require.Equal(t, "/groups/container", c.Group)
+}

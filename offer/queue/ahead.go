@@ -12,7 +12,7 @@ func (q *Queue) keepAhead(j *job, st stage) (found bool) {
 	}
 	top := q.root
 	if q.findWanted(); q.kept.covered && q.reservers == 0 {
-		if top = j.leaf.topLimit(); top == nil || top.hasOneLeaf() && !q.isNearLimit(j.leaf) {
+		if top = j.leaf.topLimit(); top == nil || top.hasOneLeaf() && q.nearLimit(j.leaf) == huge {
 			return false
 		}
 	}
@@ -43,30 +43,39 @@ func (t *team) topLimit() (top *team) {
 	return top
 }
 
-// isNearLimit reports whether a limit may be too small for a job of leaf t.
-func (q *Queue) isNearLimit(t *team) bool {
+// nearLimit returns an amount of cpus such that the limits allow every job of leaf t that needs at most that. It
+// returns huge if they allow all its jobs, and -1 if they may refuse any.
+func (q *Queue) nearLimit(t *team) int64 {
 	var buffer [4]allowance
+	safe := int64(huge)
 	for r, most := range t.largest {
 		for _, a := range q.allowances(buffer[:0], t, r, q.guarantees > 0, firm) {
-			if a.team != q.root && a.amount < most {
-				return true
+			switch {
+			case a.team == q.root || a.amount >= most:
+			case r == cpus:
+				safe = min(safe, a.amount)
+			default:
+				return -1
 			}
 		}
 	}
-	return false
+	return safe
 }
 
 // keepInRole is keepAhead for the jobs of leaf t that come before end. None of them fits, and next does.
 func (q *Queue) keepInRole(t *team, st stage, end, next *job) bool {
 	k := &q.kept
 	top := next.leaf.topLimit()
-	limited, reserved := top != nil && t.within(top) && q.isNearLimit(t), q.reservers > 0 && t.reserver() != nil
-	if !limited && !reserved && (k.covered || !t.live.meets(k.wanted)) {
+	safe, reserved := int64(huge), q.reservers > 0 && t.reserver() != nil
+	if top != nil && t.within(top) {
+		safe = q.nearLimit(t)
+	}
+	if safe == huge && !reserved && (k.covered || !t.live.meets(k.wanted)) {
 		return false
 	}
 	lanePasses := func(l *lane) bool {
 		c := l.class
-		return (limited || t.live.has(c.id) && (reserved || k.wanted.has(c.id))) && (st == byShares || t.fillsGuarantee(c.least.needs()))
+		return (c.mostCPUs() > safe || t.live.has(c.id) && (reserved || !k.covered && k.wanted.has(c.id))) && (st == byShares || t.fillsGuarantee(c.least.needs()))
 	}
 	passes := func(j *job) bool {
 		short, ok := q.mayClaim(j)

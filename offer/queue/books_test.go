@@ -85,7 +85,9 @@ type books struct {
 	tasks      []*task
 	guarantees map[role.Name]amounts
 	limits     map[role.Name]amounts // 0: none
-	weights    map[role.Name]float64
+	// The books do not know how reservations fill guarantees. If a history has both, they do not judge guarantees.
+	mixed   bool
+	weights map[role.Name]float64
 }
 
 func (b *books) where(pass func(*task) bool) []*task {
@@ -249,7 +251,7 @@ func (b *books) harmsGuarantees(k *task, running []*task, r int) bool {
 func (b *books) quotaAllows(k *task, running []*task) bool {
 	for r, need := range k.needs {
 		over := func(name role.Name) bool { return b.exceedsLimit(k, running, name, r) }
-		if need > 0 && (slices.ContainsFunc(path(k.Role), over) || b.harmsGuarantees(k, running, r)) {
+		if need > 0 && (slices.ContainsFunc(path(k.Role), over) || !b.mixed && b.harmsGuarantees(k, running, r)) {
 			return false
 		}
 	}

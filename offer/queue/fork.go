@@ -184,7 +184,7 @@ func (c *copier) claims() {
 func (c *copier) stops() {
 	s, t := &c.from.stops, &c.to.stops
 	t.stopping, t.promises = copies(s.stopping, c.run), copies(s.promises, c.run)
-	t.rounds, t.polls, t.retry, t.newcomers = s.rounds, s.polls, s.retry, nil
+	t.rounds, t.polls, t.retry, t.unfinished = s.rounds, s.polls, s.retry, s.unfinished
 	for _, j := range s.newcomers {
 		if k := c.job(j); k != nil {
 			t.newcomers = append(t.newcomers, k)

@@ -55,8 +55,9 @@ func newHistory(t *testing.T, seed uint64, seen map[string]int, adjust func(*his
 	}
 	h.roles = someRoles[:pick(h, 1, 3, 3, 6, 6)]
 	h.quotas, h.exact = h.oneIn(2), h.oneIn(3)
-	h.reservations = !h.quotas && h.oneIn(2)
+	h.reservations = h.oneIn(2) && (!h.quotas || h.oneIn(2))
 	adjust(h)
+	h.mixed = h.quotas && h.reservations
 	h.note("%+v", h.cfg)
 	var err error
 	h.q, err = queue.New(h.cfg)
@@ -288,7 +289,7 @@ func (h *history) play(steps int) {
 		h.finish(pick(h, h.running()...))
 	}
 	for _, k := range h.tasks {
-		h.want(h.isNever(k), "nothing runs, and %s %s", k.ID, h.q.Explain(k.ID))
+		h.want(h.isNever(k) || h.mixed && h.q.Why(k.ID).Never, "nothing runs, and %s %s", k.ID, h.q.Explain(k.ID))
 	}
 }
 
@@ -316,7 +317,7 @@ func TestPropertyRandomHistoriesWithStops(t *testing.T) {
 			h.cfg.Reclaim, h.cfg.MinRun = queue.Reclaim(1+seed%7), pick(h, 0, 0, minutes(3))
 			h.cfg.HalfLife = pick(h, 0, 0, minutes(30))
 			if h.cfg.Reclaim&queue.ForGuarantees != 0 {
-				h.quotas, h.reservations = true, false
+				h.quotas, h.reservations = true, h.oneIn(5)
 			}
 		}).play(120)
 	})

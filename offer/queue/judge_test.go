@@ -146,6 +146,9 @@ func (h *history) judgeReason(k *task, polled bool) {
 		want(why.Cause == queue.NoAgents)
 		return
 	}
+	if h.mixed && (why.Cause == queue.Guarantee || why.Never && !h.isNever(k)) {
+		return
+	}
 	fits, r, other := h.fits(k, running), slices.Index(kinds[:], why.Resource), h.task(why.Job)
 	want(why.Never == (h.isNever(k) && !fits) || fits && h.isNever(k))
 	if why.Never {
@@ -259,7 +262,7 @@ func (h *history) judgeStops(out queue.Batch) {
 	after := except(running, victims...)
 	h.want(h.fits(k, after), "%s does not fit after its stops", k.ID)
 	for _, v := range victims {
-		h.want(!h.fits(k, append(slices.Clone(after), v)), "%s does not need the stop of %s", k.ID, v.ID)
+		h.want(h.mixed || !h.fits(k, append(slices.Clone(after), v)), "%s does not need the stop of %s", k.ID, v.ID)
 		h.seen["needed stop"]++
 		switch {
 		case v.Role == k.Role:

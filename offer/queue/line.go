@@ -61,6 +61,11 @@ type class struct {
 	lanes []*lane
 }
 
+// mostCPUs returns an amount that no job of c exceeds, with all its members.
+func (c *class) mostCPUs() int64 {
+	return times(c.amounts[cpus]+c.amounts[cpus]/8, int(c.count+c.count/4))
+}
+
 type lane struct {
 	head  key // of its first job
 	class *class

@@ -56,6 +56,10 @@ func (q *Queue) isPossible(c *claim) bool {
 	if q.now < c.possible && (c.allowed || !allowed) {
 		return true
 	}
+	if q.oldest != nil && q.oldest.since.Add(q.lasts) > q.now && q.windows.root == nil { // all jobs are expected to end
+		c.possible, c.allowed = q.oldest.since.Add(q.lasts), true
+		return !q.isNever(j)
+	}
 	t := q.newTrial(j, func(g *agent) bool { return !g.isDownDuring(q.now, q.now, j) }, allowed)
 	defer t.putBack(0)
 	c.allowed = allowed

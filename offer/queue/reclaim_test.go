@@ -244,3 +244,28 @@ func TestStopsFollowThePast(t *testing.T) {
 	}
 	require.Equal(t, []int{0, 1, 2}, held)
 }
+
+// A large queue spreads its search over several Polls. It finds the one job that can stop another, and then rests.
+func TestALargeQueueFindsEveryStop(t *testing.T) {
+	r := newRig(t, queue.Config{Reclaim: queue.ForPriority, Behind: queue.Pass}, slices.Repeat([]string{"cpus:3"}, 2100)...)
+	for i := range 2100 {
+		name := role.Name(fmt.Sprint("r", i%30))
+		for k, id := range []string{"service", "low"} {
+			j := queue.Job{ID: queue.JobID(fmt.Sprint(id, i)), Role: name, Needs: scalars(2-k, 0, 0), Protected: k == 0}
+			require.NoError(t, r.Restore(0, 0, j, agentID(i+1)))
+		}
+	}
+	for i := range 30 * 60 { // none of them fits beside a service, and each needs less than the one before
+		r.submit(queue.JobID(fmt.Sprint("high", i)), role.Name(fmt.Sprint("r", i%30)), fmt.Sprint("cpus:", 3-float64(i/30)/100), priority(1))
+	}
+	r.submit("small", "r9", "cpus:1", priority(1))
+	var stops []queue.Stop
+	polls := 0
+	for due := true; due; r.now, due = r.NextDeadline() {
+		r.Poll(r.now, &r.out)
+		stops, polls = append(stops, r.out.Stop...), polls+1
+		require.Less(t, polls, 50)
+	}
+	require.Greater(t, polls, 1)
+	require.Equal(t, []queue.Stop{{"low2079", "small", 1}}, stops)
+}

@@ -71,7 +71,7 @@ func (q *Queue) firstFit(st stage) (found *job) {
 	q.reindex()
 	s := &q.search
 	s.failed = s.failed[:0]
-	misses, nested := 0, len(q.teams) > 2*len(q.root.kids)
+	misses, swept, nested := 0, false, len(q.teams) > 2*len(q.root.kids)
 	q.eachLeaf(st == byGuarantees, func(t *team) bool {
 		if t.failed[st] != s.pass {
 			q.revive(t)
@@ -80,8 +80,14 @@ func (q *Queue) firstFit(st stage) (found *job) {
 					return false
 				}
 				// If one role has no job that fits, then often no role has one. The classes tell that sooner.
-				if misses++; misses == 2 && q.root.waiting > t.waiting && !q.sweep(st) && q.reservers == 0 {
-					return false
+				// A role that is at its limit says little about the others.
+				if misses++; q.quota.Len() == 0 || q.nearLimit(t) > 4*whole {
+					misses += 7
+				}
+				if misses >= 16 && !swept && q.root.waiting > t.waiting {
+					if swept = true; !q.sweep(st) && q.reservers == 0 {
+						return false
+					}
 				}
 			}
 			t.failed[st] = s.pass

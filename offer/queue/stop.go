@@ -42,11 +42,12 @@ type stops struct {
 	young    tree   // running jobs before the end of MinRun, by that time
 	victims  int    // jobs in line.victims
 
-	rounds    [rules + 1]round // the last one has only the credit of the newcomers
-	polls     int64
-	newcomers []*job     // jobs that were submitted since the last Poll
-	retry     offer.Time // when to look at what this Poll has left out
-	steps     int        // counts the work of attempts
+	rounds     [rules + 1]round // the last one has only the credit of the newcomers
+	polls      int64            // counts the Polls that need a new round
+	unfinished bool             // the last Poll has left a round open
+	newcomers  []*job           // jobs that were submitted since the last Poll
+	retry      offer.Time       // when to look at what this Poll has left out
+	steps      int              // counts the work of attempts
 }
 
 // round is a look at all roles, for one rule.
@@ -143,11 +144,13 @@ func (q *Queue) ripen() {
 // beginStops begins a Poll.
 func (q *Queue) beginStops() {
 	s := &q.stops
+	if q.changed || !s.unfinished || s.young.due(q.now) || q.doubts > 0 {
+		s.polls++
+	}
 	if !q.changed { // the program has time
 		s.refill()
 	}
-	s.retry = never
-	s.polls++
+	s.retry, s.unfinished = never, false
 	q.ripen()
 }
 
@@ -186,6 +189,7 @@ func (q *Queue) reclaim() bool {
 	if s.newcomers = s.newcomers[:0]; !complete {
 		s.retry = q.now.Add(retryAfter)
 	}
+	s.unfinished = !complete
 	return false
 }
 
@@ -305,6 +309,9 @@ func (q *Queue) stopBy(j *job, rule Reclaim) outcome {
 	}
 	h := hunt{rule: rule}
 	result := h.run(q, j)
+	if result == madeRoom && len(q.stops.named) > 0 && h.mixesStarts() {
+		q.stops.retry, result = q.now.Add(retryAfter), noRoom
+	}
 	if result == madeRoom {
 		q.stops.steps -= 8 * len(h.chosen) // only the work that was in vain counts
 		q.promise(j, &h)

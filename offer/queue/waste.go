@@ -117,7 +117,7 @@ func (w *waste) prepare() {
 	w.version++
 	list := make([]weighed, len(w.kinds))
 	for i, k := range w.kinds {
-		e := weighed{kindKey: kindKey{k.match, k.gpus, int64(k.cpus) / k.jobs, int64(k.mem) / k.jobs}}
+		e := weighed{kindKey: kindKey{k.match, k.gpus, mean(k.cpus, k.jobs), mean(k.mem, k.jobs)}}
 		e.perCPU, e.perMem = float64(e.gpus)/float64(max(e.cpus, 1)), float64(e.gpus)/float64(max(e.mem, 1))
 		list[i] = e
 	}
@@ -142,6 +142,8 @@ func (w *waste) prepare() {
 	}
 	w.step = 200 * w.step / int64(max(agents, 1))
 }
+
+func mean(sum float64, n int64) int64 { return int64(min(sum/float64(n), huge)) }
 
 // gpuRoom is what an agent has free for GPU jobs.
 type gpuRoom struct {

@@ -61,7 +61,7 @@ func (a *Allocator) Accept(now Time, ids []OfferID, ops []reservation.Op, used r
 		a.refuse(c, g, rest, f)
 	} else {
 		a.order.SetWorking(c.index, true)
-		a.refusals.Took(g.index, c.index, b, g.free)
+		a.refusals.Took(g.index, c.index, b, c.uses[g.index].b, g.free)
 		a.filter(c, g, rest, f.time())
 	}
 	a.changed(g)
@@ -287,6 +287,7 @@ func (a *Allocator) Release(now Time, al Allocation, r resource.Resources) error
 	if !r.Equal(b.Res) {
 		b = a.sizes.Bundle(r)
 	}
+	a.noteEnd(u, b)
 	a.takeUse(u, b)
 	a.release(c, g, b)
 	a.giveBack(g, b)
@@ -441,6 +442,7 @@ func (a *Allocator) refuse(c *client, g *agent, b *amount.Bundle, f Filter) {
 	if b.Res.IsEmpty() {
 		return
 	}
+	c.noteDecline(b)
 	a.refusals.HadTurn(g.index, c.index, g.free)
 	a.filter(c, g, b, a.refusals.BackOff(a.since(), g.index, c.index, b, f.time(), !a.hasRival(c.framework)))
 }

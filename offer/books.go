@@ -16,6 +16,9 @@ type use struct {
 	client *client
 	agent  *agent
 	b      *amount.Bundle
+
+	ended   *amount.Bundle // the part that was released last; see noteEnd
+	endedAt Time
 }
 
 // setTotal replaces the total of g.
@@ -200,7 +203,7 @@ func (r *run) give(c *client, g *agent, v *verdict) {
 
 // pieceOf returns the offer that c got from g earlier in this run.
 func (r *run) pieceOf(c *client, g *agent) *offer {
-	if r.a.cfg.Policy == nil && (r.stage == guarantees || r.a.quota.Count == 0) {
+	if r.a.cfg.Policy == nil && !r.dealing && (r.stage == guarantees || r.a.quota.Count == 0) {
 		return nil
 	}
 	for _, o := range g.offers {

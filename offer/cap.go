@@ -11,7 +11,7 @@ import (
 // from a working client to one that comes later in the order: then equal caps would override weights.
 
 // offerCapped offers g to the working clients that come before c and that only the cap has stopped. The result is true if one
-// got something.
+// got something, or if g must be dealt.
 func (r *run) offerCapped(w *next.Who, c *client, g *agent) (served bool) {
 	r.a.order.AskCapped(w, c.index, func(i int32) bool {
 		d := r.a.clients.list[i]
@@ -20,8 +20,9 @@ func (r *run) offerCapped(w *next.Who, c *client, g *agent) (served bool) {
 		}
 		v := r.lookUncapped(d, g)
 		if r.note(d, g, &v); v.gate == 0 {
-			r.give(d, g, &v)
-			served = true
+			if served = true; !r.serve(d, g, &v) {
+				return false
+			}
 		}
 		return !g.free.Res.IsEmpty()
 	})

@@ -106,7 +106,7 @@ func (f forker) records() {
 		g.keptFor, g.late, g.pairs = f.client(old.keptFor), slices.Clone(old.late), slices.Clone(old.pairs)
 		g.offers, g.uses = g.first[:0], make([]*use, 0, len(old.uses))
 		for _, u := range old.uses {
-			made := &use{client: f.client(u.client), agent: g, b: u.b}
+			made := &use{client: f.client(u.client), agent: g, b: u.b, ended: u.ended, endedAt: u.endedAt}
 			g.uses = append(g.uses, made)
 			if made.client.uses == nil {
 				made.client.uses = make(map[int32]*use)

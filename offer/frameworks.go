@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/proffer-go/proffer/internal/usertext"
+	"github.com/proffer-go/proffer/offer/internal/amount"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
@@ -37,6 +38,7 @@ type client struct {
 	constraints *constraints           // nil: none
 
 	hint   *Hint
+	task   *amount.Bundle // one of its tasks that ended together; nil: none did (see deal)
 	keep   kept
 	offers []*offer
 	uses   map[int32]*use // by index of the agent

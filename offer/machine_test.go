@@ -29,6 +29,8 @@ type machine struct {
 	now   offer.Time
 	batch offer.Batch
 
+	released map[offer.Allocation]resource.Resources // the last release of each
+
 	paused bool
 	unfair bool // runs leave what could be offered: P8 does not hold
 }
@@ -734,6 +736,13 @@ func (m *machine) release(t *rapid.T) {
 	u := &m.p.uses[i]
 	al := offer.Allocation{Framework: u.f, Role: u.r, Agent: u.agent}
 	r := part(t, u.res)
+	if m.rules.CapOffers && !r.IsEmpty() && m.released[al].Equal(r) {
+		return // the plain allocator does not deal agents whose equal tasks end together
+	}
+	if m.released == nil {
+		m.released = make(map[offer.Allocation]resource.Resources)
+	}
+	m.released[al] = r
 	err := m.a.Release(m.now, al, r)
 	if m.rules.ChargeUnknownLate && m.p.fws[u.f] == nil {
 		return // nobody is charged with it yet

@@ -1,6 +1,8 @@
 package offer_test
 
 import (
+	"slices"
+
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 )
@@ -31,14 +33,32 @@ func (p *plain) took(k key, id offer.AgentID, used resource.Resources) {
 	case f.isNewLow(left):
 		f.tries, f.stalled = 0, nil
 	default:
-		if f.tries++; f.tries == 4 {
-			f.stalled = map[key]uint64{}
-		}
-		if f.tries >= 4 {
+		if f.tries++; f.tries >= 4+p.tasksLike(k, id, used)-1 {
+			if f.stalled == nil {
+				f.stalled = map[key]uint64{}
+			}
 			f.stalled[k] = p.born[k]
 		}
 	}
 	f.left = append(f.left, left)
+}
+
+// tasksLike returns how often the resources that k uses on an agent contain the task.
+func (p *plain) tasksLike(k key, id offer.AgentID, task resource.Resources) int {
+	var held resource.Resources
+	for _, u := range p.uses {
+		if u.key == k && u.agent == id {
+			held = held.Add(u.res)
+		}
+	}
+	var counts []int
+	for name, q := range task.ScalarQuantities().All() {
+		counts = append(counts, int(held.ScalarQuantities().Get(name)/q))
+	}
+	if counts == nil {
+		return 1
+	}
+	return slices.Min(counts)
 }
 
 func (f *plainFilling) isNewLow(now resource.Quantities) bool {

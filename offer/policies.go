@@ -104,12 +104,19 @@ func (c *Cycle) riders(g Agent, cl Client, v *View) resource.Quantities {
 // unchanged agent come last. It is the second stage of a run (docs/roles.md §5, docs/allocator.md §4).
 func (c *Cycle) ShareOut(g Agent) {
 	var later []Client
+	deals := false
 	for cl := range c.Clients(g) {
 		if c.View(g, cl).HadTurn {
 			later = append(later, cl)
 			continue
 		}
+		if deals = c.mustDeal(g, cl); deals {
+			break
+		}
 		c.Grant(g, cl, Want{Whole: true})
+	}
+	if deals {
+		c.deal(g)
 	}
 	for _, cl := range later {
 		c.Grant(g, cl, Want{Whole: true})

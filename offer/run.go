@@ -38,6 +38,7 @@ type run struct {
 	ask      func(c int32) bool
 	served   []grantee
 	uncapped *client // the cap does not apply to this client now
+	dealing  bool    // the visited agent is given away task by task
 	plan     plan
 }
 
@@ -148,7 +149,7 @@ func (r *run) visit(g *agent) {
 	default:
 		r.offerTo(nil, had)
 		if r.stage == fairShare && !g.free.Res.IsEmpty() {
-			taken := len(r.served) > 0
+			taken := len(r.served) > 0 || r.dealing
 			r.offerTo(had, nil)
 			if !taken {
 				a.refusals.NewRound(g.index)
@@ -156,6 +157,7 @@ func (r *run) visit(g *agent) {
 		}
 	}
 	r.flush()
+	r.dealing = false
 }
 
 // offerTo offers the free part of the agent to clients in their order: to clients in only (nil: all) that are not in not.
@@ -180,6 +182,9 @@ func (r *run) offerTo(only, not amount.Set) {
 	if a.order.Ask(w, r.ask) && r.stage == fairShare { // limits also allow nothing of these names on later agents
 		r.closed = g.free.Unres
 	}
+	if r.dealing {
+		r.deal()
+	}
 }
 
 // isOpen reports whether quota allows the clients of role n anything of the agent.
@@ -199,13 +204,15 @@ func (r *run) offer(i int32) (more bool) {
 		return true
 	}
 	if a.order.Sated > 0 && r.stage == fairShare && r.offerCapped(&r.who, c, g) {
+		if r.dealing {
+			return false
+		}
 		v = r.look(c, g)
 		if r.note(c, g, &v); v.gate != 0 {
 			return !g.free.Res.IsEmpty() && !a.tooLittle(g)
 		}
 	}
-	r.give(c, g, &v)
-	return !g.free.Res.IsEmpty() && !a.tooLittle(g)
+	return r.serve(c, g, &v) && !g.free.Res.IsEmpty() && !a.tooLittle(g)
 }
 
 // note records the remarks of a look.

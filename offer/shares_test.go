@@ -28,6 +28,7 @@ type form struct {
 	name                   string
 	hints, subRoles, quota bool
 	eager                  bool // tasks fill agents exactly, and no framework refuses for any time
+	together               bool // all tasks are equally long, so those of one offer end at the same instant
 	latency                time.Duration
 	policy                 offer.Policy
 }
@@ -76,10 +77,18 @@ func randomCluster(w *world, x form) (claims []claim, slots int) {
 		w.ok(w.a.SetWeights(0, []role.Weight{{Role: r, Weight: weight}}))
 		return weight
 	}
+	lasts := w.between(time.Minute, 3*time.Minute)
+	if x.together {
+		d := lasts()
+		lasts = w.between(d, d)
+	}
 	for i := range 2 + n(2) {
 		f := &tenant{
 			role: role.Name(fmt.Sprint("r", i)), task: oneTask, each: []int{1, 1, 2, endless}[n(4)], left: endless, hinted: x.hints && n(3) > 0,
-			refuse: refusals[varies(4)], begins: offer.Time(n(2) * n(120) * int(time.Second)), lasts: w.between(time.Minute, 3*time.Minute),
+			refuse: refusals[varies(4)], begins: offer.Time(n(2) * n(120) * int(time.Second)), lasts: lasts,
+		}
+		if x.together && f.each != endless { // else it would refuse the rest of the only offer in minutes
+			f.refuse = offer.NoRefusal
 		}
 		if x.subRoles && i < 2 {
 			f.role = "team/" + f.role
@@ -147,6 +156,9 @@ func TestBusyFrameworksHoldTheirShares(t *testing.T) {
 		{name: "quota", quota: true},
 		{name: "hints, quota, slow answers", hints: true, quota: true, latency: 50 * time.Millisecond},
 		{name: "pack", policy: offer.Pack(), latency: 50 * time.Millisecond},
+		{name: "tasks end together", together: true},
+		{name: "tasks end together, sub-roles, pack", together: true, subRoles: true, policy: offer.Pack()},
+		{name: "tasks end together, quota", together: true, quota: true},
 		{name: "by units", policy: offer.ByUnits(), hints: true},
 	} {
 		t.Run(x.name, func(t *testing.T) {
@@ -193,6 +205,45 @@ func TestSharesWhileAnAgentFills(t *testing.T) {
 		w.run(time.Minute)
 		require.Equal(t, []int{9, 3}, []int{len(a.started), len(b.started)})
 	}
+}
+
+// A framework that takes all that fits does not keep an agent because all its tasks end at the same instant.
+//
+// docs/allocator.md §6
+func TestTasksThatEndTogetherDoNotKeepAnAgent(t *testing.T) {
+	for _, each := range []int{1, endless} {
+		for _, policy := range []offer.Policy{nil, offer.Spread()} {
+			w := newWorld(t, offer.Config{Policy: policy})
+			w.from = offer.Time(5 * time.Minute)
+			w.agent("cpus:12;mem:12288;ports:[1-100]")
+			w.ok(w.a.SetWeights(0, []role.Weight{{Role: "b", Weight: 3}}))
+			add := func(r role.Name, each int) *tenant {
+				return w.add(&tenant{role: r, task: oneTask, each: each, left: endless, refuse: offer.NoRefusal, lasts: w.between(time.Minute, time.Minute)})
+			}
+			a, b := add("a", endless), add("b", each)
+			w.run(90 * time.Second)
+			w.a = w.a.Fork()
+			w.run(8 * time.Minute)
+			require.InDeltaSlice(t, []float64{3, 9}, []float64{w.mean(a), w.mean(b)}, .5, "b starts %d on an offer", each)
+		}
+	}
+}
+
+// A framework whose tasks have grown gets a whole agent again.
+//
+// docs/allocator.md §6
+func TestADeclineEndsTheDealing(t *testing.T) {
+	w := newWorld(t, offer.Config{})
+	w.agent("cpus:8;mem:8192")
+	add := func(r role.Name) *tenant {
+		return w.add(&tenant{role: r, task: oneTask, each: endless, left: endless, refuse: offer.NoRefusal, lasts: w.between(time.Minute, time.Minute)})
+	}
+	a, b := add("a"), add("b")
+	w.run(5*time.Minute + 30*time.Second)
+	a.task, b.left = resource.MustParse("cpus:7;mem:1024"), 0
+	before := len(a.started)
+	w.run(40 * time.Second)
+	require.Len(t, a.started, before+1)
 }
 
 // A framework whose tasks end as fast as it starts them always has the lowest share. It does not keep the agent from the others.

@@ -135,10 +135,10 @@ func (w *world) answer(f *tenant, o offer.Offer, end offer.Time) {
 	al, err := w.a.Answer(w.now, reply, o.ID)
 	w.ok(err)
 	for range n {
-		d := f.lasts()
+		d, task := f.lasts(), f.task
 		f.left, f.started = f.left-1, append(f.started, w.now)
 		f.held += max(min(w.now.Add(d), end).Sub(max(w.now, w.from)), 0)
-		w.after(d, func() { w.ok(w.a.Release(w.now, al, f.task)) })
+		w.after(d, func() { w.ok(w.a.Release(w.now, al, task)) })
 	}
 	if n > 0 {
 		w.renewHint(f)

@@ -24,6 +24,17 @@ func (o *Order) IsSated(c int32) bool {
 	return o.pool.Share(&offered, 1) >= fair-o.pool.Share(&used, 1)
 }
 
+// WouldExceed reports whether more would take client c above its fair share by more than half a task.
+func (o *Order) WouldExceed(c int32, more, task *amount.Vec) bool {
+	fair := o.fairShare(c)
+	if fair >= 1 {
+		return false
+	}
+	held := o.clients[c].held.Vec()
+	held.Add(more)
+	return o.pool.Share(&held, 1) > fair+o.pool.Share(task, 1)/2
+}
+
 // SetHinted records whether a hint limits the offers of client c. Then it has no cap, unless it lets offers expire: tasks that must
 // start together need all their offers at once.
 func (o *Order) SetHinted(c int32, on bool) { o.clients[c].hinted = on }

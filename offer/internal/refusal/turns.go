@@ -9,14 +9,15 @@ import (
 // This file decides who had a turn on an agent. Such a client comes after all others there. Otherwise the client with the lowest
 // share could get every offer of an agent that it does not use.
 
-// patience is how many offers may be accepted without making an agent fuller, before an accept counts as a turn.
+// patience is how many offers may be accepted without making an agent fuller, before an accept counts as a turn. A client gets
+// one more for each task that it already runs there: they may all end in a row, and it only replaces them.
 const patience = 4
 
 // filling watches an agent while clients take less than they could. Tasks that end as fast as they start would keep the agent on
 // offer to their client for ever, and nearly empty.
 type filling struct {
 	low     amount.Vec // the least that was free of each name; replaced, never changed
-	tries   int        // accepts since low fell
+	tries   int64      // accepts since low fell
 	stalled amount.Set // clients that accepted after the patience was over
 	since   uint64     // by the clock of the book
 }
@@ -30,9 +31,9 @@ func (f *filling) clone() *filling {
 	return &c
 }
 
-// Took records that client c accepted used of agent g, which left free. Earlier declines no longer count, because the agent has
-// changed. The accept is no turn, unless the agent does not get fuller.
-func (k *Book) Took(g, c int32, used, free *amount.Bundle) {
+// Took records that client c accepted used of agent g, so that it holds held there and free is left. Earlier declines no longer
+// count, because the agent has changed. The accept is no turn, unless the agent does not get fuller.
+func (k *Book) Took(g, c int32, used, held, free *amount.Bundle) {
 	if !k.rules.Turns {
 		return
 	}
@@ -48,7 +49,8 @@ func (k *Book) Took(g, c int32, used, free *amount.Bundle) {
 	case !free.All.Contains(&f.low):
 		*f = filling{low: amount.Lowest(&f.low, &free.All), since: k.clock}
 	default:
-		if f.tries = min(f.tries+1, patience); f.tries == patience {
+		part, all := amount.Part(&used.All, &held.All)
+		if f.tries++; f.tries >= patience+all/max(part, 1)-1 {
 			k.dropYounger(f.stalled, f.since)
 			f.stalled.Add(c)
 			f.since = k.clock

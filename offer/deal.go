@@ -1,0 +1,118 @@
+package offer
+
+import (
+	"github.com/proffer-go/proffer/offer/internal/amount"
+	"github.com/proffer-go/proffer/offer/internal/next"
+)
+
+// This file divides an agent whose tasks end together (docs/allocator.md §6). Their framework then has the lowest share at the moment
+// when all of their room is free. If it got that room whole each time, it would keep the agent for ever, whatever the weights say.
+
+// dealSteps bounds the work for very small tasks: one step deals at least this fraction of the tasks that still fit.
+const dealSteps = 16
+
+// noteEnd records that b of the use u ends. If an equal task has just ended there, the client's task size is known.
+func (a *Allocator) noteEnd(u *use, b *amount.Bundle) {
+	c := u.client
+	if c.task != nil || !a.rules.CapOffers || a.uncorrected() {
+		return
+	}
+	if u.ended != nil && a.now.Sub(u.endedAt) <= a.rules.Coalesce && b.Kinds&^amount.Other == 0 && !b.Res.IsEmpty() && u.ended.Res.Equal(b.Res) {
+		c.task = b
+	}
+	u.ended, u.endedAt = b, a.now
+}
+
+// noteDecline forgets the task size of c if it declined room for such a task: it may need more now.
+func (c *client) noteDecline(b *amount.Bundle) {
+	if c.task != nil && b.All.Contains(&c.task.All) {
+		c.task = nil
+	}
+}
+
+// canDeal reports whether v may be cut to tasks of c. Hints and constraints shape offers themselves.
+func (r *run) canDeal(c *client, v *verdict) bool {
+	return c.task != nil && r.stage == fairShare && c.hint == nil && v.Kinds&^amount.Other == 0 &&
+		(c.constraints == nil || !c.constraints.narrows)
+}
+
+// mustDeal reports whether v may be cut, and would take c above its fair share.
+func (r *run) mustDeal(c *client, v *verdict) bool {
+	return r.canDeal(c, v) && r.a.order.WouldExceed(c.index, &v.All, &c.task.All)
+}
+
+// serve gives v to c and returns true, unless g must be dealt.
+func (r *run) serve(c *client, g *agent, v *verdict) bool {
+	if r.mustDeal(c, v) {
+		r.dealing = true
+		return false
+	}
+	r.give(c, g, v)
+	return true
+}
+
+// deal gives the visited agent away task by task, each to the first client in the order. A client without a known task size gets all
+// that is left. The pieces of one client become one offer.
+func (r *run) deal() {
+	a, g := r.a, r.agent
+	who := next.Who{Run: r.number, Agent: g.hash, Only: r.who.Only, Open: r.who.Open}
+	who.Not[0] = r.who.Not[0]
+	done := &who.Not[1]
+	for more := true; more && !g.free.Res.IsEmpty(); {
+		r.flush()
+		more = false
+		a.order.Ask(&who, func(i int32) bool {
+			c := a.clients.list[i]
+			if a.order.IsWorking(i) {
+				r.uncapped = c
+			}
+			v := r.look(c, g)
+			r.uncapped = nil
+			if r.note(c, g, &v); v.gate != 0 {
+				return true
+			}
+			if !r.cutToTask(c, g, &v) {
+				done.Add(i)
+			}
+			r.give(c, g, &v)
+			more = true
+			return false
+		})
+	}
+}
+
+// cutToTask cuts v to one step of deal, and reports whether it did. The last task gets all that is left.
+func (r *run) cutToTask(c *client, g *agent, v *verdict) bool {
+	if !r.canDeal(c, v) {
+		return false
+	}
+	a, cut, unit := r.a, *v, c.task.Res.Quantities()
+	fit := unitsIn(v.Res, unit)
+	if fit < 2 {
+		return false
+	}
+	a.cutToUnits(&cut, unit, max(fit/dealSteps, 1))
+	if unitsIn(cut.Res, unit) == 0 || r.pieceOf(c, g) == nil && (!a.passesMinimum(c, g, cut.Bundle) || a.refusals.Refuses(g.index, c.index, cut.Bundle)) {
+		return false
+	}
+	*v = cut
+	return true
+}
+
+// mustDeal is for ShareOut. Dealing changes the order, so it is not possible while the policy itself iterates over clients.
+func (c *Cycle) mustDeal(g Agent, cl Client) bool {
+	if cl.c.task == nil || c.r.plan.reading > 1 {
+		return false
+	}
+	v := c.r.lookFor(cl.c, g.g)
+	return v.gate == 0 && c.r.mustDeal(cl.c, &v)
+}
+
+// deal deals g to the clients that have not had their turn on it.
+func (c *Cycle) deal(g Agent) {
+	r := c.r
+	r.agent, r.who = g.g, next.Who{}
+	r.who.Not[0] = r.plan.turns[g.g]
+	r.plan.taken.Add(g.g.index)
+	r.deal()
+}

@@ -103,7 +103,7 @@ var table = map[string]rule{
 	"internal/pace":               {why: "lets virtual time wait for real clients, for both harnesses"},
 	"internal/sandbox":            {own: []string{"offer/msg"}, why: "who may enter the directories of an agent"},
 	"internal/shrink":             {why: "finds the smallest list that fails, for the simulation and the harness"},
-	"transport/daemon":            {own: slices.Concat(upToHost, []string{"internal/sandbox", "offer/master/acl", "offer/registry/filestore", "offer/agent/dirstore", "offer/agent/process", "transport/httplink", "transport/inproc", "transport/console", "transport/mesosv1", "detect"}), why: "puts a real cluster together; reads no flags"},
+	"transport/daemon":            {own: slices.Concat(upToHost, []string{"internal/reaper", "internal/sandbox", "offer/master/acl", "offer/registry/filestore", "offer/agent/dirstore", "offer/agent/process", "transport/httplink", "transport/inproc", "transport/console", "transport/mesosv1", "detect"}), why: "puts a real cluster together; reads no flags"},
 
 	"transport/mesosv1/internal/wire":        {own: append(slices.Clone(upToMsg), "offer/master", "offer/registry"), extern: []string{"google.golang.org/protobuf"}, why: "the messages of the API in JSON and protobuf; knows no HTTP"},
 	"transport/mesosv1/internal/sessiontest": {extern: testModules, why: "reads the worked examples; only tests import it"},

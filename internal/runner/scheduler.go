@@ -33,6 +33,7 @@ type Command struct {
 	On     msg.Offer      // where it was launched
 	Status msg.TaskStatus // the latest one; its Task is "" before the first
 	job    queue.JobID
+	ending bool // the master has told its end, and the queue waits for the agent's own status
 }
 
 // Listener is told about the commands of a Scheduler, within its callbacks.
@@ -133,9 +134,15 @@ func (s *Scheduler) StatusUpdate(d framework.Driver, status msg.TaskStatus) {
 		s.listener.Changed(c)
 	}
 	s.Scheduler.StatusUpdate(d, status)
-	if c != nil && status.State == msg.TaskDropped && s.tasks[status.Task] == c { // it has not ended, so it waits again
-		delete(s.tasks, c.Task)
-		c.Task = ""
+	if c != nil && status.State.Terminal() && s.tasks[status.Task] == c { // the queue has not ended it
+		switch status.State {
+		case msg.TaskFinished, msg.TaskFailed, msg.TaskKilled:
+			c.ending = true
+		}
+		if !c.ending { // it never started, so it waits again
+			delete(s.tasks, c.Task)
+			c.Task = ""
+		}
 	}
 	_ = s.fill() // the first command was valid, and so are the others
 }

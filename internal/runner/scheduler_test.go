@@ -88,6 +88,19 @@ func TestNoCommandRunsTwice(t *testing.T) {
 	}
 }
 
+// A command whose launch was lost waits again. An interrupt drops it like any other waiting command.
+func TestInterruptAfterALostLaunch(t *testing.T) {
+	for _, state := range []msg.TaskState{msg.TaskGone, msg.TaskDropped} {
+		c := offertest.New(t, offertest.WithAgents(1, "cpus:1;mem:128"), offertest.WithTasks(func(*offertest.Task) {}))
+		o := start(t, c, 1, "cpus:1;mem:64")
+		c.Advance(time.Second)
+		o.StatusUpdate(nil, msg.TaskStatus{Task: c.Tasks()[0].Info.ID, State: state, Source: msg.SourceMaster, Reason: msg.ReasonReconciliation})
+		require.Empty(t, o.ends)
+		o.Stop()
+		require.True(t, o.Done(), state)
+	}
+}
+
 // After a loss of contact the master may tell the last state before the agent tells it again. Only the agent knows the exit status.
 func TestTheAgentsStatusCounts(t *testing.T) {
 	c := offertest.New(t, offertest.WithAgents(1, "cpus:1;mem:128"))

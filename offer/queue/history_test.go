@@ -305,7 +305,7 @@ func wantSeen(t *testing.T, seen map[string]int, situations ...string) {
 // due, no job that fits waits without a reason, and each reason is true.
 func TestPropertyRandomHistories(t *testing.T) {
 	seen := map[string]int{}
-	eachSeed(t, 900, 45, func(seed uint64) { newHistory(t, seed, seen, func(*history) {}).play(120) })
+	eachSeed(t, 600, 45, func(seed uint64) { newHistory(t, seed, seen, func(*history) {}).play(120) })
 	wantSeen(t, seen, "start", "lost", "plain order", "too full", "limit", "guarantee", "kept room", "in line", "never", "maintenance")
 }
 

@@ -309,7 +309,8 @@ func (q *Queue) stopBy(j *job, rule Reclaim) outcome {
 	}
 	h := hunt{rule: rule}
 	result := h.run(q, j)
-	if result == madeRoom && len(q.stops.named) > 0 && h.mixesStarts() {
+	// An earlier stop of this Poll may be needed only because of a start. Then that start must not be taken back.
+	if result == madeRoom && len(q.stops.named) > 0 && slices.ContainsFunc(h.chosen, func(r *run) bool { return r.fresh }) {
 		q.stops.retry, result = q.now.Add(retryAfter), noRoom
 	}
 	if result == madeRoom {

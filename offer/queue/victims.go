@@ -79,13 +79,6 @@ func (h *hunt) run(q *Queue, j *job) outcome {
 	return madeRoom
 }
 
-// mixesStarts reports whether the hunt would take a start of this Poll back, and also wait for a stopping job. That
-// job may have been stopped only because of that start.
-func (h *hunt) mixesStarts() bool {
-	return slices.ContainsFunc(h.chosen, func(r *run) bool { return r.fresh }) &&
-		slices.ContainsFunc(h.chosen, func(r *run) bool { return r.stopping })
-}
-
 // hasLeft reports whether a part of the room of a stopping job is promised to no other job.
 func (r *run) hasLeft() bool {
 	return slices.ContainsFunc(r.places, func(p place) bool {

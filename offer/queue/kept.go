@@ -118,6 +118,21 @@ func (q *Queue) listClaim(c *claim) {
 	k.failures = 0
 }
 
+// shareLimit is called when the limit of t gets a second user. Claims that were firm only because there was no other
+// are decided anew.
+func (q *Queue) shareLimit(t *team) {
+	for _, c := range t.keepers {
+		if c.shared {
+			continue
+		}
+		c.shared = true
+		q.sharedLimits++
+		if c.firm = c.job.passed >= patience || c.job.passed > 0 && q.cfg.Behind == Backfill; !c.firm {
+			q.kept.loose = append(q.kept.loose, c)
+		}
+	}
+}
+
 func (t *team) hasOneLeaf() bool { return len(t.kids) == 1 && t.leaf != nil }
 
 func remove(list []*claim, c *claim) []*claim {

@@ -142,6 +142,7 @@ func (q *Queue) newTeam(parent *team, r role.Name) *team {
 	parent.kids, q.teams = append(parent.kids, t), append(q.teams, t)
 	if len(parent.kids) == 2 { // an only child has no share
 		q.shareChanged(parent.kids[0])
+		q.shareLimit(parent)
 	}
 	q.shareChanged(t)
 	return t

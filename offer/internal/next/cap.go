@@ -32,7 +32,7 @@ func (o *Order) WouldExceed(c int32, more, task *amount.Vec) bool {
 	}
 	held := o.clients[c].held.Vec()
 	held.Add(more)
-	return o.pool.Share(&held, 1) > fair+o.pool.Share(task, 1)/2
+	return o.pool.Share(&held, 1) > fair+float64(o.pool.Share(task, 1)/2)
 }
 
 // SetHinted records whether a hint limits the offers of client c. Then it has no cap, unless it lets offers expire: tasks that must

@@ -175,7 +175,7 @@ func (c *cells) seconds(name string) float64 {
 		sum := 0.0
 		for i, size := range []float64{86400, 3600, 60, 1} {
 			x, _ := strconv.ParseFloat(m[i+1], 64)
-			sum += x * size
+			sum += float64(x * size)
 		}
 		return sum
 	}

@@ -297,8 +297,8 @@ func (r *replay) stop(now time.Duration, id queue.JobID) error {
 	}
 	lost := j.Start
 	lost.Runs, lost.Stopped = now-j.At, true
-	r.res.LostCPUSeconds += lost.Runs.Seconds() * j.Job.CPUs()
-	r.res.LostGPUSeconds += lost.Runs.Seconds() * j.Job.gpus()
+	r.res.LostCPUSeconds += float64(lost.Runs.Seconds() * j.Job.CPUs())
+	r.res.LostGPUSeconds += float64(lost.Runs.Seconds() * j.Job.gpus())
 	if r.o.Started != nil {
 		r.o.Started(lost)
 	}
@@ -329,8 +329,8 @@ func (r *replay) count(j *job) {
 	r.waited += wait.Seconds()
 	r.res.LongestWait = max(r.res.LongestWait, wait.Seconds())
 	r.slowdown += max(1, float64(wait+j.Runs)/float64(max(j.Runs, short)))
-	r.used[j.Role] += j.Runs.Seconds() * j.Job.CPUs()
-	r.usedGPUs += j.Runs.Seconds() * j.Job.gpus()
+	r.used[j.Role] += float64(j.Runs.Seconds() * j.Job.CPUs())
+	r.usedGPUs += float64(j.Runs.Seconds() * j.Job.gpus())
 	r.last = max(r.last, j.At+j.Runs)
 	if r.o.Started != nil {
 		r.o.Started(j.Start)

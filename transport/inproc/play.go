@@ -284,7 +284,9 @@ func (p *Player) undo(l *lasting) {
 	}
 	switch l.Kind {
 	case Blind:
-		p.c.election.See(l.A)
+		if e := p.c.roster.entries[l.A]; e == nil || e.pauses == 0 { // a paused node sees again when it wakes
+			p.c.election.See(l.A)
+		}
 	case Isolate:
 		p.c.election.Notice()
 	case Pause:

@@ -87,6 +87,12 @@ func (p *pauses) asked(_ int, call msg.OperatorCall) {
 	}
 }
 
+// answered: a paused master carries out a call long after it was made.
+func (p *pauses) answered(n int, call msg.OperatorCall, _ error) error {
+	p.asked(n, call)
+	return nil
+}
+
 func (p *pauses) disturbAgent(id offer.AgentID) {
 	if n := p.w.nodeOf(id); n != "" {
 		p.disturb(n, 0)

@@ -51,6 +51,14 @@ func TestPauses(t *testing.T) {
 	}
 }
 
+// Pauses that overlap something else: the end of a blindness, and an operator's call.
+func TestOverlappingPauses(t *testing.T) {
+	long.Only(t, "runs two whole plans")
+	for _, cfg := range []simulate.Config{{Seed: 101783, Pauses: 10}, {Seed: 200016, Masters: 1, Faults: -1, Pauses: 8}} {
+		require.Nil(t, simulate.NewPlan(cfg).Run(context.Background(), simulate.Options{CheckEvery: 100}).Violation)
+	}
+}
+
 // A run can be recorded.
 //
 // docs/design.md §7

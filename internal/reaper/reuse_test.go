@@ -125,11 +125,12 @@ func TestCommandsDoNotAffectLaterOnes(t *testing.T) {
 				}
 				helpers[runner], helpers[numberIn(t, dir, "parent")] = true, true
 				if event == 4 && syscall.Kill(runner, syscall.SIGKILL) == nil { // it is idle
-					require.Eventually(t, func() bool { // its last thread closes its files
-						threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", runner))
-						return len(threads) <= 1
-					}, time.Minute, time.Millisecond)
 					gone(t, runner)
+					// Its last thread closes its files. The list in /proc/PID/task may skip threads while others end, but this count is exact.
+					require.Eventually(t, func() bool {
+						status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", runner))
+						return err != nil || strings.Contains(string(status), "\nThreads:\t1\n")
+					}, time.Minute, time.Millisecond)
 				}
 			}
 			reaper.EndIdle()

@@ -11,10 +11,12 @@ import (
 
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/long"
 )
 
 // waitFor bounds the wait for something that the page must show. It shows it within a second; a busy machine may take longer.
-const waitFor = 20 * time.Second
+const waitFor = long.Slowdown * 20 * time.Second
 
 // open starts a browser with a window of that width. It ends with the test.
 func open(t *testing.T, width int) context.Context {
@@ -76,7 +78,7 @@ func showsView(t *testing.T, ctx context.Context, view string) time.Duration {
 func withinASecond(t *testing.T, what string, took []time.Duration) {
 	t.Helper()
 	t.Logf("%s: shown after %v", what, took)
-	require.Less(t, slices.Sorted(slices.Values(took))[len(took)/2], time.Second, what)
+	require.Less(t, slices.Sorted(slices.Values(took))[len(took)/2], long.Slowdown*time.Second, what)
 }
 
 // holds waits until a condition of JavaScript is true.

@@ -12,6 +12,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/agent"
 	driver "github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
@@ -85,7 +86,7 @@ func TestLargeCluster(t *testing.T) {
 				_ = host.RunAgent(ctx, network, cfg, host.Executors{"idle": func(host.StartInfo) driver.Executor { return idle{} }})
 			})
 		}
-		require.Eventually(t, func() bool { return f.running.Load() >= int64(agents*tasksPerAgent) }, time.Minute, 5*time.Millisecond)
+		require.Eventually(t, func() bool { return f.running.Load() >= int64(agents*tasksPerAgent) }, long.Slowdown*time.Minute, 5*time.Millisecond)
 	}
 	for range 20 {
 		addAgents(250)

@@ -15,10 +15,13 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/long"
 )
 
 // The session of docs/lab.md works as it stands there. … in its output stands for any text.
 func TestManualOfTheLab(t *testing.T) {
+	long.Only(t, "plays a whole session on real processes")
 	page, err := os.ReadFile("../../docs/lab.md")
 	require.NoError(t, err)
 	require.Contains(t, string(page), "proffer local --resources '"+articleAgent+"'")

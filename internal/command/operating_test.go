@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/long"
 )
 
 // filesOfManual returns the files in /etc/proffer that the manual shows, by their names.
@@ -32,6 +34,7 @@ func filesOfManual(t *testing.T) map[string]string {
 
 // A cluster starts with the files of the manual as they stand there, and its job and the steps that take a machine out work on it.
 func TestManualOfOperators(t *testing.T) {
+	long.Only(t, "starts real daemons")
 	page, err := os.ReadFile("../../docs/operating.md")
 	require.NoError(t, err)
 	ca, dir := newAuthority(t), t.TempDir()

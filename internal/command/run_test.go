@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/long"
 )
 
 // A command's output and status come back, from a cluster that ends with it.
@@ -127,6 +128,7 @@ func (b *breakable) cut() {
 
 // A command outlives a short loss of contact to the master.
 func TestRunComesBack(t *testing.T) {
+	long.Only(t, "waits for real retries")
 	s := startLocal(t)
 	between := forward(t, strings.TrimPrefix(s.master, "http://"))
 	gate := filepath.Join(t.TempDir(), "gate")

@@ -18,6 +18,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/long"
 )
 
 // This file holds the drawing of docs/design.md §1: which package may import which, and what the pure ones may
@@ -200,6 +202,7 @@ func TestTestPackagesAreUsedFromOutside(t *testing.T) {
 
 // TestBansBite runs the bans over one fixture per ban; each must be found, and for its own reason.
 func TestBansBite(t *testing.T) {
+	long.Only(t, "loads the types of many standard packages")
 	t.Chdir(projectRoot)
 	pure := rule{pure: true, own: []string{"role"}}
 	entries, err := os.ReadDir("internal/guard/testdata/deps")

@@ -17,6 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/internal/reaper"
 )
 
@@ -94,6 +95,7 @@ func TestOthersAreLeftAlone(t *testing.T) {
 
 // Where somebody kills the parent process, the command's group ends as well.
 func TestParentDies(t *testing.T) {
+	long.Only(t, "waits for real timeouts")
 	dir := t.TempDir()
 	p, err := reaper.Start(shell(dir, "sleep 300 & echo $! $PPID > new; mv new pids; wait"), nil, nil)
 	require.NoError(t, err)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry"
@@ -163,6 +164,7 @@ func TestMaxSubscriptions(t *testing.T) {
 
 // Probes and the log tell when the registry does not work, and when it works again.
 func TestHealthOfRegistry(t *testing.T) {
+	long.Only(t, "waits for real polls of the registry")
 	t.Parallel()
 	shared := &ownRegistry{Memory: registry.NewMemory(), Election: inproc.NewElection()}
 	shared.fault.Store(new(errors.New("the disk is full")))
@@ -178,6 +180,7 @@ func TestHealthOfRegistry(t *testing.T) {
 
 // An agent whose password is wrong joins after it has got the right one.
 func TestSetSecret(t *testing.T) {
+	long.Only(t, "waits for real retries")
 	t.Parallel()
 	m := started(t)(daemon.StartMaster(t.Context(), daemon.MasterConfig{Registry: registry.NewMemory(),
 		Server: daemon.Server{Access: mesosv1.Access{Credentials: []mesosv1.Credential{{Principal: "agents", Secret: "new"}}}}}))

@@ -70,6 +70,7 @@ func next(t *testing.T, leaders <-chan msg.Node) msg.Node {
 
 // A master that does not know who leads keeps nobody from asking the others. When those are down, nobody is known to lead.
 func TestMastersThatKnowNothing(t *testing.T) {
+	long.Only(t, "waits for real polls of the masters")
 	var knows httplink.Leader
 	knows.Set("a:1")
 	server := httptest.NewServer(&knows)

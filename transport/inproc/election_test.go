@@ -255,6 +255,7 @@ func kills(t *testing.T) int {
 // and is known again, and the ends of tasks are reported. Then the successor is killed as well.
 // docs/failures.md §1 master dies
 func TestKilledLeaders(t *testing.T) {
+	long.Only(t, "plays many failovers")
 	n := kills(t)
 	for seed := range n {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) { killLeader(t, uint64(seed)) })

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -197,6 +198,7 @@ func TestOperationsOfLostAgents(t *testing.T) {
 // docs/failures.md §3 under all faults, every operation with an id reaches an end that its scheduler hears, or is unknown to all.
 // An acknowledged status does not return, and all books agree after every step.
 func TestOperationsSurviveFaults(t *testing.T) {
+	long.Only(t, "plays many faults")
 	rapid.Check(t, func(rt *rapid.T) {
 		c := inproc.NewCluster(rapid.Uint64().Draw(rt, "seed"))
 		defer c.Close()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -55,6 +56,7 @@ func TestGoExecutor(t *testing.T) {
 
 // docs/frameworks.md §4: an executor of a framework that checkpoints looks for its agent when their connection breaks.
 func TestGoExecutorComesBack(t *testing.T) {
+	long.Only(t, "waits for real retries")
 	self, err := os.Executable()
 	require.NoError(t, err)
 	c := newPrograms(t, mesosv1.Access{}, agent.Timeouts{}, func(f *msg.FrameworkInfo) { f.Checkpoint = true })

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/mesosv1"
@@ -16,6 +17,7 @@ import (
 
 // An executor that knows nothing but HTTP and JSON runs two tasks, which talk with their scheduler.
 func TestPythonExecutor(t *testing.T) {
+	long.Only(t, "starts Python")
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		t.Skip("there is no python3 here")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/mesosv1"
@@ -18,6 +19,7 @@ import (
 
 // A master and an agent that stop leave no goroutine, though schedulers, operators and executors are still subscribed.
 func TestStopLeavesNoGoroutine(t *testing.T) {
+	long.Only(t, "waits for idle processes to end")
 	http.DefaultClient.CloseIdleConnections()
 	before := runtime.NumGoroutine()
 	t.Run("cluster", func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/agent/process"
 	"github.com/proffer-go/proffer/transport/host"
 	"github.com/proffer-go/proffer/transport/inproc"
@@ -20,6 +21,7 @@ import (
 
 // A framework that knows nothing but HTTP and JSON runs real commands.
 func TestPythonFramework(t *testing.T) {
+	long.Only(t, "starts Python")
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		t.Skip("there is no python3 here")

@@ -62,6 +62,7 @@ func (a *Allocator) Accept(now Time, ids []OfferID, ops []reservation.Op, used r
 	} else {
 		a.order.SetWorking(c.index, true)
 		a.refusals.Took(g.index, c.index, b, c.uses[g.index].b, g.free)
+		a.noteAccept(c, b, rest, f.time())
 		a.filter(c, g, rest, f.time())
 	}
 	a.changed(g)

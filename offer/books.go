@@ -203,7 +203,7 @@ func (r *run) give(c *client, g *agent, v *verdict) {
 
 // pieceOf returns the offer that c got from g earlier in this run.
 func (r *run) pieceOf(c *client, g *agent) *offer {
-	if r.a.cfg.Policy == nil && !r.dealing && (r.stage == guarantees || r.a.quota.Count == 0) {
+	if r.apart || r.a.cfg.Policy == nil && !r.dealing && (r.stage == guarantees || r.a.quota.Count == 0) {
 		return nil
 	}
 	for _, o := range g.offers {

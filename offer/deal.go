@@ -1,15 +1,24 @@
 package offer
 
 import (
+	"cmp"
+	"time"
+
 	"github.com/proffer-go/proffer/offer/internal/amount"
 	"github.com/proffer-go/proffer/offer/internal/next"
 )
 
 // This file divides an agent whose tasks end together (docs/allocator.md §6). Their framework then has the lowest share at the moment
 // when all of their room is free. If it got that room whole each time, it would keep the agent for ever, whatever the weights say.
+//
+// A framework that always takes the same bite of an offer and refuses the rest would lose the agent, too: others fill it before the
+// refusal ends. So it gets its part as several small offers, which leave nothing to refuse.
 
 // dealSteps bounds the work for very small tasks: one step deals at least this fraction of the tasks that still fit.
 const dealSteps = 16
+
+// mostDealt bounds the open offers of an agent that is dealt. Then the next client gets all that is left.
+const mostDealt = 128
 
 // noteEnd records that b of the use u ends. If an equal task has just ended there, the client's task size is known.
 func (a *Allocator) noteEnd(u *use, b *amount.Bundle) {
@@ -23,22 +32,40 @@ func (a *Allocator) noteEnd(u *use, b *amount.Bundle) {
 	u.ended, u.endedAt = b, a.now
 }
 
-// noteDecline forgets the task size of c if it declined room for such a task: it may need more now.
+// noteAccept records that c took used of an offer, and refuses rest for d.
+func (a *Allocator) noteAccept(c *client, used, rest *amount.Bundle, d time.Duration) {
+	switch {
+	case d > 0 && a.rules.CapOffers && used.Kinds&^amount.Other == 0 && rest.All.Contains(&used.All):
+		if c.bite = nil; c.took != nil && c.took.Res.Equal(used.Res) {
+			c.bite = used
+		}
+		c.took = used
+	case c.took != nil && !c.took.All.Contains(&used.All):
+		c.took, c.bite = nil, nil
+	}
+}
+
+// noteDecline forgets the task size and the bite of c if it declined room for them: it may need more now.
 func (c *client) noteDecline(b *amount.Bundle) {
 	if c.task != nil && b.All.Contains(&c.task.All) {
 		c.task = nil
+	}
+	if c.took != nil && b.All.Contains(&c.took.All) {
+		c.took, c.bite = nil, nil
 	}
 }
 
 // canDeal reports whether v may be cut to tasks of c. Hints and constraints shape offers themselves.
 func (r *run) canDeal(c *client, v *verdict) bool {
-	return c.task != nil && r.stage == fairShare && c.hint == nil && v.Kinds&^amount.Other == 0 &&
+	return (c.task != nil || c.bite != nil) && r.stage == fairShare && c.hint == nil && v.Kinds&^amount.Other == 0 &&
 		(c.constraints == nil || !c.constraints.narrows)
 }
 
-// mustDeal reports whether v may be cut, and would take c above its fair share.
+// mustDeal reports whether v may be cut, and would take c above its fair share, or if c would refuse most of it while
+// others take it.
 func (r *run) mustDeal(c *client, v *verdict) bool {
-	return r.canDeal(c, v) && r.a.order.WouldExceed(c.index, &v.All, &c.task.All)
+	return r.canDeal(c, v) && (c.bite != nil && r.a.order.OthersWork(c.index) ||
+		c.task != nil && r.a.order.WouldExceed(c.index, &v.All, &c.task.All))
 }
 
 // serve gives v to c and returns true, unless g must be dealt.
@@ -52,7 +79,7 @@ func (r *run) serve(c *client, g *agent, v *verdict) bool {
 }
 
 // deal gives the visited agent away task by task, each to the first client in the order. A client without a known task size gets all
-// that is left. The pieces of one client become one offer.
+// that is left. The pieces of one client become one offer, unless it takes bites.
 func (r *run) deal() {
 	a, g := r.a, r.agent
 	who := next.Who{Run: r.number, Agent: g.hash, Only: r.who.Only, Open: r.who.Open}
@@ -71,10 +98,12 @@ func (r *run) deal() {
 			if r.note(c, g, &v); v.gate != 0 {
 				return true
 			}
-			if !r.cutToTask(c, g, &v) {
+			r.apart = c.bite != nil && r.canDeal(c, &v)
+			if len(g.offers) >= mostDealt || !r.cutToTask(c, g, &v) {
 				done.Add(i)
 			}
 			r.give(c, g, &v)
+			r.apart = false
 			more = true
 			return false
 		})
@@ -86,12 +115,16 @@ func (r *run) cutToTask(c *client, g *agent, v *verdict) bool {
 	if !r.canDeal(c, v) {
 		return false
 	}
-	a, cut, unit := r.a, *v, c.task.Res.Quantities()
+	a, cut, unit := r.a, *v, cmp.Or(c.task, c.bite).Res.Quantities()
 	fit := unitsIn(v.Res, unit)
 	if fit < 2 {
 		return false
 	}
-	a.cutToUnits(&cut, unit, max(fit/dealSteps, 1))
+	n := 1
+	if c.bite == nil {
+		n = max(fit/dealSteps, 1)
+	}
+	a.cutToUnits(&cut, unit, n)
 	if unitsIn(cut.Res, unit) == 0 || r.pieceOf(c, g) == nil && (!a.passesMinimum(c, g, cut.Bundle) || a.refusals.Refuses(g.index, c.index, cut.Bundle)) {
 		return false
 	}
@@ -101,7 +134,7 @@ func (r *run) cutToTask(c *client, g *agent, v *verdict) bool {
 
 // mustDeal is for ShareOut. Dealing changes the order, so it is not possible while the policy itself iterates over clients.
 func (c *Cycle) mustDeal(g Agent, cl Client) bool {
-	if cl.c.task == nil || c.r.plan.reading > 1 {
+	if cl.c.task == nil && cl.c.bite == nil || c.r.plan.reading > 1 {
 		return false
 	}
 	v := c.r.lookFor(cl.c, g.g)

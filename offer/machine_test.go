@@ -30,6 +30,7 @@ type machine struct {
 	batch offer.Batch
 
 	released map[offer.Allocation]resource.Resources // the last release of each
+	bites    []string                                // accepts that left room for as much again
 
 	paused bool
 	unfair bool // runs leave what could be offered: P8 does not hold
@@ -693,6 +694,13 @@ func (m *machine) accept(t *rapid.T) {
 	used, f := part(t, pool), someAnswer(t)
 	if !used.Shared().IsEmpty() && rapid.Bool().Draw(t, "a second copy") {
 		used = used.Add(used.Shared())
+	}
+	if m.rules.CapOffers && !used.IsEmpty() && pool.SubSaturating(used).ContainsQuantities(used.ScalarQuantities()) {
+		bite := fmt.Sprint(o.Framework, " ", o.Role, " ", used)
+		if slices.Contains(m.bites, bite) {
+			f = offer.Filter{} // the plain allocator does not deal for frameworks that repeat a bite and refuse the rest
+		}
+		m.bites = append(m.bites, bite)
 	}
 	_, err := m.a.Accept(m.now, []offer.OfferID{o.ID}, ops, used, f)
 	require.NoError(t, err)

@@ -39,6 +39,7 @@ type run struct {
 	served   []grantee
 	uncapped *client // the cap does not apply to this client now
 	dealing  bool    // the visited agent is given away task by task
+	apart    bool    // the next grant is an offer of its own
 	plan     plan
 }
 

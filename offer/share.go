@@ -52,8 +52,14 @@ func (a *Allocator) shareOf(c *client) float64 {
 // shareBeside returns the weighted share with which role n competes against another role.
 func (a *Allocator) shareBeside(n, other *node) float64 {
 	if other.name.IsWithin(n.name) { // its own frameworks compete like a sub-role of weight 1
-		held := a.order.HeldBy(n.index).View()
-		return a.order.ShareOf(&held)
+		own := a.weighs(n) // with its reservations, if they count
+		for i := range a.order.Below(n.index) {
+			if child := a.roles.list[i]; child.parent == n {
+				below := a.weighs(child)
+				own = amount.Less(&own, &below)
+			}
+		}
+		return a.order.ShareOf(&own)
 	}
 	for n.parent != nil && !other.name.IsWithin(n.parent.name) {
 		n = n.parent

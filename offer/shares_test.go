@@ -87,9 +87,6 @@ func randomCluster(w *world, x form) (claims []claim, slots int) {
 			role: role.Name(fmt.Sprint("r", i)), task: oneTask, each: []int{1, 1, 2, endless}[n(4)], left: endless, hinted: x.hints && n(3) > 0,
 			refuse: refusals[varies(4)], begins: offer.Time(n(2) * n(120) * int(time.Second)), lasts: lasts,
 		}
-		if x.together && f.each != endless { // else it would refuse the rest of the only offer in minutes
-			f.refuse = offer.NoRefusal
-		}
 		if x.subRoles && i < 2 {
 			f.role = "team/" + f.role
 		}
@@ -207,24 +204,28 @@ func TestSharesWhileAnAgentFills(t *testing.T) {
 	}
 }
 
-// A framework that takes all that fits does not keep an agent because all its tasks end at the same instant.
+// A framework that takes all that fits does not keep an agent because all its tasks end at the same instant. Nor does it
+// keep the agent because the other one takes a part of an offer and refuses the rest.
 //
 // docs/allocator.md §6
 func TestTasksThatEndTogetherDoNotKeepAnAgent(t *testing.T) {
-	for _, each := range []int{1, endless} {
+	for _, x := range []struct {
+		each   int
+		refuse time.Duration
+	}{{1, offer.NoRefusal}, {endless, offer.NoRefusal}, {1, 5 * time.Second}, {3, 5 * time.Second}} {
 		for _, policy := range []offer.Policy{nil, offer.Spread()} {
 			w := newWorld(t, offer.Config{Policy: policy})
 			w.from = offer.Time(5 * time.Minute)
 			w.agent("cpus:12;mem:12288;ports:[1-100]")
 			w.ok(w.a.SetWeights(0, []role.Weight{{Role: "b", Weight: 3}}))
 			add := func(r role.Name, each int) *tenant {
-				return w.add(&tenant{role: r, task: oneTask, each: each, left: endless, refuse: offer.NoRefusal, lasts: w.between(time.Minute, time.Minute)})
+				return w.add(&tenant{role: r, task: oneTask, each: each, left: endless, refuse: x.refuse, lasts: w.between(time.Minute, time.Minute)})
 			}
-			a, b := add("a", endless), add("b", each)
+			a, b := add("a", endless), add("b", x.each)
 			w.run(90 * time.Second)
 			w.a = w.a.Fork()
 			w.run(8 * time.Minute)
-			require.InDeltaSlice(t, []float64{3, 9}, []float64{w.mean(a), w.mean(b)}, .5, "b starts %d on an offer", each)
+			require.InDeltaSlice(t, []float64{3, 9}, []float64{w.mean(a), w.mean(b)}, .5, "b: %+v", x)
 		}
 	}
 }
@@ -437,4 +438,21 @@ func TestAnotherAgentIsKeptAfterATimeout(t *testing.T) {
 	large := job(w, "large", 4)
 	w.run(2*time.Hour + 5*time.Minute)
 	require.Len(t, large.started, 1)
+}
+
+// A reservation that its role does not use counts for the role's own frameworks. So a framework in a sub-role is poorer, and may use an
+// agent that is kept for them.
+//
+// docs/allocator.md §6
+func TestAnIdleReservationMakesAKeeperRicher(t *testing.T) {
+	w := keepingWorld(t, 1)
+	w.agent("cpus:4;mem:1024")
+	w.agent("disk(lab):100")
+	job(w, "other", 2).lasts = w.between(day, day)
+	w.run(time.Second)
+	job(w, "lab", 3)
+	w.run(time.Second)
+	small := job(w, "lab/student", 1)
+	w.run(time.Second)
+	require.Len(t, small.started, 1)
 }

@@ -51,6 +51,16 @@ func (o *Order) SetWorking(c int32, on bool) {
 // IsWorking returns the value of SetWorking.
 func (o *Order) IsWorking(c int32) bool { return o.working.Has(c) }
 
+// OthersWork reports whether a listed client other than c works.
+func (o *Order) OthersWork(c int32) bool {
+	for d := range o.working.All() {
+		if d != c && o.listed.Has(d) {
+			return true
+		}
+	}
+	return false
+}
+
 // IsCapped reports whether client c works and is recorded as sated.
 func (o *Order) IsCapped(c int32) bool { return o.working.Has(c) && o.sated.Has(c) }
 

@@ -81,6 +81,7 @@ func TestNothingIsLeftOfWhoWent(t *testing.T) {
 //
 // docs/allocator.md §9
 func TestMemoryOfTheTable(t *testing.T) {
+	long.Only(t, "builds a large cluster")
 	for _, rules := range []offer.Rules{ownRules(), offer.StrictDRF()} {
 		for _, test := range []struct {
 			agents, frameworks int

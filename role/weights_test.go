@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/role"
 )
 
@@ -129,6 +130,7 @@ func TestWeightsDecodeWholeOrNotAtAll(t *testing.T) {
 // docs/roles.md §2: weights that were set and taken back one by one are those that a single update makes. With all of them
 // copied each time this test takes a minute.
 func TestManySmallWeightUpdates(t *testing.T) {
+	long.Only(t, "makes very many updates")
 	const n = 20_000
 	name := func(i int) role.Name { return role.Name(fmt.Sprintf("r%d", i*7919%n)) }
 	var w role.Weights

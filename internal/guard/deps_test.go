@@ -151,6 +151,7 @@ var timeAllowed = []string{"Duration", "Nanosecond", "Microsecond", "Millisecond
 // TestImportTable holds every non-test file of the module against the table and the bans
 // (docs/design.md §1 for the packages of values).
 func TestImportTable(t *testing.T) {
+	long.Only(t, "lists all packages with the go command")
 	t.Chdir(projectRoot)
 	packages := packageFiles(t, ".")
 	for _, dir := range slices.Sorted(maps.Keys(table)) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry"
@@ -115,6 +116,7 @@ func TestReportThatBeganBeforeTheLead(t *testing.T) {
 
 // docs/failures.md §5 an agent returns without its many tasks. The master asks about all of them, in several messages if necessary.
 func TestManyMissingTasks(t *testing.T) {
+	long.Only(t, "has very many tasks")
 	r, a, f, o := cluster(t, "cpus:4;mem:1024", info("web"), func(c *master.Config) { c.Bounds.TasksPerAccept = 12_000 })
 	empty := r.report(a)
 	var list []msg.TaskInfo

@@ -195,6 +195,7 @@ var lots = func() resource.Quantities {
 //
 // docs/policies.md §1
 func TestUnsafePolicyIsStopped(t *testing.T) {
+	long.Only(t, "tries many random clusters")
 	outcomes := make(map[offer.Gate]int)
 	r := recordCheck(t, "100", func(r *recorder) {
 		offertest.CheckPolicy(r, func() offer.Policy { return &grabber{outcomes: outcomes} })

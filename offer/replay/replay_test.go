@@ -119,6 +119,7 @@ func run(tb testing.TB, seed uint64, kind string) []byte {
 // what is missing.
 // docs/design.md §7
 func TestTapeCutAnywhere(t *testing.T) {
+	long.Only(t, "cuts a tape at many places")
 	text := run(t, 1, "agent")
 	whole, _, err := play(t, text)
 	require.NoError(t, err)

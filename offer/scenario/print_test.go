@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/scenario"
 )
 
@@ -94,6 +95,7 @@ func TestDeclineAllIsWhatIsOut(t *testing.T) {
 // docs/allocator.md §8: every recorded scenario can also be replayed by this library's own rules, and twice with the
 // same result.
 func TestOwnRulesPlayEveryScenario(t *testing.T) {
+	long.Only(t, "plays all scenarios once more")
 	for _, name := range goldenFiles {
 		f := readFile(t, name)
 		for i := range f.Cases {

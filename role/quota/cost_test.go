@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
@@ -16,6 +17,7 @@ import (
 // docs/roles.md §4: a tree that grew and shrank role by role is the one that a single update makes. With all of it copied each
 // time this test takes a minute.
 func TestManySmallUpdates(t *testing.T) {
+	long.Only(t, "makes very many updates")
 	const n = 9000
 	one, facts := quantities(t, "cpus:1"), quota.Facts{Capacity: quantities(t, "cpus:9000")}
 	name := func(i int) role.Name { return role.Name(fmt.Sprintf("r%d", i*7919%n)) }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
@@ -115,6 +116,7 @@ func plain(b *books) map[string]any {
 
 // A page shows a part of a large cluster, and the part is small: 5,000 agents and 50,000 tasks.
 func TestDocumentsStaySmall(t *testing.T) {
+	long.Only(t, "builds a large cluster")
 	var s master.StateResult
 	total := resource.MustParse("cpus:64;mem:262144;disk:1000000")
 	for i := range 5000 {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/transport/inproc"
 	"github.com/proffer-go/proffer/transport/inproc/simulate"
 )
@@ -25,6 +26,7 @@ func soaked(ctx context.Context, args ...string) (status int, out, errs string) 
 //
 // docs/failures.md §1
 func TestSoakFigures(t *testing.T) {
+	long.Only(t, "runs a soak")
 	args := []string{"--seed", "3", "--seeds", "2", "--simulated", "3m", "--jobs"}
 	status, one, _ := soaked(t.Context(), append(args, "1")...)
 	require.Equal(t, cli.ExitOK, status)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/agent/checkpointtest"
 	"github.com/proffer-go/proffer/offer/agent/dirstore"
@@ -153,6 +154,7 @@ func TestDirectoryHasOneOwner(t *testing.T) {
 // More records than one commit of the files takes are several, in order.
 // docs/design.md §4
 func TestLargeSave(t *testing.T) {
+	long.Only(t, "writes many megabytes")
 	dir := t.TempDir()
 	s, err := dirstore.Open(dir)
 	require.NoError(t, err)

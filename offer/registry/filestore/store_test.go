@@ -293,6 +293,7 @@ func TestCrashesInACompaction(t *testing.T) {
 
 // docs/failures.md §7: compaction limits the size of the log.
 func TestCompactionBoundsTheLog(t *testing.T) {
+	long.Only(t, "writes many commits")
 	dir := t.TempDir()
 	s := open(t, dir, filestore.CompactAt(1000))
 	var at registry.Revision

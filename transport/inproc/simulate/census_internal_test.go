@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry"
 )
@@ -48,6 +49,7 @@ func TestCensus(t *testing.T) {
 //
 // docs/design.md §4
 func TestBoundedBrokenByACount(t *testing.T) {
+	long.Only(t, "runs a cluster for a long time")
 	for _, name := range []string{"master.Machine.agents", "offer.offerTable.spare", "agent.timers.heap"} {
 		v := broken(t, func(w *world) {
 			b := find[*bounded](w)

@@ -105,6 +105,7 @@ func TestWhatPlansHave(t *testing.T) {
 //
 // docs/design.md §4
 func TestRunsAreEqual(t *testing.T) {
+	long.Only(t, "runs whole clusters twice")
 	run := func() (string, simulate.Report) {
 		var trace strings.Builder
 		p := simulate.NewPlan(simulate.Config{Seed: 5, Duration: 8 * time.Minute})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/transport/host"
 	"github.com/proffer-go/proffer/transport/inproc"
 )
@@ -29,6 +30,7 @@ func (fussy) observe(o host.Observation) error {
 //
 // docs/failures.md §1
 func TestShrink(t *testing.T) {
+	long.Only(t, "runs a cluster many times")
 	o := Options{CheckEvery: 100, sabotage: func(w *world) { w.watch(fussy{}) }}
 	p := NewPlan(Config{Seed: 2, Masters: 1, Duration: 10 * time.Minute, Faults: 40, Kinds: []inproc.Kind{inproc.Cut, inproc.Slow, inproc.Break}})
 	r := p.Run(context.Background(), o)

@@ -3,6 +3,7 @@ package host_test
 import (
 	"runtime"
 	"strings"
+	"time"
 )
 
 // goroutines returns the stacks of all goroutines by their number.
@@ -17,13 +18,18 @@ func goroutines() map[string]string {
 	return out
 }
 
-// leftOver returns the stacks of this project's goroutines that are not in before.
-func leftOver(before map[string]string) []string {
-	var out []string
-	for id, g := range goroutines() {
-		if _, old := before[id]; !old && strings.Contains(g, "proffer/transport") && !strings.Contains(g, "testing.tRunner") && !strings.Contains(g, "leftOver") {
-			out = append(out, g)
+// leftOver returns the stacks of this project's goroutines that are not in before and do not end. It waits for them, because a goroutine
+// still exists for a moment after it has reported its end.
+func leftOver(before map[string]string) (out []string) {
+	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(time.Millisecond) {
+		out = nil
+		for id, g := range goroutines() {
+			if _, old := before[id]; !old && strings.Contains(g, "proffer/transport") && !strings.Contains(g, "testing.tRunner") && !strings.Contains(g, "leftOver") {
+				out = append(out, g)
+			}
+		}
+		if len(out) == 0 || time.Now().After(deadline) {
+			return out
 		}
 	}
-	return out
 }

@@ -137,7 +137,7 @@ func live(t *testing.T, tr transport.Transport, b *batch) {
 func TestLive(t *testing.T) {
 	before := goroutines()
 	live(t, inproc.NewLive(inproc.Config{}), &batch{left: 12})
-	require.Eventually(t, func() bool { return len(leftOver(before)) == 0 }, 5*time.Second, 10*time.Millisecond, "goroutines are left: %v", leftOver(before))
+	require.Empty(t, leftOver(before))
 }
 
 // The same with latency, in the virtual time of a bubble, which fails if a goroutine is left.

@@ -110,14 +110,15 @@ func (r *run) deal() {
 	}
 }
 
-// cutToTask cuts v to one step of deal, and reports whether it did. The last task gets all that is left.
+// cutToTask cuts v to one step of deal, and reports whether it did. The last task is cut, too: what it cannot use would count in the
+// share of c, and cost c its turn on the next agent.
 func (r *run) cutToTask(c *client, g *agent, v *verdict) bool {
 	if !r.canDeal(c, v) {
 		return false
 	}
 	a, cut, unit := r.a, *v, cmp.Or(c.task, c.bite).Res.Quantities()
 	fit := unitsIn(v.Res, unit)
-	if fit < 2 {
+	if fit < 1 {
 		return false
 	}
 	n := 1

@@ -230,6 +230,14 @@ func TestTasksThatEndTogetherDoNotKeepAnAgent(t *testing.T) {
 	}
 }
 
+// In this cluster an agent has twice the memory that its tasks need. The spare memory does not count against the framework that gets
+// the last task there.
+//
+// docs/allocator.md §6
+func TestSpareMemoryCostsNoTurn(t *testing.T) {
+	require.Empty(t, unfair(t, offer.Config{Seed: 5321}, form{together: true}))
+}
+
 // A framework whose tasks have grown gets a whole agent again.
 //
 // docs/allocator.md §6

@@ -11,8 +11,8 @@ import (
 // This file divides an agent whose tasks end together (docs/allocator.md §6). Their framework then has the lowest share at the moment
 // when all of their room is free. If it got that room whole each time, it would keep the agent for ever, whatever the weights say.
 //
-// A framework that always takes the same bite of an offer and refuses the rest would lose the agent, too: others fill it before the
-// refusal ends. So it gets its part as several small offers, which leave nothing to refuse.
+// Some frameworks always take the same small part of an offer, their "bite", and refuse the rest. Others would fill the agent before
+// that refusal ends. So such a framework gets several small offers, which leave nothing to refuse.
 
 // dealSteps bounds the work for very small tasks: one step deals at least this fraction of the tasks that still fit.
 const dealSteps = 16
@@ -32,7 +32,7 @@ func (a *Allocator) noteEnd(u *use, b *amount.Bundle) {
 	u.ended, u.endedAt = b, a.now
 }
 
-// noteAccept records that c took used of an offer, and refuses rest for d.
+// noteAccept finds the bite of c. used is the part of an offer that c has accepted; it refuses the rest for the time d.
 func (a *Allocator) noteAccept(c *client, used, rest *amount.Bundle, d time.Duration) {
 	switch {
 	case d > 0 && a.rules.CapOffers && used.Kinds&^amount.Other == 0 && rest.All.Contains(&used.All):
@@ -61,8 +61,8 @@ func (r *run) canDeal(c *client, v *verdict) bool {
 		(c.constraints == nil || !c.constraints.narrows)
 }
 
-// mustDeal reports whether v may be cut, and would take c above its fair share, or if c would refuse most of it while
-// others take it.
+// mustDeal reports whether v can and must be cut. It must if c has a bite and other clients compete, or if v would take c above its
+// fair share.
 func (r *run) mustDeal(c *client, v *verdict) bool {
 	return r.canDeal(c, v) && (c.bite != nil && r.a.order.OthersWork(c.index) ||
 		c.task != nil && r.a.order.WouldExceed(c.index, &v.All, &c.task.All))
@@ -79,7 +79,7 @@ func (r *run) serve(c *client, g *agent, v *verdict) bool {
 }
 
 // deal gives the visited agent away task by task, each to the first client in the order. A client without a known task size gets all
-// that is left. The pieces of one client become one offer, unless it takes bites.
+// that is left. The pieces of one client become one offer, unless it has a bite.
 func (r *run) deal() {
 	a, g := r.a, r.agent
 	who := next.Who{Run: r.number, Agent: g.hash, Only: r.who.Only, Open: r.who.Open}
@@ -110,8 +110,8 @@ func (r *run) deal() {
 	}
 }
 
-// cutToTask cuts v to one step of deal, and reports whether it did. The last task is cut, too: what it cannot use would count in the
-// share of c, and cost c its turn on the next agent.
+// cutToTask cuts v to one step of deal, and reports whether it did. It also cuts the last piece. Otherwise spare resources would
+// count in the share of c, and c would lose its turn on the next agent.
 func (r *run) cutToTask(c *client, g *agent, v *verdict) bool {
 	if !r.canDeal(c, v) {
 		return false

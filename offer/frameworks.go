@@ -39,8 +39,8 @@ type client struct {
 
 	hint   *Hint
 	task   *amount.Bundle // one of its tasks that ended together; nil: none did (see deal)
-	took   *amount.Bundle // of the last offer that had room for more, and whose rest it refused
-	bite   *amount.Bundle // took, if it was the same twice in a row; else nil
+	took   *amount.Bundle // what it accepted when it last refused a rest of at least that size
+	bite   *amount.Bundle // the same as took, if that happened twice in a row; else nil
 	keep   kept
 	offers []*offer
 	uses   map[int32]*use // by index of the agent

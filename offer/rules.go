@@ -112,7 +112,7 @@ type Rules struct {
 	// CapOffers allows a client more than one open offer only while it is below its fair share. A client that uses its offers keeps
 	// its place in the order: it still gets the resources that would go to a client behind it. A client with a hint has no cap,
 	// unless it lets an offer expire. If tasks of a client end together, it shares their room with others task by task.
-	// So does a client that keeps taking the same part of an offer and refusing the rest (docs/allocator.md §6).
+	// A client gets small offers if it twice took the same part and refused the rest (docs/allocator.md §6).
 	CapOffers bool
 	// Hints lets frameworks describe their waiting tasks (Allocator.SetHint).
 	Hints bool

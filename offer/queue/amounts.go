@@ -166,6 +166,36 @@ func (s set) remove(i int) {
 	}
 }
 
+func (s set) isEmpty() bool { return !s.meets(s) }
+
+// fill makes s the numbers below n.
+func (s *set) fill(n int) {
+	for *s = (*s)[:0]; n > 0; n -= 64 {
+		*s = append(*s, 1<<min(n, 64)-1)
+	}
+}
+
+// join adds the numbers of t.
+func (s *set) join(t set) {
+	for i, word := range t {
+		if i == len(*s) {
+			*s = append(*s, 0)
+		}
+		(*s)[i] |= word
+	}
+}
+
+// all yields the numbers of s. The loop may remove them.
+func (s set) all(yield func(int) bool) {
+	for i, word := range s {
+		for ; word != 0; word &= word - 1 {
+			if !yield(i<<6 + bits.TrailingZeros64(word)) {
+				return
+			}
+		}
+	}
+}
+
 // meets reports whether s and t have a number in common.
 func (s set) meets(t set) bool {
 	for i := range min(len(s), len(t)) {

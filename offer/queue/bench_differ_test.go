@@ -159,6 +159,7 @@ func BenchmarkJobsThatDiffer(b *testing.B) {
 	}{
 		{"plain", func(*site) {}},
 		{"quota", func(s *site) { s.quota = quotas(50, 200) }},
+		{"near-quota", func(s *site) { s.quota = quotas(50, 110) }},
 		{"tight-quota", func(s *site) { s.quota = quotas(98, 102) }},
 		{"all-settings", func(s *site) { s.cfg = all }},
 		{"all-settings-and-quota", func(s *site) { s.cfg, s.quota = all, quotas(50, 200) }},

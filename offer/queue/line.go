@@ -26,8 +26,8 @@ type lines struct {
 // line has the jobs of a leaf.
 type line struct {
 	failed  [stages]uint64 // the search.pass in which no job fitted
-	live    set            // the classes of its lanes, without those that a limit refuses
-	easedAt uint64         // the sum of eased above the leaf for which live is right
+	live    set            // the classes of its live lanes
+	floor   floor          // no job of a live lane has less
 	lanes   []*lane        // sorted by their first jobs
 	largest vec            // no waiting job needs more in all
 	laneOf  map[*class]*lane
@@ -67,13 +67,15 @@ func (c *class) mostCPUs() int64 {
 }
 
 type lane struct {
-	head  key // of its first job
-	class *class
-	least demand // of its jobs; a copy that is close in memory
-	small [6]int64
-	jobs  tree
-	leaf  *team
-	at    int // index in class.lanes
+	head      key // of its first job
+	class     *class
+	refuser   *team  // the role whose limit allows none of its jobs, or nil
+	least     demand // of its jobs; a copy that is close in memory
+	small     [6]int64
+	jobs      tree
+	leaf      *team
+	at        int // index in class.lanes
+	refusedAt int // index in account.refused
 }
 
 func (l *lane) first() *job { return l.jobs.first.job }
@@ -135,7 +137,6 @@ func (q *Queue) enqueue(j *job) {
 	for r := range j.needs() {
 		t.largest[r] = max(t.largest[r], j.demand().total(r))
 	}
-	t.live.add(c.id)
 	c.welcome(j)
 	q.kept.wanted.add(c.id)
 	q.countWaiting(t, 1)
@@ -170,6 +171,7 @@ func (q *Queue) dequeue(j *job) {
 		l.sum()
 	} else {
 		delete(t.laneOf, c)
+		l.leaveRefuser()
 		t.live.remove(c.id)
 		c.lanes[len(c.lanes)-1].at = l.at
 		c.lanes = without(c.lanes, l.at)

@@ -255,11 +255,11 @@ func (c *claim) scope() *team {
 // byEnds yields the running jobs with estimates below top, or all if top is nil, by their expected ends.
 func (q *Queue) byEnds(top *team) iter.Seq[*run] {
 	if top != nil {
-		return q.sorted(top, func(k *keyed) bool {
+		return q.sorted(top, func(k *keyed) (key, bool) {
 			if due := offer.Time(k.key[0]); due <= q.now && due != never {
 				k.key[0] = int64(q.expectedEnd(k.run))
 			}
-			return k.key[0] != int64(never)
+			return k.key, k.key[0] != int64(never)
 		})
 	}
 	return func(yield func(*run) bool) {
@@ -277,15 +277,35 @@ func (q *Queue) byAge(top *team, last int64) iter.Seq[*run] {
 			}
 		}
 		if top != nil {
-			q.sorted(top, func(k *keyed) bool {
-				k.key[0] = -k.key[1]
-				return k.key[1] <= last
-			})(yield)
+			q.sorted(top, func(k *keyed) (key, bool) { return key{-k.key[1]}, k.key[1] <= last })(yield)
 			return
 		}
-		for r := q.youngest; r != nil && (r.seq > last || yield(r)); r = r.prev {
+		for r := q.lastRunUpTo(last); r != nil && yield(r); r = r.prev {
 		}
 	}
+}
+
+// lastRunUpTo returns the youngest run whose seq is at most last, or nil. A job that waits for long asks for the same
+// seq many times, so recent answers are kept.
+func (q *Queue) lastRunUpTo(last int64) *run {
+	m := &q.marks[last%int64(len(q.marks))]
+	if m.last == last && m.run != nil && m.run.job.run == m.run {
+		return m.run
+	}
+	r := q.youngest
+	for r != nil && r.seq > last {
+		r = r.prev
+	}
+	if r != q.youngest {
+		m.last, m.run = last, r
+	}
+	return r
+}
+
+// mark is an answer of lastRunUpTo.
+type mark struct {
+	last int64
+	run  *run
 }
 
 // keyed is a run with its place in some order.
@@ -294,15 +314,15 @@ type keyed struct {
 	run *run
 }
 
-// sorted yields the running jobs below top that pass, in the order of the keys. pass gets a copy of an element of
-// line.runs, and may change its key.
-func (q *Queue) sorted(top *team, pass func(*keyed) bool) iter.Seq[*run] {
+// sorted yields the running jobs below top that pass, in the order of the keys. pass gets an element of line.runs, and
+// returns its key.
+func (q *Queue) sorted(top *team, pass func(*keyed) (key, bool)) iter.Seq[*run] {
 	return func(yield func(*run) bool) {
 		q.keyed = q.keyed[:0]
 		top.eachBelow(func(t *team) bool {
-			for _, k := range t.runs {
-				if q.keyed = append(q.keyed, k); !pass(&q.keyed[len(q.keyed)-1]) {
-					q.keyed = q.keyed[:len(q.keyed)-1]
+			for i := range t.runs {
+				if key, ok := pass(&t.runs[i]); ok {
+					q.keyed = append(q.keyed, keyed{key, t.runs[i].run})
 				}
 			}
 			return true

@@ -95,6 +95,7 @@ type Queue struct {
 	search    search
 	trial     trial
 	keyed     []keyed  // memory for sorted
+	marks     [16]mark // memory for lastRunUpTo
 	sources   []victim // memory for hunts
 	cursors   []cursor
 	contested bool            // a plan has met an agent that another claim has

@@ -28,7 +28,7 @@ type account struct {
 
 	unmet   [ledgers]vec // what is missing to meet its guarantee, and those below it
 	below   [ledgers]vec // the sum of unmet of the children
-	eased   uint64       // changes when its limit may allow more
+	refused []*lane      // those of which its limit allows no job
 	claims  []*claim     // those that keep a part of its limit; in the root: a part of the free resources
 	keepers []*claim     // the claims of jobs that wait for its limit
 }
@@ -62,11 +62,11 @@ func (q *Queue) SetQuota(now offer.Time, cs ...quota.Config) error {
 	}
 	for _, c := range cs {
 		q.refresh(q.teamOf[c.Role])
+		q.ease(q.teamOf[c.Role])
 	}
 	for _, p := range q.stops.promises {
 		p.doubted = true
 	}
-	q.root.eased++
 	q.doubtClaims()
 	q.hopeAgain()
 	return nil
@@ -179,7 +179,7 @@ func (q *Queue) countAgent(g *agent, sign int64) {
 			t.reserved.addTimes(g.empty.reserved[i], sign)
 		}
 		q.refresh(owner)
-		q.root.eased++
+		q.ease(owner)
 	}
 }
 
@@ -330,14 +330,4 @@ func (q *Queue) shortage(t *team, c *class, d demand, l ledger) (short allowance
 		}
 	}
 	return short
-}
-
-// ease records that the limits above a leaf may allow more.
-func (q *Queue) ease(leaf *team) {
-	for t := leaf; t != q.root; t = t.parent {
-		if t.limit != nil {
-			t.eased++
-		}
-	}
-	q.search.pass++
 }

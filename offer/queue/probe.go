@@ -1,0 +1,168 @@
+package queue
+
+import "slices"
+
+// This file finds out quickly whether a class may have a job for which there is room.
+
+// memory is what a class remembers of its searches.
+type memory struct {
+	exhausted bool   // no job of a live lane fits on the unreserved resources, except perhaps in the newcomers,
+	grew      uint64 // and on the agents that have grown since cluster.grew had this value
+	least     demand // none of its jobs has less
+	newcomers []*lane
+	witness   *job    // a job of a live lane that has fitted
+	hit       *agent  // an agent that had room for one
+	misses    [2]miss // without and with regard to kept room and maintenance
+}
+
+// maxNewLanes limits memory.newcomers.
+const maxNewLanes = 8
+
+// miss says that at most fit members with these values fit.
+type miss struct {
+	at   demand
+	fit  int
+	grew uint64
+}
+
+// welcome records that j waits.
+func (c *class) welcome(j *job) {
+	if c.least == nil {
+		c.least = slices.Clone(j.demand())
+	}
+	for i, v := range j.node.own {
+		c.least[i] = min(c.least[i], v)
+	}
+	j.lane.revive()
+}
+
+// leave records that j no longer waits.
+func (c *class) leave(j *job) {
+	if c.witness == j {
+		c.witness = nil
+	}
+}
+
+// isExhausted reports whether it is known that there is no room for any job of c.
+func (q *Queue) isExhausted(c *class) bool {
+	if !c.exhausted {
+		return false
+	}
+	if c.grew != q.grew {
+		c.exhausted = q.gainSince(c.grew, c, c.least, true, 1) == 0
+		c.grew = q.grew
+	}
+	for i, l := range c.newcomers {
+		if c.newcomers[i] = nil; c.exhausted && l.jobs.root != nil {
+			c.exhausted = !q.findWitness(l)
+		}
+	}
+	c.newcomers = c.newcomers[:0]
+	return c.exhausted
+}
+
+// hasWitness reports whether there seems to be room for a job of c.
+func (q *Queue) hasWitness(c *class) bool {
+	if c.witness != nil && q.probe(c, c.witness.demand(), true) {
+		return true
+	}
+	if q.probe(c, c.least, true) {
+		if slices.ContainsFunc(c.lanes, q.findWitness) {
+			return true
+		}
+		copy(c.least, c.lanes[0].least)
+		for _, l := range c.lanes[1:] {
+			for i, v := range l.least {
+				c.least[i] = min(c.least[i], v)
+			}
+		}
+	}
+	c.exhausted, c.grew, c.witness = true, q.grew, nil
+	return false
+}
+
+// findWitness reports whether l is live, and there seems to be room for one of its jobs.
+func (q *Queue) findWitness(l *lane) bool {
+	pass := func(v vec) bool { return q.probe(l.class, demand(v), true) }
+	if l.refuser != nil || !pass(vec(l.least)) || !q.isLive(l) {
+		return false
+	}
+	n := l.jobs.root.find(pass)
+	if n != nil {
+		l.class.witness = n.job
+	}
+	return n != nil
+}
+
+// gainSince returns how many members fit on the agents that have grown since cluster.grew had this value, up to most.
+func (q *Queue) gainSince(grew uint64, c *class, d demand, kept bool, most int) (sum int) {
+	if q.grew-grew > uint64(len(q.grown)) {
+		return most
+	}
+	for ; grew < q.grew && sum < most; grew++ {
+		if g := q.grown[grew%uint64(len(q.grown))]; g.room.free[cpus] >= d[cpus] || d[cpus] == 0 {
+			n, _ := q.atMost(g, c, d, kept, most-sum)
+			sum += n
+		}
+	}
+	return sum
+}
+
+// atMost returns a number of members, up to most, such that no more fit on the unreserved resources of g. If kept is
+// set, it regards kept room and maintenance, and reports whether they have lowered the number.
+func (q *Queue) atMost(g *agent, c *class, d demand, kept bool, most int) (n int, lowered bool) {
+	n = g.units(&g.room, nil, d.needs(), c.gpus, most)
+	switch {
+	case n == 0 || !g.active || !c.match.admits(g):
+		return 0, false
+	case !kept:
+		return n, false
+	case g.isDown(q.now, d.takes()):
+		return 0, true
+	}
+	if h := g.claim; h != nil && h.binding && !h.isOverAfter(q.now, d) {
+		m := g.unitsBeside(d.needs(), h.spare, n)
+		return m, m < n
+	}
+	return n, false
+}
+
+// probe reports whether a job with these values may fit on the unreserved resources. If it returns false, then no job
+// of c with these or larger values fits.
+func (q *Queue) probe(c *class, d demand, kept bool) bool {
+	count := d.count()
+	for i := range c.misses {
+		m := &c.misses[i]
+		if m.at == nil || i == 1 && (!kept || d.takes() < m.at.takes()) || m.fit >= count || !d.needs().holds(m.at.needs()) {
+			continue
+		}
+		if m.grew != q.grew {
+			m.fit += q.gainSince(m.grew, c, m.at, i == 1, maxMembers)
+			m.grew = q.grew
+		}
+		if m.fit < count {
+			return false
+		}
+	}
+	if c.hit != nil {
+		if n, _ := q.atMost(c.hit, c, d, kept, count); n == count {
+			return true
+		}
+	}
+	fit, which := 0, 0
+	q.root.agents.each(d.needs(), func(g *agent) bool {
+		n, lowered := q.atMost(g, c, d, kept, count-fit)
+		if lowered {
+			which = 1
+		}
+		if fit += n; n == count {
+			c.hit = g
+		}
+		return fit < count
+	})
+	if fit < count {
+		m := &c.misses[which]
+		m.at, m.fit, m.grew = append(m.at[:0], d...), fit, q.grew
+	}
+	return fit >= count
+}

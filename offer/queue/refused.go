@@ -1,0 +1,91 @@
+package queue
+
+import "cmp"
+
+// A role at its limit has many jobs for which there is room. So that no search looks at them again and again, the limit
+// keeps the lanes that it has refused, until it allows more. The other lanes are live.
+
+// isAllowed reports whether quota may allow a job of l. If a limit refuses all of them, l is no longer live.
+func (q *Queue) isAllowed(l *lane) bool {
+	if l.refuser != nil {
+		return false
+	}
+	a := q.askOfLane(l, obeysAll)
+	short, _ := q.refusal(&a)
+	if t := short.team; t != nil && t != q.root {
+		l.refuser, l.refusedAt, t.refused = t, len(t.refused), append(t.refused, l)
+		if l.leaf.live.remove(l.class.id); l.class.witness != nil && l.class.witness.lane == l {
+			l.class.witness = nil
+		}
+	}
+	return short.team == nil
+}
+
+// isLive is like isAllowed, but regards only limits.
+func (q *Queue) isLive(l *lane) bool { return q.isAllowed(l) || l.refuser == nil }
+
+// revive makes l live, and lets its class look at it again.
+func (l *lane) revive() {
+	l.leaveRefuser()
+	l.leaf.live.add(l.class.id)
+	l.leaf.floor.lower(l.least)
+	c := l.class
+	if c.exhausted = c.exhausted && len(c.newcomers) < maxNewLanes; c.exhausted {
+		c.newcomers = append(c.newcomers, l)
+	}
+}
+
+func (l *lane) leaveRefuser() {
+	if t := l.refuser; t != nil {
+		t.refused[len(t.refused)-1].refusedAt = l.refusedAt
+		t.refused, l.refuser = without(t.refused, l.refusedAt), nil
+	}
+}
+
+// ease records that the limits at and above t may allow more.
+func (q *Queue) ease(t *team) {
+	for ; t != q.root; t = t.parent {
+		for len(t.refused) > 0 {
+			t.refused[len(t.refused)-1].revive()
+		}
+	}
+	q.search.pass++
+}
+
+// floor is a demand of the resources that every queue knows.
+type floor [knownNames + demandExtras]int64
+
+// lower makes sure that d has no less than f.
+func (f *floor) lower(d demand) {
+	for i := range knownNames {
+		f[i] = min(f[i], d[i])
+	}
+	count, takes := &f[knownNames], &f[knownNames+1]
+	*count, *takes = min(*count, int64(d.count())), min(*takes, cmp.Or(int64(d.takes()), huge)) // no estimate is a long one
+}
+
+// raiseFloor makes the floor of a leaf as high as its live lanes allow.
+func (t *team) raiseFloor() {
+	for i := range t.floor {
+		t.floor[i] = huge
+	}
+	for _, l := range t.lanes {
+		if l.refuser == nil {
+			t.floor.lower(l.least)
+		}
+	}
+}
+
+// areAlike reports whether the guarantees of others leave the same to all roles. That is so for the jobs that count
+// towards no guarantee, and the first stage has found none of the others.
+func (q *Queue) areAlike(st stage) bool {
+	return st == byShares && q.guarantees > 0 && !q.lends() && q.reservers == 0 && len(q.stops.stopping) == 0
+}
+
+// isLeftOver reports whether guarantees and claims leave enough for a job with this demand, if the roles are alike.
+func (q *Queue) isLeftOver(d demand) bool {
+	short, _ := q.refusal(&ask{leaf: q.stranger, class: &anyClass, demand: d})
+	return short.team == nil
+}
+
+var anyClass class

@@ -33,11 +33,13 @@ type state struct {
 	Over    bool   // the command has ended
 	Failure string // why it was not started
 	Exit    Exit
+	Cut     Cut `json:",omitempty"`
 }
 
 // LastingProcess is a command that may outlive this program.
 type LastingProcess struct {
 	dir          string
+	cut          Cut
 	orders, life *os.File               // nil: the parent has ended
 	parent       atomic.Pointer[parent] // nil: an earlier run of this program started it, or it is released
 }
@@ -45,8 +47,7 @@ type LastingProcess struct {
 // ErrLeft is the error of Wait after Leave.
 var ErrLeft = errors.New("this program no longer watches the command")
 
-// StartLasting starts a command that outlives this program. Its output goes to the files; nil discards it. If the command cannot run, Wait
-// returns the error.
+// StartLasting starts a command that outlives this program. Its output goes to the files; nil discards it.
 func StartLasting(c Command, l Lasting, stdout, stderr *os.File) (_ *LastingProcess, err error) {
 	p := &LastingProcess{dir: l.Dir}
 	defer func() {
@@ -76,8 +77,14 @@ func StartLasting(c Command, l Lasting, stdout, stderr *os.File) (_ *LastingProc
 		return nil, err
 	}
 	parent, err := assign(job{Command: c, Lasting: &l}, stdout, stderr, orders, life)
+	if err != nil {
+		return nil, err
+	}
+	if _, err = parent.awaitStart(); err != nil {
+		return nil, err
+	}
 	p.parent.Store(parent)
-	return p, err
+	return p, nil
 }
 
 // makePipe creates a named pipe and opens it for reading.
@@ -86,6 +93,12 @@ func makePipe(name string) (*os.File, error) {
 		return nil, &os.PathError{Op: "mkfifo", Path: name, Err: err}
 	}
 	return os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+}
+
+// Began reports whether StartLasting may have started a command with this Lasting.Dir.
+func Began(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, lifePipe))
+	return !errors.Is(err, os.ErrNotExist)
 }
 
 // Adopt watches a command that an earlier run of this program started with this Lasting.Dir. If the command has ended already, Wait returns
@@ -128,11 +141,14 @@ func (p *LastingProcess) Wait() (Exit, error) {
 		s.killGroup()
 		s.Exit = Exit{Status: -1}
 	}
-	if s.Failure != "" {
+	if p.cut = s.Cut; s.Failure != "" {
 		return s.Exit, errors.New(s.Failure)
 	}
 	return s.Exit, nil
 }
+
+// Cut returns why the command was ended without an order. Call it after Wait.
+func (p *LastingProcess) Cut() Cut { return p.cut }
 
 // Leave stops watching the command. The command goes on, and Adopt can find it.
 func (p *LastingProcess) Leave() {
@@ -174,15 +190,25 @@ func (s state) killGroup() {
 	}
 }
 
-// note writes a report of the parent to the state file, and reports whether that has worked.
-func (l *Lasting) note(r report) bool {
-	s := readState(l.Dir)
-	if r.PID > 0 {
-		s = state{Process: r.PID, Began: beganAt(r.PID), Boot: boot()}
+// note writes a report of the parent to the state file.
+func (g *guardian) note(r report) {
+	if s := &g.state; r.PID > 0 {
+		s.Process, s.Began, s.Boot = r.PID, beganAt(r.PID), boot()
 	} else {
-		s.Over, s.Failure, s.Exit = true, r.Failure, r.Exit
+		s.Over, s.Failure, s.Exit, s.Cut = true, r.Failure, r.Exit, g.cut
 	}
-	return s.write(l.Dir) == nil
+	_ = g.state.write(g.lasting.Dir) // an error: how the command ended is unknown
+}
+
+// cutShort reports whether the command runs and was not asked to end. If so, it notes why the caller ends it.
+func (g *guardian) cutShort(why Cut) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.ended || g.asked || g.killing {
+		return false
+	}
+	g.cut = why
+	return true
 }
 
 // await waits until a program watches the command again, and returns the pipe with its orders. After Lasting.Patience it ends the
@@ -190,6 +216,7 @@ func (l *Lasting) note(r report) bool {
 func (g *guardian) await(former *os.File) *os.File {
 	defer former.Close() // after the new one is open, so that the pipe always has a reader
 	late := time.AfterFunc(g.lasting.Patience, func() {
+		g.cutShort(Unwatched)
 		g.end()
 		time.AfterFunc(g.lasting.Grace, g.kill)
 	})

@@ -73,13 +73,27 @@ func TestLastingEndsMeanwhile(t *testing.T) {
 // Why one was not started is known as well.
 func TestLastingFailsToStart(t *testing.T) {
 	dir := t.TempDir()
-	p, err := reaper.StartLasting(reaper.Command{Program: "./none", Args: []string{"none"}, Dir: dir}, lasting(dir), nil, nil)
+	require.False(t, reaper.Began(lasting(dir).Dir))
+	_, err := reaper.StartLasting(reaper.Command{Program: "./none", Args: []string{"none"}, Dir: dir}, lasting(dir), nil, nil)
+	require.EqualError(t, err, `program "./none": no such file or directory`)
+	require.True(t, reaper.Began(lasting(dir).Dir))
+	_, err = reaper.Adopt(lasting(dir).Dir).Wait()
+	require.EqualError(t, err, `program "./none": no such file or directory`)
+}
+
+// The time limit holds while no program watches.
+func TestLastingHasALimit(t *testing.T) {
+	dir := t.TempDir()
+	l := lasting(dir)
+	l.Limit = 20 * time.Millisecond
+	p, err := reaper.StartLasting(shell(dir, "sleep 300"), l, nil, nil)
 	require.NoError(t, err)
-	for range 2 {
-		_, err = p.Wait()
-		require.EqualError(t, err, `program "./none": no such file or directory`)
-		p = reaper.Adopt(lasting(dir).Dir)
-	}
+	p.Leave()
+	p = reaper.Adopt(l.Dir)
+	exit, err := p.Wait()
+	require.NoError(t, err)
+	require.Equal(t, reaper.Exit{Signal: "Killed"}, exit)
+	require.Equal(t, reaper.AtLimit, p.Cut())
 }
 
 // If no program comes, a lasting command ends by itself: gently, then by force.
@@ -99,9 +113,11 @@ func TestLastingIsNotForEver(t *testing.T) {
 	p.Leave()
 	gone(t, pid)
 	require.FileExists(t, filepath.Join(dir, "asked"))
-	exit, err := reaper.Adopt(l.Dir).Wait()
+	p = reaper.Adopt(l.Dir)
+	exit, err := p.Wait()
 	require.NoError(t, err)
 	require.Equal(t, reaper.Exit{Signal: "Killed"}, exit)
+	require.Equal(t, reaper.Unwatched, p.Cut())
 }
 
 // If somebody kills the parent process of a lasting command, the rest of the command is killed by the next program. A process that has

@@ -39,10 +39,10 @@ func init() {
 
 // guardian runs one command and kills its remaining processes.
 type guardian struct {
-	pid     int               // of the command's first process, which leads a session and a group
-	tell    func(report) bool // reports whether it has worked
-	lasting *Lasting          // nil: the command ends with the program that started it
-	kept    *kept
+	pid     int // of the command's first process, which leads a session and a group
+	tell    func(report)
+	lasting *Lasting // nil: the command ends with the program that started it
+	state   state    // of a lasting command
 	once    sync.Once
 
 	mu      sync.Mutex
@@ -51,14 +51,14 @@ type guardian struct {
 	retired bool // the command is over; other processes belong to the next command
 	ended   bool // the first process has
 	exit    Exit
+	cut     Cut
 }
 
 var stopSignals = []os.Signal{syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP}
 
 // serve is the main function of a parent process. It runs one job after the other.
 func serve() {
-	owner, k := openLine(lineFD), &kept{}
-	defer k.end()
+	owner := openLine(lineFD)
 	stopped := make(chan os.Signal, 1) // never emptied
 	signal.Notify(stopped, stopSignals...)
 	for len(os.Args) == 2 {
@@ -67,9 +67,12 @@ func serve() {
 			return // the program that started it has ended, or has no more jobs
 		}
 		setTitle(j.Command.Name)
-		g := &guardian{lasting: j.Lasting, kept: k, tell: func(r report) bool { owner.tell(r); return true }}
-		if g.lasting != nil {
-			g.tell = g.lasting.note
+		g := &guardian{lasting: j.Lasting}
+		g.tell = func(r report) {
+			if g.lasting != nil {
+				g.note(r)
+			}
+			owner.tell(r)
 		}
 		if !g.guard(j.Command, files[0], files[1], files[2]) {
 			return
@@ -77,15 +80,14 @@ func serve() {
 		setTitle("")
 		_ = os.Chdir("/")
 		g.mu.Lock() // if this process ends, it is never unlocked, so that no other report follows
-		idle := !g.killing && len(stopped) == 0 && !spoiled.Load()
-		if !g.tell(report{Exit: g.exit, Idle: idle}) || !idle { // without the record, the next run would kill the kept process
+		idle := !g.killing && len(stopped) == 0 && !spoiled
+		if g.tell(report{Exit: g.exit, Idle: idle}); !idle {
 			return
 		}
 		g.retired = true
 		g.mu.Unlock()
 		if g.lasting != nil {
 			files[3].Close() // lifePipe
-			owner.tell(report{Idle: true})
 		}
 	}
 }
@@ -116,20 +118,16 @@ func (g *guardian) guard(c Command, stdout, stderr, orders *os.File) bool {
 		}
 	}()
 	go g.obey(orders)
-	if !g.kept.idle() || !g.retire() {
-		g.kept.drop()
-		g.reap()
+	if l := g.lasting; l != nil && l.Limit > 0 {
+		defer time.AfterFunc(l.Limit, func() {
+			if g.cutShort(AtLimit) {
+				g.kill()
+			}
+		}).Stop()
 	}
+	g.reap()
 	finish()
 	return true
-}
-
-// retire makes g ignore all further orders, unless it has obeyed one. It reports whether it has done so.
-func (g *guardian) retire() bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.retired = !g.asked && !g.killing
-	return g.retired
 }
 
 // begin starts the command. finish waits for the rest of its output.
@@ -149,11 +147,7 @@ func (g *guardian) begin(c Command, stdout, stderr *os.File) (finish func(), err
 		}
 		defer to[i].Close()
 	}
-	if g.lasting != nil && g.lasting.Reuse {
-		g.pid, err = g.kept.start(c, to[0], to[1])
-	} else {
-		g.pid, err = c.start(to...)
-	}
+	g.pid, err = c.start(to...)
 	return func() {
 		for _, o := range outputs {
 			o.finish()

@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"sync"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -29,10 +30,10 @@ func inGroup(group int) bool {
 }
 
 // boot returns the id of this boot of the machine.
-func boot() string {
+var boot = sync.OnceValue(func() string {
 	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	return string(bytes.TrimSpace(id))
-}
+})
 
 // beganAt returns the start time of a process, in ticks since the boot, or "" if there is no such process.
 func beganAt(pid int) string {

@@ -24,14 +24,8 @@ const maxIdle = time.Second
 type parent struct {
 	*line
 	process *exec.Cmd
-	kind    kind
+	uid     int         // of this program when it started the parent; it may give up its rights
 	expiry  *time.Timer // runs while it is idle
-}
-
-// kind says which commands a parent can run.
-type kind struct {
-	uid     int    // of this program, which may give up its rights
-	program string // and arguments of the process that the parent keeps for Lasting.Reuse; "": none
 }
 
 // pool has the idle parents, with the most recent one last.
@@ -53,12 +47,9 @@ func assign(j job, stdout, stderr, orders, life *os.File) (p *parent, err error)
 	if _, err = os.Stat(j.Command.Dir); err != nil {
 		return nil, err
 	}
-	files, k := []*os.File{stdout, stderr, orders}, kind{uid: os.Geteuid()}
+	files, uid := []*os.File{stdout, stderr, orders}, os.Geteuid()
 	if j.Lasting != nil {
 		files = append(files, life)
-		if j.Lasting.Reuse {
-			k.program = j.Command.Program + "\x00" + strings.Join(j.Command.Args, "\x00")
-		}
 	}
 	for i := range files {
 		if files[i] == nil {
@@ -68,13 +59,13 @@ func assign(j job, stdout, stderr, orders, life *os.File) (p *parent, err error)
 			defer files[i].Close()
 		}
 	}
-	if p = takeIdle(func(p *parent) bool { return p.kind == k }); p != nil {
+	if p = takeIdle(func(p *parent) bool { return p.uid == uid }); p != nil {
 		if p.send(j, files...) == nil {
 			return p, nil
 		}
 		p.kill() // somebody has killed it
 	}
-	if p, err = startParent(k); err != nil {
+	if p, err = startParent(uid); err != nil {
 		return nil, err
 	}
 	if err = p.send(j, files...); err != nil {
@@ -84,7 +75,7 @@ func assign(j job, stdout, stderr, orders, life *os.File) (p *parent, err error)
 	return p, nil
 }
 
-func startParent(k kind) (*parent, error) {
+func startParent(uid int) (*parent, error) {
 	self, err := Self()
 	if err != nil {
 		return nil, err
@@ -101,7 +92,7 @@ func startParent(k kind) (*parent, error) {
 		l.socket.Close()
 		return nil, err
 	}
-	return &parent{line: l, process: process, kind: k}, nil
+	return &parent{line: l, process: process, uid: uid}, nil
 }
 
 // takeIdle removes the most recent parent that fits from the pool. It returns nil if there is none.

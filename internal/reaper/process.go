@@ -65,18 +65,26 @@ func Start(c Command, stdout, stderr *os.File) (*Process, error) {
 		orders.Close()
 		return nil, err
 	}
-	defer time.AfterFunc(patience, func() { _ = parent.process.Process.Kill() }).Stop()
-	r, err := parent.hear()
+	pid, err := parent.awaitStart()
 	if err != nil {
-		spoiled.Store(true)
+		orders.Close()
+		return nil, err
+	}
+	return &Process{parent: parent, orders: orders, pid: pid}, nil
+}
+
+// awaitStart waits for the first report. After an error the parent has ended.
+func (p *parent) awaitStart() (pid int, err error) {
+	defer time.AfterFunc(patience, func() { _ = p.process.Process.Kill() }).Stop()
+	r, err := p.hear()
+	if err != nil {
 		r.Failure = "the parent process, which is this program started again, ended early: " + err.Error()
 	}
 	if r.Failure != "" {
-		orders.Close()
-		parent.close()
-		return nil, errors.New(r.Failure)
+		p.close()
+		return 0, errors.New(r.Failure)
 	}
-	return &Process{parent: parent, orders: orders, pid: r.PID}, nil
+	return r.PID, nil
 }
 
 // Signal sends SIGTERM, or with kill SIGKILL, to all processes of the command. It does nothing if the command has ended.
@@ -103,9 +111,6 @@ func (p *Process) Wait() Exit {
 	if err != nil { // somebody has killed the parent process
 		_ = syscall.Kill(-p.pid, syscall.SIGKILL)
 		r = report{Exit: Exit{Status: -1}}
-	}
-	if !r.Idle {
-		spoiled.Store(true)
 	}
 	p.mu.Lock()
 	p.closed = true

@@ -3,7 +3,6 @@
 package reaper
 
 import (
-	"context"
 	"errors"
 	"os"
 	"runtime"
@@ -52,5 +51,8 @@ func (*LastingProcess) Leave() {}
 // EndIdle does nothing.
 func EndIdle() {}
 
-// Next returns false.
-func Next(context.Context) bool { return false }
+// Began returns false.
+func Began(string) bool { return false }
+
+// Cut returns "".
+func (*LastingProcess) Cut() Cut { return "" }

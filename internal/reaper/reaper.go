@@ -44,7 +44,15 @@ type Lasting struct {
 	Dir string
 	// Patience is the time that the command goes on while no program watches it. Then it gets SIGTERM, and after Grace SIGKILL.
 	Patience, Grace time.Duration
-	// Reuse lets one process run several commands with equal Program and Args, one after the other, if the program calls Next. These
-	// commands must have no User, Group or MaxOutput.
-	Reuse bool
+	// Limit is how long the command may run. Then it gets SIGKILL, unless it was asked to end. 0: no limit.
+	Limit time.Duration
 }
+
+// Cut says why a lasting command was ended without an order. The values are stored.
+type Cut string
+
+// The reasons; "" means none.
+const (
+	AtLimit   Cut = "limit"     // Lasting.Limit has passed
+	Unwatched Cut = "unwatched" // Lasting.Patience has passed
+)

@@ -30,9 +30,6 @@ const (
 const child = "sleep 300 & echo $! > pid; echo ready; wait"
 
 func TestMain(m *testing.M) {
-	if len(os.Args) == 2 && os.Args[1] == reusable {
-		runScripts()
-	}
 	dir, lastingDir := os.Getenv(embed), os.Getenv(embedLasting)
 	if dir+lastingDir == "" {
 		os.Exit(m.Run())

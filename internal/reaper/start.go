@@ -49,12 +49,15 @@ func (c *Command) start(files ...*os.File) (pid int, err error) {
 		return pid, err
 	}
 	attr.Sys = &plain
-	spoiled.Store(true) // this process may fail to leave the group
+	spoiled = true
 	if e := cgroup.Within(c.Group, func() { pid, err = c.fork(path, attr) }); e != nil {
 		return 0, fmt.Errorf("its control group: %w", e)
 	}
 	return pid, err
 }
+
+// spoiled means that this parent must get no other command, because it may have failed to leave a command's control group.
+var spoiled bool
 
 // cannotJoin has the errors of a kernel that cannot start a process in another control group: it is older than 5.7, or a container forbids
 // the call.

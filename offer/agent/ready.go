@@ -120,7 +120,9 @@ type Start struct {
 	// Executor.Command. Its Resources are what that program may use in addition to the task's; they are not charged: cpus:0.1 and
 	// mem:32. If Command is false, Executor is the framework's own.
 	Command bool
-	Agent   msg.Node
+	// Task is that command task while it has not ended, and else zero. The executor gets it when it has subscribed.
+	Task  msg.TaskInfo `digest:"-"`
+	Agent msg.Node
 	// Directory is the sandbox. The host makes it, with its parents, before the executor runs. It may already exist because of
 	// linked volumes.
 	Directory string

@@ -20,6 +20,9 @@ func (m *Machine) startOf(e *executor) Start {
 		Allowance:     e.allowance(),
 		ShutdownGrace: m.grace(e),
 	}
+	if t := e.live[msg.TaskID(e.id)]; e.command && t != nil {
+		s.Task = t.info
+	}
 	if e.framework.info.Checkpoint {
 		s.RecoveryTimeout = m.cfg.Timeouts.ExecutorRecovery
 	}

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"github.com/proffer-go/proffer/internal/reaper"
 	"github.com/proffer-go/proffer/offer/agent/process"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/mesosv1"
@@ -52,17 +51,7 @@ func (c *nodes) newLauncher(a *agentNode, info msg.AgentInfo) (api *mesosv1.Exec
 
 // RunExecutor runs the tasks that an agent has started this process for: see AgentConfig.ExecutorArguments. It returns when they have
 // ended. If ctx ends, it asks them to end; the program should end ctx at SIGTERM.
-//
-// If the agent has another command task at once, RunExecutor runs that, too. It changes the environment and the directory of the process.
 func RunExecutor(ctx context.Context) error {
-	for {
-		if err := runExecutor(ctx); err != nil || !reaper.Next(ctx) {
-			return err
-		}
-	}
-}
-
-func runExecutor(ctx context.Context) error {
 	e, err := process.NewExecutor()
 	if err != nil {
 		return &ConfigError{"ExecutorArguments", err}

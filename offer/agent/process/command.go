@@ -24,7 +24,7 @@ import (
 const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 // launch prepares a task's sandbox and starts its command.
-func (x *executor) launch(t *task) (*reaper.Process, error) {
+func (x *executor) launch(t *task) (process, error) {
 	if t.info.Command == nil {
 		return nil, fmt.Errorf("%w: task %q has no command", ErrCommand, t.info.ID)
 	}
@@ -46,7 +46,11 @@ func (x *executor) launch(t *task) (*reaper.Process, error) {
 	if err := x.l.fetch(t.ctx, c, t.info.Command.URIs); err != nil {
 		return nil, err
 	}
-	return x.l.begin(t.ctx, c)
+	if x.inside != nil {
+		return x.inside.begin(t, c)
+	}
+	p, err := x.l.begin(t.ctx, c)
+	return brief{p}, err
 }
 
 // begin starts a command whose output goes to files in its sandbox, unless ctx has ended.

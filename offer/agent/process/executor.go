@@ -2,6 +2,7 @@ package process
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"sync"
 	"time"
@@ -25,6 +26,7 @@ type executor struct {
 	dir     string       // the sandbox
 	group   string       // the directory of its control group; "": it has none
 	env     []msg.EnvVar // the variables of Mesos that its tasks inherit
+	inside  *insider     // nil: its commands end with this process
 	began   time.Time
 	over    chan struct{} // closed after the last task
 	working sync.WaitGroup
@@ -33,6 +35,7 @@ type executor struct {
 	machine *builtin.Machine
 	driver  framework.ExecutorDriver
 	ended   bool // over is closed
+	left    bool // the next run of the agent takes over, so nothing more is done
 	tasks   map[msg.TaskID]*task
 	alarm   *time.Timer
 }
@@ -43,7 +46,7 @@ type task struct {
 	cancel context.CancelFunc
 	info   msg.TaskInfo
 	dir    string
-	proc   *reaper.Process // nil: not started yet
+	proc   process // nil: not started yet
 }
 
 var (
@@ -64,6 +67,9 @@ func (x *executor) step(input func(m *builtin.Machine, now offer.Time)) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	input(x.machine, x.now())
+	if x.left {
+		return
+	}
 	for _, e := range x.machine.Effects() {
 		x.do(e)
 	}
@@ -87,7 +93,11 @@ func (x *executor) do(e builtin.Effect) {
 		x.tasks[e.Task.ID] = t
 		x.working.Go(func() { x.run(t) })
 	case builtin.Signal:
-		if t := x.tasks[e.Task]; t.proc != nil {
+		t := x.tasks[e.Task]
+		if t == nil {
+			return // it has just ended
+		}
+		if x.inside.noteKill(); t.proc != nil {
 			t.proc.Signal(e.Kill)
 		} else {
 			t.cancel()
@@ -124,14 +134,31 @@ func (x *executor) run(t *task) {
 		return
 	}
 	x.step(func(m *builtin.Machine, now offer.Time) {
-		t.proc = p
+		if t.proc = p; x.left {
+			p.Leave()
+		}
 		m.Started(now, id)
 	})
-	exit := builtin.Exit(p.Wait())
+	x.await(t)
+}
+
+// await waits for the end of a task's command, and reports it.
+func (x *executor) await(t *task) {
+	exit, err := t.proc.Wait()
 	t.cancel()
 	x.step(func(m *builtin.Machine, now offer.Time) {
-		delete(x.tasks, id)
-		m.Exited(now, id, exit)
+		if x.left {
+			return
+		}
+		id := t.info.ID
+		if p, ok := t.proc.(*reaper.LastingProcess); ok {
+			explainCut(m, now.Add(t.info.MaxCompletion), p.Cut())
+		}
+		if delete(x.tasks, id); err != nil {
+			m.NotStarted(now, id, fmt.Sprintf("%v: %v", ErrCommand, err))
+		} else {
+			m.Exited(now, id, builtin.Exit(exit))
+		}
 	})
 }
 

@@ -38,8 +38,8 @@ type Lasting struct {
 	// Dir is a directory for the launcher's state. It must be the same in all runs of the agent. It is created if it is missing. Only the
 	// user of this program can enter it.
 	Dir string
-	// Arguments are the command line arguments that make this program run an Executor with mesosv1.RunExecutor. Such a process runs a
-	// command task, or task groups.
+	// Arguments are the command line arguments that make this program run an Executor with mesosv1.RunExecutor. Such a process runs
+	// task groups, or a command task with checks or URIs.
 	Arguments []string
 }
 
@@ -102,7 +102,12 @@ func (l LastingLauncher) Adopt(keep []msg.ContainerID, exited func(msg.Container
 			tell = func(e host.Exit) { exited(c, e) }
 			found = append(found, c)
 		}
-		_ = l.watch(c, true, tell, func(context.Context) (process, error) { return reaper.Adopt(l.lasting.dir(c)), nil })
+		_ = l.watch(c, true, tell, func(context.Context) (process, error) {
+			if r, ok := l.lasting.readRecord(c); ok && kept {
+				return l.adoptInside(r)
+			}
+			return reaper.Adopt(l.lasting.dir(c)), nil
+		})
 		if !kept {
 			l.Stop(c)
 		}
@@ -153,7 +158,7 @@ func (l *Lasting) start(s agent.Start, c reaper.Command, stdout, stderr *os.File
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrCommand, err)
 	}
-	p, err := reaper.StartLasting(c, reaper.Lasting{Dir: dir, Patience: s.RecoveryTimeout, Grace: s.ShutdownGrace, Reuse: s.Command}, stdout, stderr)
+	p, err := reaper.StartLasting(c, reaper.Lasting{Dir: dir, Patience: s.RecoveryTimeout, Grace: s.ShutdownGrace}, stdout, stderr)
 	if err != nil {
 		_ = os.RemoveAll(dir)
 		return nil, fmt.Errorf("%w: %w", ErrCommand, err)
@@ -161,12 +166,15 @@ func (l *Lasting) start(s agent.Start, c reaper.Command, stdout, stderr *os.File
 	return p, nil
 }
 
-// startLasting starts the executor of a command task or of task groups as a separate process. The process runs as the user of this program,
-// so that root can start tasks as other users.
+// startLasting starts the executor of a command task or of task groups so that its tasks outlive this program. If it must be a separate
+// process, that runs as the user of this program, so that root can start tasks as other users.
 func (l *Launcher) startLasting(s agent.Start, exited func(host.Exit)) error {
 	dir, err := sandboxOf(s)
 	if err != nil {
 		return err
+	}
+	if fitsInside(s) {
+		return l.watch(s.Container, true, exited, func(context.Context) (process, error) { return l.startInside(s, dir) })
 	}
 	self, err := reaper.Self()
 	if err != nil {
@@ -185,7 +193,7 @@ func (l *Launcher) startLasting(s agent.Start, exited func(host.Exit)) error {
 		msg.EnvVar{Name: "GOMAXPROCS", Value: "1"}, // it mostly waits; more threads would only cost time
 		msg.EnvVar{Name: settingsVariable, Value: string(settings)})
 	c := reaper.Command{Program: self, Args: append([]string{os.Args[0]}, l.lasting.Arguments...), Dir: dir, Name: string(s.Framework.ID) + "/" + string(s.Executor.ID)}
-	if !s.Command { // the process of a command task's executor may serve other containers later
+	if !s.Command { // the executor of a command task does not count as a part of the container
 		c.Group = l.opts.Limits.group(s.Container)
 	}
 	c.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {

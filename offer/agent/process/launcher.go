@@ -46,6 +46,8 @@ type Options struct {
 // Launcher runs the commands of one agent's tasks as processes of this host. Use host.WithLauncher.
 type Launcher struct {
 	opts      Options
+	network   transport.Transport
+	sessions  []host.Option
 	builtin   *host.FunctionLauncher // executors of command tasks and of task groups
 	functions *host.FunctionLauncher // Options.Executors
 	lasting   *Lasting               // nil: all executors end with this program
@@ -74,7 +76,7 @@ func New(tr transport.Transport, o Options, opts ...host.Option) *Launcher {
 
 func newLauncher(tr transport.Transport, o Options, opts ...host.Option) *Launcher {
 	o.SwitchUser = o.SwitchUser && os.Geteuid() == 0
-	l := &Launcher{opts: o, functions: host.NewFunctionLauncher(tr, o.Executors, opts...), runs: map[msg.ContainerID]*executor{},
+	l := &Launcher{opts: o, network: tr, sessions: opts, functions: host.NewFunctionLauncher(tr, o.Executors, opts...), runs: map[msg.ContainerID]*executor{},
 		programs: map[msg.ContainerID]*program{}, over: map[msg.ContainerID]bool{}}
 	l.builtin = host.NewFunctionLauncher(tr, host.Executors{"": l.executor}, opts...)
 	return l

@@ -15,7 +15,8 @@ import (
 	"github.com/proffer-go/proffer/transport/host"
 )
 
-// program is an executor that runs as a process and subscribes at the agent's API. It may get orders before the process has started.
+// program is an executor that runs as a process and subscribes at the agent's API, or one that is inside. It may get orders before it has
+// started.
 type program struct {
 	lasting bool  // it outlives this program
 	end     order // SIGTERM

@@ -3,7 +3,6 @@
 package reaper_test
 
 import (
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -21,22 +20,6 @@ import (
 	"github.com/proffer-go/proffer/internal/reaper"
 )
 
-// reusable is the argument that makes the test binary call runScripts.
-const reusable = "reusable"
-
-// runScripts acts like an executor: it runs $SCRIPT as a command of its own, and exits if that fails.
-func runScripts() {
-	for {
-		p, err := reaper.Start(shell(".", fmt.Sprintf("echo %d > runner; %s", os.Getpid(), os.Getenv("SCRIPT"))), os.Stdout, os.Stderr)
-		if err != nil || p.Wait() != (reaper.Exit{}) {
-			os.Exit(1)
-		}
-		if !reaper.Next(context.Background()) {
-			os.Exit(0)
-		}
-	}
-}
-
 // running is a command that was started in one of the ways.
 type running struct {
 	signal func(kill bool)
@@ -52,15 +35,6 @@ var ways = map[string]func(c reaper.Command, out *os.File) (running, error){
 	},
 	"lasting": func(c reaper.Command, out *os.File) (running, error) {
 		p, err := reaper.StartLasting(c, lasting(c.Dir), out, nil)
-		return running{p.Signal, p.Wait}, err
-	},
-	"reused": func(c reaper.Command, out *os.File) (running, error) {
-		l := lasting(c.Dir)
-		l.Reuse = true
-		c.Env = append(c.Env, "SCRIPT="+c.Args[2])
-		c.Program, _ = reaper.Self()
-		c.Args = []string{"test", reusable}
-		p, err := reaper.StartLasting(c, l, out, nil)
 		return running{p.Signal, p.Wait}, err
 	},
 }
@@ -95,7 +69,7 @@ func TestCommandsDoNotAffectLaterOnes(t *testing.T) {
 				require.NoError(t, err)
 				out, err := os.Create(filepath.Join(dir, "stdout"))
 				require.NoError(t, err)
-				script := `pwd -P; env | grep -e ^ONLY -e ^PROFFER_REUSE; echo $PPID > parent; test -e runner || echo $PPID > runner; ` +
+				script := `pwd -P; env | grep ^ONLY; echo $PPID > parent; ` +
 					`for fd in 3 4 5 6 7 8 9; do test ! -e /proc/$$/fd/$fd || echo open $fd; done; `
 				event := random.IntN(10)
 				script += map[int]string{0: "exit 3", 1: daemon, 2: daemon + "wait", 3: daemon + "wait"}[event]
@@ -119,16 +93,16 @@ func TestCommandsDoNotAffectLaterOnes(t *testing.T) {
 				if event >= 1 && event <= 3 {
 					require.ErrorIs(t, syscall.Kill(numberIn(t, dir, "daemon"), 0), syscall.ESRCH, "command %d, event %d", i, event)
 				}
-				runner := numberIn(t, dir, "runner")
-				if helpers[runner] {
+				parent := numberIn(t, dir, "parent")
+				if helpers[parent] {
 					reuses++
 				}
-				helpers[runner], helpers[numberIn(t, dir, "parent")] = true, true
-				if event == 4 && syscall.Kill(runner, syscall.SIGKILL) == nil { // it is idle
-					gone(t, runner)
+				helpers[parent] = true
+				if event == 4 && syscall.Kill(parent, syscall.SIGKILL) == nil { // it is idle
+					gone(t, parent)
 					// Its last thread closes its files. The list in /proc/PID/task may skip threads while others end, but this count is exact.
 					require.Eventually(t, func() bool {
-						status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", runner))
+						status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", parent))
 						return err != nil || strings.Contains(string(status), "\nThreads:\t1\n")
 					}, time.Minute, time.Millisecond)
 				}
@@ -139,35 +113,4 @@ func TestCommandsDoNotAffectLaterOnes(t *testing.T) {
 			}
 		})
 	}
-}
-
-// A command in a reused process is shown by its own name, outlives its watcher, and obeys the next one.
-func TestReusedProcessIsAdopted(t *testing.T) {
-	defer reaper.EndIdle()
-	first, err := ways["reused"](shell(t.TempDir(), "true"), nil)
-	require.NoError(t, err)
-	_, err = first.wait()
-	require.NoError(t, err)
-
-	dir := t.TempDir()
-	self, _ := reaper.Self()
-	l := lasting(dir)
-	l.Reuse = true
-	p, err := reaper.StartLasting(reaper.Command{Program: self, Args: []string{"test", reusable}, Dir: dir, Name: "second",
-		Env: append(os.Environ(), "SCRIPT=echo $$ > pid; exec sleep 300")}, l, nil, nil)
-	require.NoError(t, err)
-	pid := numberIn(t, dir, "pid")
-	if stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", numberIn(t, dir, "runner"))); err == nil {
-		title, _ := os.ReadFile("/proc/" + strings.Fields(string(stat))[3] + "/cmdline")
-		require.Contains(t, string(title), "\x00second ")
-	}
-	p.Leave()
-	reaper.EndIdle()
-	p = reaper.Adopt(l.Dir)
-	require.NoError(t, syscall.Kill(pid, 0))
-	p.Signal(true)
-	exit, err := p.Wait()
-	require.NoError(t, err)
-	require.NotEqual(t, reaper.Exit{}, exit)
-	gone(t, pid)
 }

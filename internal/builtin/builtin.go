@@ -53,6 +53,7 @@ type task struct {
 	killed  offer.Time // the time of that request
 	force   offer.Time // when SIGKILL is due
 	forced  bool       // SIGKILL was sent
+	unsaid  offer.Time // when TASK_RUNNING is due, if the task is brief
 	limit   offer.Time // the end of its maximum completion time
 	overdue bool       // limit has passed
 	why     string     // the reason, if this executor itself decided to kill it
@@ -74,7 +75,8 @@ func New(cfg Config) *Machine {
 	return &Machine{cfg: cfg}
 }
 
-// Launch adds a task, or the tasks of a group. For each task the effects are an update with TASK_STARTING and a Start.
+// Launch adds a task, or the tasks of a group. For each task the effects are an update with TASK_STARTING, unless it is
+// brief, and a Start.
 func (m *Machine) Launch(now offer.Time, tasks ...msg.TaskInfo) {
 	m.at(now)
 	if m.closing || m.ended {
@@ -82,12 +84,14 @@ func (m *Machine) Launch(now offer.Time, tasks ...msg.TaskInfo) {
 	}
 	g := &group{}
 	for _, i := range tasks {
-		t := &task{info: i, group: g, force: never, limit: never}
+		t := &task{info: i, group: g, force: never, limit: never, unsaid: never}
 		if i.Check != nil {
 			t.checked = &msg.CheckStatus{Kind: i.Check.Kind()}
 		}
 		m.tasks = append(m.tasks, t)
-		m.update(t, msg.TaskStatus{State: msg.TaskStarting})
+		if !IsBrief(i) {
+			m.update(t, msg.TaskStatus{State: msg.TaskStarting})
+		}
 		m.emit(Start{i})
 	}
 }
@@ -108,6 +112,10 @@ func (m *Machine) Started(now offer.Time, id msg.TaskID) {
 		t.limit = m.now.Add(t.info.MaxCompletion)
 	}
 	t.check, t.health = newCheck(m.now, t.info.Check), newHealth(m.now, t.info.HealthCheck)
+	if IsBrief(t.info) {
+		t.unsaid = m.now.Add(briefFor)
+		return
+	}
 	m.update(t, msg.TaskStatus{State: msg.TaskRunning})
 }
 
@@ -184,7 +192,7 @@ func (m *Machine) NextDeadline() (offer.Time, bool) {
 		if !t.forced {
 			next = min(next, t.force)
 		}
-		next = min(next, t.limit, t.check.due(), t.health.due())
+		next = min(next, t.unsaid, t.limit, t.check.due(), t.health.due())
 	}
 	return next, next != never
 }
@@ -221,6 +229,9 @@ func (m *Machine) find(id msg.TaskID) *task {
 // expire handles all deadlines that have passed.
 func (m *Machine) expire() {
 	for _, t := range m.tasks {
+		if t.unsaid <= m.now {
+			m.update(t, msg.TaskStatus{State: msg.TaskRunning})
+		}
 		if t.limit <= m.now {
 			t.overdue = true
 			m.kill(t, 0, "it ran longer than its maximum of "+t.info.MaxCompletion.String())
@@ -276,6 +287,6 @@ func (m *Machine) endIfDone() {
 
 // update reports a task's state, with the latest results of its checks.
 func (m *Machine) update(t *task, s msg.TaskStatus) {
-	s.Task, s.Check, s.Healthy = t.info.ID, t.checked, t.healthy
+	s.Task, s.Check, s.Healthy, t.unsaid = t.info.ID, t.checked, t.healthy, never
 	m.emit(Update{s})
 }

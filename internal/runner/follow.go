@@ -9,12 +9,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
-
-// firstRead delays the reading of one of many commands, so that a short one costs only one request for each file.
-const firstRead = 100 * time.Millisecond
 
 // follower copies the output of a command.
 type follower struct {
@@ -52,11 +50,15 @@ func (s *session) follow(c *Command) *follower {
 	agent, noAgent := s.agent(c.On)
 	var copying sync.WaitGroup
 	for i, file := range []string{"stdout", "stderr"} {
+		if builtin.IsEmpty(c.Status, file) {
+			continue
+		}
 		name, to := outputPath(c, file), s.console.writer(i)
 		copying.Go(func() {
 			err := noAgent
 			if err == nil {
-				err = f.copy(ctx, agent, name, to, s.cfg.Many != nil)
+				err = agent.Copy(ctx, to, name, f.ended)
+				err = cmp.Or(to.finish(), err)
 			}
 			if err == nil {
 				return
@@ -73,17 +75,6 @@ func (s *session) follow(c *Command) *follower {
 		close(f.done)
 	}()
 	return f
-}
-
-func (f *follower) copy(ctx context.Context, agent *mesosv1.AgentClient, name string, to *commandWriter, delay bool) error {
-	if delay {
-		select {
-		case <-time.After(firstRead):
-		case <-f.ended:
-		}
-	}
-	err := agent.Copy(ctx, to, name, f.ended)
-	return cmp.Or(to.finish(), err)
 }
 
 func isClosed(c <-chan struct{}) bool {

@@ -6,11 +6,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/offer/queue/batch"
+	"github.com/proffer-go/proffer/resource"
 )
 
 const (
@@ -87,6 +89,9 @@ func (s *Scheduler) fill() error {
 		s.queued++
 		job := queue.Job{ID: c.job, Role: s.spec.Role, Needs: s.spec.Needs, Constraints: s.spec.constraints()}
 		task := msg.TaskInfo{Name: name, MaxCompletion: s.spec.Time, Command: &msg.CommandInfo{Value: s.spec.Command[0]}}
+		if s.spec.Many != nil {
+			task.Labels = []resource.Label{{Key: builtin.BriefLabel}}
+		}
 		if err := s.Submit(job, task); err != nil {
 			return err
 		}

@@ -128,6 +128,14 @@ func workerFlags(f *cli.Flags, cfg *daemon.Worker) (check func() error) {
 	}
 }
 
+// promptRules returns the rules v1 with a shorter wait for more changes. With the library's, the slots of very short commands are idle
+// for a third of the time.
+func promptRules() offer.Rules {
+	r := offer.DefaultRules(offer.V1)
+	r.Coalesce = 3 * time.Millisecond
+	return r
+}
+
 // offerFlags adds the flags that say who gets offers. check completes cfg.
 func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault string) (check func() error) {
 	f.IntVar(subscriptions, "max-subscriptions", 1000, "largest `NUMBER` of frameworks that are subscribed at a time; each proffer run is one")
@@ -141,7 +149,7 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 		case err != nil || room < 0:
 			return fmt.Errorf("--keep-room %q: want minutes or hours, such as 30m, or 0", *keep)
 		case *name == "v1":
-			cfg.Rules = offer.DefaultRules(offer.V1)
+			cfg.Rules = promptRules()
 			cfg.Rules.KeepWhole = room
 		case *name == "mesos" && f.Has("keep-room") && room > 0:
 			return errors.New("--keep-room needs --offer-rules v1")

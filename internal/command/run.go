@@ -85,7 +85,7 @@ func startTemporary(c *cli.Call, to *remote, spec runner.Spec) (*daemon.Daemon, 
 		worker.Resources = "gpus:0" // so that it does not warn of gpus that it does not offer
 	}
 	d, err := daemon.StartLocal(c.Ctx, daemon.LocalConfig{
-		Allocator: offer.Config{Rules: offer.DefaultRules(offer.V1)},
+		Allocator: offer.Config{Rules: promptRules()},
 		Worker:    worker,
 		Server:    daemon.Server{Access: mesosv1.Access{Credentials: []mesosv1.Credential{to.credential}}, Log: slog.New(slog.NewTextHandler(c.Stderr, nil))}})
 	if err == nil {

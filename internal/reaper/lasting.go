@@ -3,6 +3,7 @@
 package reaper
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -87,18 +88,20 @@ func StartLasting(c Command, l Lasting, stdout, stderr *os.File) (_ *LastingProc
 	return p, nil
 }
 
-// makePipe creates a named pipe and opens it for reading.
+// makePipe creates a named pipe if it is missing, and opens it for reading.
 func makePipe(name string) (*os.File, error) {
-	if err := syscall.Mkfifo(name, 0o600); err != nil {
+	if err := syscall.Mkfifo(name, 0o600); err != nil && !errors.Is(err, syscall.EEXIST) {
 		return nil, &os.PathError{Op: "mkfifo", Path: name, Err: err}
 	}
 	return os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 }
 
-// Began reports whether StartLasting may have started a command with this Lasting.Dir.
-func Began(dir string) bool {
-	_, err := os.Lstat(filepath.Join(dir, lifePipe))
-	return !errors.Is(err, os.ErrNotExist)
+// Clear prepares the Lasting.Dir of a command that has ended for another command, which is cheaper than a new one. It reports whether
+// that was possible: the parent may still have a pipe open.
+func Clear(dir string) bool {
+	orders, err := os.OpenFile(filepath.Join(dir, ordersPipe), os.O_WRONLY|syscall.O_NONBLOCK, 0)
+	orders.Close() // an error: it was not open
+	return errors.Is(err, syscall.ENXIO) && state{}.write(dir) == nil
 }
 
 // Adopt watches a command that an earlier run of this program started with this Lasting.Dir. If the command has ended already, Wait returns
@@ -133,8 +136,11 @@ func (p *LastingProcess) Wait() (Exit, error) {
 	p.orders.Close()
 	p.life.Close()
 	if parent := p.parent.Swap(nil); parent != nil {
-		last, _ := parent.hear() // an error: it has ended
-		parent.release(last)
+		last, err := parent.hear() // an error: it has ended
+		if parent.release(last); err == nil {
+			p.cut = last.Cut
+			return last.Exit, nil
+		}
 	}
 	s := readState(p.dir)
 	if !s.Over { // somebody has killed the parent process
@@ -161,7 +167,7 @@ func (p *LastingProcess) Leave() {
 
 func readState(dir string) (s state) {
 	text, err := os.ReadFile(filepath.Join(dir, stateFile))
-	if err != nil || json.Unmarshal(text, &s) != nil {
+	if err != nil || json.NewDecoder(bytes.NewReader(text)).Decode(&s) != nil {
 		return state{}
 	}
 	return s
@@ -178,7 +184,7 @@ func (s state) write(dir string) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(f, "%-256s", text) // the spaces cover a longer earlier record
+	_, err = fmt.Fprintf(f, "%-256s", text) // the spaces keep room for a later record
 	return errors.Join(err, f.Close())
 }
 
@@ -195,7 +201,7 @@ func (g *guardian) note(r report) {
 	if s := &g.state; r.PID > 0 {
 		s.Process, s.Began, s.Boot = r.PID, beganAt(r.PID), boot()
 	} else {
-		s.Over, s.Failure, s.Exit, s.Cut = true, r.Failure, r.Exit, g.cut
+		s.Over, s.Failure, s.Exit, s.Cut = true, r.Failure, r.Exit, r.Cut
 	}
 	_ = g.state.write(g.lasting.Dir) // an error: how the command ended is unknown
 }

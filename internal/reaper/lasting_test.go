@@ -73,10 +73,8 @@ func TestLastingEndsMeanwhile(t *testing.T) {
 // Why one was not started is known as well.
 func TestLastingFailsToStart(t *testing.T) {
 	dir := t.TempDir()
-	require.False(t, reaper.Began(lasting(dir).Dir))
 	_, err := reaper.StartLasting(reaper.Command{Program: "./none", Args: []string{"none"}, Dir: dir}, lasting(dir), nil, nil)
 	require.EqualError(t, err, `program "./none": no such file or directory`)
-	require.True(t, reaper.Began(lasting(dir).Dir))
 	_, err = reaper.Adopt(lasting(dir).Dir).Wait()
 	require.EqualError(t, err, `program "./none": no such file or directory`)
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"runtime"
 	"syscall"
 	"time"
 )
@@ -22,8 +23,14 @@ type line struct {
 // lineFD is the descriptor of the line in a process that gets jobs.
 const lineFD = 3
 
-// maxFiles is the largest number of files of a job.
-const maxFiles = 4
+// The files of a job, in their order.
+const (
+	stdoutFile = iota
+	stderrFile
+	ordersFile
+	lifeFile // only for a lasting command
+	maxFiles
+)
 
 // openLine returns the line on a descriptor. Child processes do not inherit it.
 func openLine(fd int) *line {
@@ -78,8 +85,11 @@ func (l *line) receive() (j job, files []*os.File, err error) {
 	if err != nil {
 		return j, nil, err
 	}
-	for _, fd := range fds {
+	for i, fd := range fds {
 		syscall.CloseOnExec(fd)
+		if i == ordersFile && runtime.GOOS == "linux" { // then waiting needs no thread; other systems cannot do that for named pipes
+			_ = syscall.SetNonblock(fd, true)
+		}
 		files = append(files, os.NewFile(uintptr(fd), "file of a job"))
 	}
 	err = l.in.Decode(&j)

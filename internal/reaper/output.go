@@ -5,6 +5,7 @@ package reaper
 import (
 	"io"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/proffer-go/proffer/internal/output"
@@ -18,6 +19,8 @@ type outputCopy struct {
 
 // lastOutput is the timeout for the rest of the output after the command's end. An escaped process may keep the pipe open for ever.
 const lastOutput = 5 * time.Second
+
+var buffers = sync.Pool{New: func() any { return new([32 << 10]byte) }}
 
 // limitOutput returns a pipe, in, for the output of a command. The output is copied to file, whose name in the working directory is name.
 // The copy ends when all writers have closed in.
@@ -46,7 +49,9 @@ func limitOutput(file *os.File, name string, owner *User, limit int64) (o *outpu
 	go func() {
 		defer close(o.copied)
 		to := output.NewWriter(box, file, name, limit, func(f *os.File) { _ = own(f) })
-		_, _ = io.Copy(to, from)
+		buffer := buffers.Get().(*[32 << 10]byte)
+		defer buffers.Put(buffer)
+		_, _ = io.CopyBuffer(to, struct{ io.Reader }{from}, buffer[:]) // a File would bring a buffer of its own
 		to.Close()
 		from.Close()
 		box.Close()

@@ -74,20 +74,20 @@ func serve() {
 			}
 			owner.tell(r)
 		}
-		if !g.guard(j.Command, files[0], files[1], files[2]) {
+		if !g.guard(j.Command, files[stdoutFile], files[stderrFile], files[ordersFile]) {
 			return
 		}
 		setTitle("")
 		_ = os.Chdir("/")
 		g.mu.Lock() // if this process ends, it is never unlocked, so that no other report follows
 		idle := !g.killing && len(stopped) == 0 && !spoiled
-		if g.tell(report{Exit: g.exit, Idle: idle}); !idle {
+		if g.tell(report{Exit: g.exit, Cut: g.cut, Idle: idle}); !idle {
 			return
 		}
 		g.retired = true
 		g.mu.Unlock()
 		if g.lasting != nil {
-			files[3].Close() // lifePipe
+			files[lifeFile].Close()
 		}
 	}
 }
@@ -264,7 +264,7 @@ func (g *guardian) kill() {
 			if !g.ended {
 				g.exit = exitOf(syscall.WaitStatus(syscall.SIGKILL))
 			}
-			g.tell(report{Exit: g.exit})
+			g.tell(report{Exit: g.exit, Cut: g.cut})
 			os.Exit(1)
 		}()
 	})

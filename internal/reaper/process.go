@@ -39,6 +39,7 @@ type report struct {
 	Failure string
 	PID     int
 	Exit    Exit
+	Cut     Cut
 	Idle    bool // no process of the command is left, and the sender waits for another job
 }
 

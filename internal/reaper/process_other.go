@@ -51,8 +51,8 @@ func (*LastingProcess) Leave() {}
 // EndIdle does nothing.
 func EndIdle() {}
 
-// Began returns false.
-func Began(string) bool { return false }
+// Clear returns false.
+func Clear(string) bool { return false }
 
 // Cut returns "".
 func (*LastingProcess) Cut() Cut { return "" }

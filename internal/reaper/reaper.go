@@ -40,7 +40,7 @@ type Exit struct {
 
 // Lasting configures a command that outlives the program that started it.
 type Lasting struct {
-	// Dir is an empty directory. The command's user should not be able to enter it. Keep it until Wait has returned how the command ended.
+	// Dir is an empty directory, or one after Clear. The command's user should not be able to enter it. Keep it until Wait has returned how the command ended.
 	Dir string
 	// Patience is the time that the command goes on while no program watches it. Then it gets SIGTERM, and after Grace SIGKILL.
 	Patience, Grace time.Duration

@@ -3,7 +3,6 @@ package httplink
 import (
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"strconv"
@@ -49,7 +48,13 @@ func (t *Transport) Handler(principal func(*http.Request) string) http.Handler {
 			refuse(http.StatusServiceUnavailable, err)
 			return
 		}
-		l.run(func() (io.ReadWriteCloser, error) { return upgrade(w, version) })
+		l.run(func() error {
+			conn, err := upgrade(w, version)
+			if err != nil {
+				return err
+			}
+			return l.serve(conn)
+		})
 	})
 }
 

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -20,17 +19,8 @@ import (
 // maxRefusal is the maximum number of bytes that are reported of a peer's error text.
 const maxRefusal = 1024
 
-// connect reaches a node, on this Transport or by HTTP.
+// connect reaches a node by HTTP.
 func (t *Transport) connect(ctx context.Context, from, to msg.Node) (io.ReadWriteCloser, error) {
-	if p := t.portOf(to); p != nil {
-		l, err := p.newLink(from, "", false)
-		if err != nil {
-			return nil, err
-		}
-		here, there := net.Pipe()
-		go l.run(func() (io.ReadWriteCloser, error) { return there, nil })
-		return here, nil
-	}
 	ctx, cancel := context.WithTimeoutCause(ctx, connectTime, fmt.Errorf("no answer in %v", connectTime))
 	defer cancel()
 	r, err := t.request(ctx, from, to)

@@ -38,18 +38,21 @@ type link struct {
 
 	// Under port.mu:
 	hung  bool // ends when queue is empty
-	queue [][]byte
+	local bool // the peer is on the same Transport; known when the link is up
+	queue []outgoing
 	bytes int // in queue
 }
 
-// run connects, and serves the link until it ends.
-func (l *link) run(connect func() (io.ReadWriteCloser, error)) {
+// outgoing is a message in a queue.
+type outgoing struct {
+	text []byte
+	body msg.Message // instead of text, if the link is local
+}
+
+// run serves the link until it ends.
+func (l *link) run(serve func() error) {
 	defer l.port.running.Done()
-	conn, err := connect()
-	if err == nil {
-		err = l.serve(conn)
-	}
-	l.end(err)
+	l.end(serve())
 	l.port.mu.Lock()
 	delete(l.port.links, l.id)
 	l.port.mu.Unlock()
@@ -59,21 +62,34 @@ func (l *link) run(connect func() (io.ReadWriteCloser, error)) {
 func (l *link) serve(conn io.ReadWriteCloser) error {
 	defer conn.Close()
 	defer context.AfterFunc(l.ctx, func() { conn.Close() })()
-	l.port.tell(func(in transport.Inbox) {
-		if l.over {
-			return
-		}
-		l.port.mu.Lock()
-		l.up = true
-		l.port.mu.Unlock()
-		in.Up(l.id, l.peer, l.principal)
-	})
+	l.open(false)
 	var writing sync.WaitGroup
 	defer writing.Wait()
 	writing.Go(func() { _ = l.write(conn) }) // after an error, read delivers the remaining messages and then fails too
 	err := l.read(conn)
 	l.end(err)
 	return err
+}
+
+// open tells the Inbox that the link is up.
+func (l *link) open(local bool) {
+	l.port.tell(func(in transport.Inbox) {
+		if l.over {
+			return
+		}
+		l.port.mu.Lock()
+		l.up, l.local = true, local
+		l.port.mu.Unlock()
+		in.Up(l.id, l.peer, l.principal)
+	})
+}
+
+func (l *link) deliver(body msg.Message) {
+	l.port.tell(func(in transport.Inbox) {
+		if !l.over {
+			in.Deliver(msg.Envelope{Link: l.id, Body: body})
+		}
+	})
 }
 
 // down tells the Inbox that the link ended, once.
@@ -113,11 +129,7 @@ func (l *link) read(conn io.Reader) error {
 		if err != nil {
 			return fmt.Errorf("httplink: the peer sent a message that cannot be read: %w", err)
 		}
-		l.port.tell(func(in transport.Inbox) {
-			if !l.over {
-				in.Deliver(msg.Envelope{Link: l.id, Body: body})
-			}
-		})
+		l.deliver(body)
 	}
 }
 
@@ -139,10 +151,10 @@ func (l *link) write(conn io.Writer) error {
 	ping := time.NewTicker(pingInterval)
 	defer ping.Stop()
 	for {
-		text, hung := l.next()
+		m, hung := l.next()
 		switch {
-		case text != nil:
-			if err := writeFrame(w, uint32(len(text)), text); err != nil {
+		case m.text != nil:
+			if err := writeFrame(w, uint32(len(m.text)), m.text); err != nil {
 				return err
 			}
 			continue
@@ -170,18 +182,18 @@ func writeFrame(w *bufio.Writer, size uint32, text []byte) error {
 	return err
 }
 
-// next takes the first message of the queue; nil: it is empty.
-func (l *link) next() (text []byte, hung bool) {
+// next takes the first message of the queue; zero: it is empty.
+func (l *link) next() (m outgoing, hung bool) {
 	l.port.mu.Lock()
 	defer l.port.mu.Unlock()
 	if len(l.queue) == 0 {
 		l.queue = nil
-		return nil, l.hung
+		return m, l.hung
 	}
-	text, l.queue[0] = l.queue[0], nil
+	m, l.queue[0] = l.queue[0], outgoing{}
 	l.queue = l.queue[1:]
-	l.bytes -= len(text)
-	return text, l.hung
+	l.bytes -= len(m.text)
+	return m, l.hung
 }
 
 // ring wakes write.

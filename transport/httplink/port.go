@@ -3,7 +3,6 @@ package httplink
 import (
 	"context"
 	"fmt"
-	"io"
 	"sync"
 	"time"
 
@@ -54,15 +53,28 @@ func (p *port) Dial(peer msg.Node) (msg.Link, error) {
 	if err != nil {
 		return 0, err
 	}
-	go l.run(func() (io.ReadWriteCloser, error) { return p.transport.connect(l.ctx, p.self, peer) })
+	go l.run(func() error {
+		if other := p.transport.portOf(peer); other != nil {
+			return l.join(other)
+		}
+		conn, err := p.transport.connect(l.ctx, p.self, peer)
+		if err != nil {
+			return err
+		}
+		return l.serve(conn)
+	})
 	return l.id, nil
 }
 
-// Send encodes e and queues it.
+// Send queues e.
 func (p *port) Send(e msg.Envelope) error {
-	text, err := msg.Marshal(e.Body)
-	if err != nil {
-		return fmt.Errorf("httplink: send on link %d of %q: %w", e.Link, p.self, err)
+	m := outgoing{body: e.Body}
+	if e.Body == nil || !p.isLocal(e.Link) {
+		text, err := msg.Marshal(e.Body)
+		if err != nil {
+			return fmt.Errorf("httplink: send on link %d of %q: %w", e.Link, p.self, err)
+		}
+		m = outgoing{text: text}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -72,14 +84,21 @@ func (p *port) Send(e msg.Envelope) error {
 		return fmt.Errorf("httplink: send from %q: %w", p.self, transport.ErrClosed)
 	case l == nil || !l.up:
 		return fmt.Errorf("httplink: send on link %d of %q: %w", e.Link, p.self, transport.ErrNoLink)
-	case len(l.queue) >= maxMessages || l.bytes+len(text) > maxBytes:
+	case len(l.queue) >= maxMessages || l.bytes+len(m.text) > maxBytes:
 		return fmt.Errorf("httplink: send on link %d of %q to %q: %w: %d messages with %d bytes wait", e.Link, p.self, l.peer,
 			transport.ErrFull, len(l.queue), l.bytes)
 	}
-	l.queue = append(l.queue, text)
-	l.bytes += len(text)
+	l.queue = append(l.queue, m)
+	l.bytes += len(m.text)
 	l.ring()
 	return nil
+}
+
+func (p *port) isLocal(id msg.Link) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	l := p.links[id]
+	return l != nil && l.local
 }
 
 // Hang ends a link after its queued messages are sent.

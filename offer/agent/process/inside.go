@@ -3,12 +3,9 @@ package process
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/internal/reaper"
@@ -28,55 +25,20 @@ func fitsInside(s agent.Start) bool {
 	return t.Command != nil && len(t.Command.URIs) == 0 && t.Check == nil && t.HealthCheck == nil
 }
 
-// record is what the next run needs to make an executor anew. It is in the file recordFile of the container's directory. Like the command,
-// it does not survive a reboot.
-type record struct {
-	Agent                                msg.Node
-	Framework                            offer.FrameworkID
-	Container                            msg.ContainerID
-	Task                                 msg.TaskID // also the id of the executor
-	Killing                              bool       // the framework can handle TASK_KILLING
-	Recovery, Shutdown, KillGrace, Limit time.Duration
-	Force                                offer.Time `json:",omitempty"` // when SIGKILL is due; 0: the task was not asked to end
-}
-
-const recordFile = "executor"
-
-// write overwrites the record with one system call, which works on a full disk, too. Spaces cover a longer earlier record.
-func (l *Lasting) write(r record) error {
-	text, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	f, err := os.OpenFile(filepath.Join(l.dir(r.Container), recordFile), os.O_CREATE|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	_, err = fmt.Fprintf(f, "%s%32s", text, "")
-	return err
-}
-
-// readRecord returns false if the container's executor is a separate process.
-func (l *Lasting) readRecord(c msg.ContainerID) (r record, ok bool) {
-	text, err := os.ReadFile(filepath.Join(l.dir(c), recordFile))
-	return r, err == nil && json.Unmarshal(text, &r) == nil
-}
-
 // insider is an executor in this program whose command outlives it. For the launcher it acts like a process.
 type insider struct {
 	*executor
-	record  record // executor.mu guards it after the start
-	adopted bool
-	node    *host.ExecutorNode
-	killed  order
+	record record // executor.mu guards it after the start
+	missed bool   // the agent has restarted before the command began
+	node   *host.ExecutorNode
+	killed order
 }
 
 // startInside starts the executor of s.
 func (l *Launcher) startInside(s agent.Start, dir string) (process, error) {
 	r := record{Agent: s.Agent, Framework: s.Framework.ID, Container: s.Container, Task: s.Task.ID, Killing: s.Framework.Capabilities.TaskKillingState,
 		Recovery: s.RecoveryTimeout, Shutdown: s.ShutdownGrace, KillGrace: s.Task.Kill.Grace, Limit: s.Task.MaxCompletion}
-	err := os.Mkdir(l.lasting.dir(s.Container), 0o700)
+	err := l.makeDir(s.Container)
 	if err == nil {
 		err = l.lasting.write(r)
 	}
@@ -110,11 +72,10 @@ func (l *Launcher) adoptInside(r record) (process, error) {
 	if err != nil {
 		return nil, err
 	}
-	dir := l.lasting.dir(r.Container)
-	if in.adopted = true; !reaper.Began(dir) {
+	if in.missed = !r.Began; in.missed {
 		return in, nil // the agent drops the task when the executor subscribes without it
 	}
-	t := &task{info: msg.TaskInfo{ID: r.Task, Kill: msg.KillPolicy{Grace: r.KillGrace}, MaxCompletion: r.Limit}, cancel: func() {}, proc: reaper.Adopt(dir)}
+	t := &task{info: msg.TaskInfo{ID: r.Task, Kill: msg.KillPolicy{Grace: r.KillGrace}, MaxCompletion: r.Limit}, cancel: func() {}, proc: reaper.Adopt(l.lasting.dir(r.Container))}
 	x.step(func(m *builtin.Machine, now offer.Time) {
 		x.tasks[r.Task] = t
 		m.Launch(now, t.info)
@@ -137,7 +98,7 @@ func (l *Launcher) adoptInside(r record) (process, error) {
 
 // Registered ends an executor whose task has not reached it before the agent's restart.
 func (in *insider) Registered(d framework.ExecutorDriver, _ msg.ExecutorInfo, _ msg.FrameworkInfo, _ msg.AgentInfo) {
-	if in.adopted && !reaper.Began(in.l.lasting.dir(in.record.Container)) {
+	if in.missed {
 		in.step((*builtin.Machine).Shutdown)
 	}
 }
@@ -147,7 +108,14 @@ func (in *insider) begin(t *task, c reaper.Command) (p process, err error) {
 	s := in.start
 	l := reaper.Lasting{Dir: in.l.lasting.dir(s.Container), Patience: s.RecoveryTimeout, Grace: s.ShutdownGrace, Limit: t.info.MaxCompletion}
 	err = in.l.withOutput(t.ctx, c, func(c reaper.Command, stdout, stderr *os.File) error {
-		if p, err = reaper.StartLasting(c, l, stdout, stderr); err != nil {
+		in.mu.Lock()
+		in.record.Began = true
+		err := in.l.lasting.write(in.record)
+		in.mu.Unlock()
+		if err == nil {
+			p, err = reaper.StartLasting(c, l, stdout, stderr)
+		}
+		if err != nil {
 			return fmt.Errorf("%w: %w", ErrCommand, err)
 		}
 		return nil
@@ -213,14 +181,18 @@ func (in *insider) Wait() (reaper.Exit, error) {
 	err := in.node.Run(context.Background())
 	in.kill()
 	in.mu.Lock()
-	defer in.mu.Unlock()
+	left, r := in.left, in.record
+	in.mu.Unlock()
 	switch {
-	case in.left:
+	case left:
 		return reaper.Exit{}, reaper.ErrLeft
 	case in.killed.Err() != nil:
 		return reaper.Exit{Signal: "Killed"}, nil
 	case err != nil:
 		return reaper.Exit{Status: 1}, nil
+	}
+	if _, updates := in.node.Session().Unacknowledged(); r.Began && updates == 0 { // the agent has recorded the task's end
+		in.l.spareDir(r.Container)
 	}
 	return reaper.Exit{}, nil
 }

@@ -79,6 +79,7 @@ func (l LastingLauncher) Adopt(keep []msg.ContainerID, exited func(msg.Container
 	for c := range l.runs {
 		l.builtin.Stop(c)
 	}
+	l.spare = nil                        // their directories are watched below
 	former := map[msg.ContainerID]bool{} // of this launcher
 	for c, p := range l.programs {
 		former[c] = true

@@ -58,6 +58,7 @@ type Launcher struct {
 	runs     map[msg.ContainerID]*executor // starting or running
 	programs map[msg.ContainerID]*program  // the same
 	over     map[msg.ContainerID]bool      // lasting programs that have ended, but whose files still exist
+	spare    []msg.ContainerID             // those whose directories others may get, the oldest first
 	ending   bool                          // Shutdown was called
 	leaving  bool                          // Leave was called
 }

@@ -1,0 +1,41 @@
+package httplink
+
+import (
+	"errors"
+)
+
+// The two ends of a link between nodes of one Transport take the messages from each other's queues. Encoding them would cost an agent as
+// much as it costs to start a small command.
+
+// join runs a link to a port of the same Transport, and makes its other end.
+func (l *link) join(other *port) error {
+	twin, err := other.newLink(l.port.self, "", false)
+	if err != nil {
+		return err
+	}
+	go twin.run(func() error { return twin.takeFrom(l) })
+	return l.takeFrom(twin)
+}
+
+// takeFrom delivers the messages of the other end until the link ends, and says why it did.
+func (l *link) takeFrom(twin *link) error {
+	l.open(true)
+	for l.ctx.Err() == nil {
+		over := twin.ctx.Err() != nil // first, so that its last messages are not lost
+		switch m, hung := twin.next(); {
+		case m.body != nil:
+			l.deliver(m.body)
+			continue
+		case hung:
+			return ErrHung
+		case over:
+			return errors.New("httplink: the peer has gone")
+		}
+		select {
+		case <-l.ctx.Done():
+		case <-twin.ctx.Done():
+		case <-twin.wake:
+		}
+	}
+	return nil
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 )
 
 // rig plays the host of a machine: each line of did is an effect.
@@ -309,6 +310,21 @@ func TestOddInputs(t *testing.T) {
 	r.Checked(r.now, "t", false, msg.CheckStatus{})
 	r.Kill(r.now, "t", msg.KillPolicy{Grace: math.MaxInt64})
 	r.did("TERM t")
+	_, due := r.NextDeadline()
+	require.False(t, due)
+}
+
+// A brief task that ends at once has one update. One that runs for longer is reported as running.
+func TestBriefTasks(t *testing.T) {
+	brief := []resource.Label{{Key: builtin.BriefLabel}}
+	r := newRig(t, builtin.Config{})
+	r.Launch(0, msg.TaskInfo{ID: "short", Labels: brief}, msg.TaskInfo{ID: "long", Labels: brief})
+	r.Started(0, "short")
+	r.Started(0, "long")
+	r.Exited(0, "short", builtin.Exit{})
+	r.did("start short", "start long", "short FINISHED: Command exited with status 0")
+	r.wait(100 * time.Millisecond)
+	r.did("long RUNNING")
 	_, due := r.NextDeadline()
 	require.False(t, due)
 }

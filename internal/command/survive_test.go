@@ -5,6 +5,7 @@ package command
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
@@ -104,4 +106,41 @@ func TestTasksOutliveTheirAgent(t *testing.T) {
 	left, err := os.ReadDir(filepath.Join(c.dir, "agent", "containers"))
 	require.NoError(t, err)
 	require.Empty(t, left)
+}
+
+// docs/failures.md §6: a time limit, a kill and a health check that were under way go on across a restart of the agent.
+func TestOrdersOutliveTheAgent(t *testing.T) {
+	long.Only(t, "restarts an agent, and waits for real timeouts")
+	c := startLasting(t)
+	file := func(name msg.TaskID) string { return filepath.Join(c.dir, string(name)) }
+	unhealthy := msg.CheckInfo{Command: &msg.CommandInfo{Value: "test ! -e " + file("away"), Shell: true}, Delay: time.Millisecond, Interval: 50 * time.Millisecond}
+	tasks := []msg.TaskInfo{
+		{ID: "limited", MaxCompletion: 3 * time.Second},
+		{ID: "killed", Kill: msg.KillPolicy{Grace: 5 * time.Second}},
+		{ID: "checked", Kill: msg.KillPolicy{Grace: time.Millisecond}, HealthCheck: &msg.HealthCheckInfo{CheckInfo: unhealthy, Failures: 1, Grace: time.Millisecond}},
+	}
+	o := c.offer(t)
+	for i := range tasks {
+		k := &tasks[i]
+		k.Name, k.Agent, k.Resources = string(k.ID), o.Agent, resource.MustParse("cpus:0.1;mem:32")
+		k.Command = &msg.CommandInfo{Shell: true, Value: strings.ReplaceAll("trap 'echo $$ >FILE.asked' TERM; echo $$ >FILE; while :; do sleep 0.02; done", "FILE", file(k.ID))}
+	}
+	c.accept(t, o, msg.Launch(tasks...))
+	pidIn(t, file("killed"))
+	require.NoError(t, c.stream.Call(t.Context(), msg.Kill{Task: "killed"}))
+	killed, limited, checked := pidIn(t, file("killed.asked")), pidIn(t, file("limited")), pidIn(t, file("checked"))
+	require.NoError(t, c.agent.Process.Kill())
+	_ = c.agent.Wait()
+	require.NoError(t, os.WriteFile(file("away"), nil, 0o600))
+	require.Eventually(t, func() bool { return syscall.Kill(limited, 0) != nil && syscall.Kill(checked, 0) != nil }, time.Minute, time.Millisecond)
+
+	c.start(t)
+	for _, k := range tasks {
+		c.until(t, func() bool { return c.states[k.ID].State.Terminal() })
+	}
+	require.Equal(t, msg.ReasonMaxCompletionTimeReached, c.states["limited"].Reason)
+	require.Equal(t, msg.TaskKilled, c.states["killed"].State)
+	require.Equal(t, "Command terminated with signal Killed", c.states["killed"].Message)
+	require.Equal(t, msg.TaskKilled, c.states["checked"].State)
+	requireGone(t, killed)
 }

@@ -26,6 +26,8 @@ const (
 
 // state is a parent's record of its command. It is valid only until the next boot, so it is not synced to the disk.
 type state struct {
+	Tried bool `json:",omitempty"` // the parent has set out to start the command
+
 	// Process, Began and Boot are the id of the command's first process, its start time and the id of the boot. Began and Boot are "" if the
 	// system does not provide them.
 	Process     int
@@ -96,12 +98,24 @@ func makePipe(name string) (*os.File, error) {
 	return os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 }
 
-// Clear prepares the Lasting.Dir of a command that has ended for another command, which is cheaper than a new one. It reports whether
-// that was possible: the parent may still have a pipe open.
-func Clear(dir string) bool {
+// hasParent reports whether a parent process may have the command of this Lasting.Dir.
+func hasParent(dir string) bool {
 	orders, err := os.OpenFile(filepath.Join(dir, ordersPipe), os.O_WRONLY|syscall.O_NONBLOCK, 0)
 	orders.Close() // an error: it was not open
-	return errors.Is(err, syscall.ENXIO) && state{}.write(dir) == nil
+	return !errors.Is(err, syscall.ENXIO) && !errors.Is(err, os.ErrNotExist)
+}
+
+// Clear prepares the Lasting.Dir of a command that has ended for another command, which is cheaper than a new one. It reports whether
+// that was possible: the parent may still have a pipe open.
+func Clear(dir string) bool { return !hasParent(dir) && state{}.write(dir) == nil }
+
+// NeverBegan reports whether it is certain that no command with this Lasting.Dir has started, or will start.
+func NeverBegan(dir string) bool {
+	if hasParent(dir) {
+		return false
+	}
+	s, err := readState(dir)
+	return err == nil && s == state{} || errors.Is(err, os.ErrNotExist)
 }
 
 // Adopt watches a command that an earlier run of this program started with this Lasting.Dir. If the command has ended already, Wait returns
@@ -142,8 +156,8 @@ func (p *LastingProcess) Wait() (Exit, error) {
 			return last.Exit, nil
 		}
 	}
-	s := readState(p.dir)
-	if !s.Over { // somebody has killed the parent process
+	s, _ := readState(p.dir) // an error: nothing is known
+	if !s.Over {             // somebody has killed the parent process
 		s.killGroup()
 		s.Exit = Exit{Status: -1}
 	}
@@ -165,12 +179,16 @@ func (p *LastingProcess) Leave() {
 	p.life.Close()
 }
 
-func readState(dir string) (s state) {
+func readState(dir string) (state, error) {
+	var s state
 	text, err := os.ReadFile(filepath.Join(dir, stateFile))
-	if err != nil || json.NewDecoder(bytes.NewReader(text)).Decode(&s) != nil {
-		return state{}
+	if err == nil {
+		err = json.NewDecoder(bytes.NewReader(text)).Decode(&s) // the rest of a longer earlier record may follow
 	}
-	return s
+	if err != nil {
+		return state{}, err
+	}
+	return s, nil
 }
 
 // write overwrites the state file with one system call. That is cheaper than a new file, and works on a disk that has filled up since the

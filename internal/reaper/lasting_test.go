@@ -73,10 +73,34 @@ func TestLastingEndsMeanwhile(t *testing.T) {
 // Why one was not started is known as well.
 func TestLastingFailsToStart(t *testing.T) {
 	dir := t.TempDir()
+	require.True(t, reaper.NeverBegan(lasting(dir).Dir))
 	_, err := reaper.StartLasting(reaper.Command{Program: "./none", Args: []string{"none"}, Dir: dir}, lasting(dir), nil, nil)
 	require.EqualError(t, err, `program "./none": no such file or directory`)
 	_, err = reaper.Adopt(lasting(dir).Dir).Wait()
 	require.EqualError(t, err, `program "./none": no such file or directory`)
+}
+
+// A directory that was cleared tells nothing of its last command, and serves the next one.
+func TestClear(t *testing.T) {
+	defer reaper.EndIdle()
+	dir := t.TempDir()
+	l := lasting(dir)
+	for status := range 3 {
+		p, err := reaper.StartLasting(shell(dir, fmt.Sprintf("until test -e go%d; do sleep 0.01; done; exit %[1]d", status)), l, nil, nil)
+		require.NoError(t, err)
+		require.False(t, reaper.Clear(l.Dir) || reaper.NeverBegan(l.Dir), "the command runs")
+		require.NoError(t, os.WriteFile(filepath.Join(dir, fmt.Sprint("go", status)), nil, 0o600))
+		for range 2 {
+			exit, err := p.Wait()
+			require.NoError(t, err)
+			require.Equal(t, reaper.Exit{Status: status}, exit)
+			require.False(t, reaper.NeverBegan(l.Dir))
+			p = reaper.Adopt(l.Dir)
+		}
+		p.Leave()
+		require.Eventually(t, func() bool { return reaper.Clear(l.Dir) }, time.Minute, time.Millisecond)
+		require.True(t, reaper.NeverBegan(l.Dir))
+	}
 }
 
 // The time limit holds while no program watches.
@@ -131,8 +155,8 @@ func TestLastingParentDies(t *testing.T) {
 	require.Eventually(t, func() bool {
 		text, _ := os.ReadFile(filepath.Join(dir, "pids"))
 		_, err := fmt.Sscan(string(text), &pid, &parent)
-		_, unrecorded := os.Stat(filepath.Join(lasting(dir).Dir, "state")) // the parent writes it just after the command's start
-		return err == nil && unrecorded == nil
+		text, _ = os.ReadFile(filepath.Join(lasting(dir).Dir, "state")) // the parent writes the id just after the command's start
+		return err == nil && len(text) > 0 && !strings.Contains(string(text), `"Process":0`)
 	}, 10*time.Second, time.Millisecond)
 	p.Leave()
 	require.NoError(t, syscall.Kill(parent, syscall.SIGKILL))

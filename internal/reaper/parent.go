@@ -132,6 +132,11 @@ func (g *guardian) guard(c Command, stdout, stderr, orders *os.File) bool {
 
 // begin starts the command. finish waits for the rest of its output.
 func (g *guardian) begin(c Command, stdout, stderr *os.File) (finish func(), err error) {
+	if g.state.Tried = true; g.lasting != nil { // without this record the next run could start the command again
+		if err := g.state.write(g.lasting.Dir); err != nil {
+			return nil, err
+		}
+	}
 	if err := os.Chdir(c.Dir); err != nil {
 		return nil, err
 	}

@@ -54,5 +54,8 @@ func EndIdle() {}
 // Clear returns false.
 func Clear(string) bool { return false }
 
+// NeverBegan returns true.
+func NeverBegan(string) bool { return true }
+
 // Cut returns "".
 func (*LastingProcess) Cut() Cut { return "" }

@@ -61,6 +61,8 @@ type Scheduler struct {
 	host       framework.HostDriver     // nil before the first subscription
 	launches   int
 	refilling  bool // the timer of refill is set
+	slowOffers bool // that timer has had to ask for offers
+	freed      int  // commands that have ended since the last request for offers
 	unreleased int
 	stopped    bool
 }
@@ -162,18 +164,32 @@ func (s *Scheduler) ended(id queue.JobID, last msg.TaskStatus) {
 	s.refill()
 }
 
-// refill asks for offers if none arrives soon by itself.
+// refill asks for offers if none arrives soon by itself. If that has happened before, it also asks as soon as half of the run's room is
+// free. Asking after every command would make a large cluster allocate all the time.
 func (s *Scheduler) refill() {
-	if waiting, _ := s.Counts(); s.refilling || waiting == 0 {
+	waiting, launched := s.Counts()
+	if waiting == 0 {
+		return
+	}
+	if s.freed++; s.slowOffers && s.freed >= launched {
+		s.revive()
+	}
+	if s.refilling {
 		return
 	}
 	launches := s.launches
 	s.refilling = true
 	s.host.After(refillAfter, func() {
-		if s.refilling = false; s.launches == launches && len(s.jobs) > len(s.tasks) {
-			_ = s.host.Revive()
+		if s.refilling = false; (s.launches == launches || len(s.tasks) == 0) && len(s.jobs) > len(s.tasks) {
+			s.slowOffers = true
+			s.revive()
 		}
 	})
+}
+
+func (s *Scheduler) revive() {
+	s.freed = 0
+	_ = s.host.Revive() // an error: there is no master, and the next one sends offers
 }
 
 // Release reports that the listener has finished with a command that has ended. So a slow reader of the output slows the run down.

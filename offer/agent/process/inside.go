@@ -72,7 +72,7 @@ func (l *Launcher) adoptInside(r record) (process, error) {
 	if err != nil {
 		return nil, err
 	}
-	if in.missed = !r.Began; in.missed {
+	if in.missed = reaper.NeverBegan(l.lasting.dir(r.Container)); in.missed {
 		return in, nil // the agent drops the task when the executor subscribes without it
 	}
 	t := &task{info: msg.TaskInfo{ID: r.Task, Kill: msg.KillPolicy{Grace: r.KillGrace}, MaxCompletion: r.Limit}, cancel: func() {}, proc: reaper.Adopt(l.lasting.dir(r.Container))}
@@ -108,14 +108,7 @@ func (in *insider) begin(t *task, c reaper.Command) (p process, err error) {
 	s := in.start
 	l := reaper.Lasting{Dir: in.l.lasting.dir(s.Container), Patience: s.RecoveryTimeout, Grace: s.ShutdownGrace, Limit: t.info.MaxCompletion}
 	err = in.l.withOutput(t.ctx, c, func(c reaper.Command, stdout, stderr *os.File) error {
-		in.mu.Lock()
-		in.record.Began = true
-		err := in.l.lasting.write(in.record)
-		in.mu.Unlock()
-		if err == nil {
-			p, err = reaper.StartLasting(c, l, stdout, stderr)
-		}
-		if err != nil {
+		if p, err = reaper.StartLasting(c, l, stdout, stderr); err != nil {
 			return fmt.Errorf("%w: %w", ErrCommand, err)
 		}
 		return nil
@@ -191,7 +184,7 @@ func (in *insider) Wait() (reaper.Exit, error) {
 	case err != nil:
 		return reaper.Exit{Status: 1}, nil
 	}
-	if _, updates := in.node.Session().Unacknowledged(); r.Began && updates == 0 { // the agent has recorded the task's end
+	if _, updates := in.node.Session().Unacknowledged(); updates == 0 { // the agent has recorded all that the directory can tell
 		in.l.spareDir(r.Container)
 	}
 	return reaper.Exit{}, nil

@@ -21,7 +21,6 @@ type record struct {
 	Task                                 msg.TaskID // also the id of the executor
 	Killing                              bool       // the framework can handle TASK_KILLING
 	Recovery, Shutdown, KillGrace, Limit time.Duration
-	Began                                bool       // the command may have been started
 	Force                                offer.Time `json:",omitempty"` // when SIGKILL is due; 0: the task was not asked to end
 }
 

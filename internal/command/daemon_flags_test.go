@@ -24,7 +24,7 @@ func TestFlagsOfOffersAndAgents(t *testing.T) {
 		return cfg
 	}
 	require.Equal(t, time.Hour, read("").Allocator.Rules.KeepWhole)
-	require.Equal(t, offer.DefaultRules(offer.V1), read("--keep-room 0").Allocator.Rules)
+	require.Equal(t, promptRules(), read("--keep-room 0").Allocator.Rules)
 	require.Equal(t, offer.StrictDRF(), read("--offer-rules mesos").Allocator.Rules)
 	require.Zero(t, read("").Detect)
 	require.Equal(t, daemon.Detect{GPUs: true, Cgroup: true}, read("--detect cgroup,gpus").Detect)

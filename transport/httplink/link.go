@@ -38,7 +38,7 @@ type link struct {
 
 	// Under port.mu:
 	hung  bool // ends when queue is empty
-	local bool // the peer is on the same Transport; known when the link is up
+	local bool // the peer takes the messages from queue; known when the link is up
 	queue []outgoing
 	bytes int // in queue
 }

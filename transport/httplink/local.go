@@ -2,16 +2,20 @@ package httplink
 
 import (
 	"errors"
+	"net"
 )
 
-// The two ends of a link between nodes of one Transport take the messages from each other's queues. Encoding them would cost an agent as
-// much as it costs to start a small command.
-
-// join runs a link to a port of the same Transport, and makes its other end.
+// join runs a link to a port of the same Transport, and makes its other end. If the node that dials changes no message, the two
+// ends take them from each other's queues. Encoding them would be a large part of an agent's work for a small command.
 func (l *link) join(other *port) error {
 	twin, err := other.newLink(l.port.self, "", false)
 	if err != nil {
 		return err
+	}
+	if !l.port.readOnly {
+		here, there := net.Pipe()
+		go twin.run(func() error { return twin.serve(there) })
+		return l.serve(here)
 	}
 	go twin.run(func() error { return twin.takeFrom(l) })
 	return l.takeFrom(twin)

@@ -14,6 +14,7 @@ import (
 type port struct {
 	transport *Transport
 	self      msg.Node
+	readOnly  bool           // its node changes no message
 	running   sync.WaitGroup // goroutines of links and of other Inbox calls
 
 	hearing sync.Mutex // held while in is called; taken before mu

@@ -22,6 +22,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/readonly"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
 )
@@ -100,7 +101,7 @@ func (t *Transport) Open(ctx context.Context, self msg.Node, in transport.Inbox)
 	if t.ports[self] != nil {
 		return nil, fmt.Errorf("httplink: open %q: %w; close the other port first", self, transport.ErrInUse)
 	}
-	p := &port{transport: t, self: self, in: in, links: map[msg.Link]*link{}}
+	p := &port{readOnly: readonly.Promised(ctx), transport: t, self: self, in: in, links: map[msg.Link]*link{}}
 	t.ports[self] = p
 	return p, nil
 }

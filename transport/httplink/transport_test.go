@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/internal/readonly"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
 	"github.com/proffer-go/proffer/transport/httplink"
@@ -83,11 +84,21 @@ func (m *machine) Close() error {
 	return err
 }
 
+// readOnly opens nodes that change no message.
+type readOnly struct{ transport.Transport }
+
+func (r readOnly) Open(ctx context.Context, self msg.Node, in transport.Inbox) (transport.Port, error) {
+	return r.Transport.Open(readonly.Promise(ctx), self, in)
+}
+
 // docs/design.md §5
 func TestKeepsEveryPromise(t *testing.T) {
 	for name, open := range map[string]func() transport.Transport{
 		"Network": func() transport.Transport { return &machines{servers: map[string]*httptest.Server{}} },
 		"TLS":     func() transport.Transport { return &machines{tls: true, servers: map[string]*httptest.Server{}} },
+		"ReadOnly": func() transport.Transport {
+			return readOnly{httplink.New(httplink.Config{DialContext: (&machines{}).dial})}
+		},
 		"Local": func() transport.Transport {
 			return httplink.New(httplink.Config{DialContext: (&machines{}).dial})
 		},

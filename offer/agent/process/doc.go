@@ -32,6 +32,12 @@
 // A task that needs an image or a store of secrets fails with REASON_CONTAINER_LAUNCH_FAILED, like every task that cannot be started. The
 // message says what to change.
 //
+// # Very short commands
+//
+// The updates of a very short command cost more than the command. A task with the label proffer/brief gets no TASK_STARTING, and
+// TASK_RUNNING only after 100 ms. Its last status may have the label proffer/empty, once for each output file that is empty. The value is
+// stdout or stderr.
+//
 // # The end of a command
 //
 // The agent asks an executor to end, and kills it after the shutdown grace period. Launcher.Shutdown sends it SIGTERM.
@@ -43,7 +49,9 @@
 //
 // A LastingLauncher makes an exception for frameworks that checkpoint: their executors go on when this program ends. The next run of the
 // agent finds them. It also gets the exit status of executors that have ended in the meantime. If the agent does not come back within the
-// recovery timeout, the executors end by themselves. Command tasks and task groups then run in a separate process (Executor).
+// recovery timeout, the executors end by themselves. Task groups, and command tasks with checks or URIs, then have a separate process
+// (Executor). The executor of any other command task runs in this program, and the next run makes it anew. It then repeats the task's
+// state, such as TASK_RUNNING. A kill that is under way sends its SIGKILL only when the agent is back.
 //
 // Each command has a small parent process of about 2 MB: a second process of this program. It works in an init function and never reaches
 // main, but the init functions of earlier packages run in it, too. So this program must be a normal executable: a Go library that is

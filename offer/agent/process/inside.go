@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/readonly"
 	"github.com/proffer-go/proffer/internal/reaper"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
@@ -57,7 +58,7 @@ func (l *Launcher) openInside(x *executor, r record) (in *insider, err error) {
 		Checkpoint: true, Recovery: r.Recovery}
 	rand.Read(cfg.Entropy[:]) // or the updates of two runs could have the same uuid
 	opts := append(slices.Clone(l.sessions), host.As(""))
-	if in.node, err = host.OpenExecutor(context.Background(), l.network, cfg, in, opts...); err != nil {
+	if in.node, err = host.OpenExecutor(readonly.Promise(context.Background()), l.network, cfg, in, opts...); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrCommand, err)
 	}
 	x.driver = in.node.Driver()

@@ -75,5 +75,5 @@ func (l *Launcher) makeDir(c msg.ContainerID) error {
 			return nil
 		}
 	}
-	return os.Mkdir(l.lasting.dir(c), 0o700)
+	return os.MkdirAll(l.lasting.dir(c), 0o700)
 }

@@ -46,21 +46,21 @@ type Machine struct {
 
 // task is a task that has not ended.
 type task struct {
-	info    msg.TaskInfo
-	group   *group
-	running bool       // its process was started
-	killing bool       // the task was asked to end
-	killed  offer.Time // the time of that request
-	force   offer.Time // when SIGKILL is due
-	forced  bool       // SIGKILL was sent
-	unsaid  offer.Time // when TASK_RUNNING is due, if the task is brief
-	limit   offer.Time // the end of its maximum completion time
-	overdue bool       // limit has passed
-	why     string     // the reason, if this executor itself decided to kill it
-	check   *check     // nil: no check, or it has stopped
-	health  *check     // nil: no check, or it has stopped
-	checked *msg.CheckStatus
-	healthy *bool
+	info      msg.TaskInfo
+	group     *group
+	running   bool       // its process was started
+	killing   bool       // the task was asked to end
+	killed    offer.Time // the time of that request
+	force     offer.Time // when SIGKILL is due
+	forced    bool       // SIGKILL was sent
+	runningAt offer.Time // when to send TASK_RUNNING, if the task is brief
+	limit     offer.Time // the end of its maximum completion time
+	overdue   bool       // limit has passed
+	why       string     // the reason, if this executor itself decided to kill it
+	check     *check     // nil: no check, or it has stopped
+	health    *check     // nil: no check, or it has stopped
+	checked   *msg.CheckStatus
+	healthy   *bool
 }
 
 // grace returns the time between SIGTERM and SIGKILL, unless a kill has its own.
@@ -75,8 +75,8 @@ func New(cfg Config) *Machine {
 	return &Machine{cfg: cfg}
 }
 
-// Launch adds a task, or the tasks of a group. For each task the effects are an update with TASK_STARTING, unless it is
-// brief, and a Start.
+// Launch adds a task, or the tasks of a group. For each task the effects are an update with TASK_STARTING and a Start. A brief
+// task gets only the Start.
 func (m *Machine) Launch(now offer.Time, tasks ...msg.TaskInfo) {
 	m.at(now)
 	if m.closing || m.ended {
@@ -84,7 +84,7 @@ func (m *Machine) Launch(now offer.Time, tasks ...msg.TaskInfo) {
 	}
 	g := &group{}
 	for _, i := range tasks {
-		t := &task{info: i, group: g, force: never, limit: never, unsaid: never}
+		t := &task{info: i, group: g, force: never, limit: never, runningAt: never}
 		if i.Check != nil {
 			t.checked = &msg.CheckStatus{Kind: i.Check.Kind()}
 		}
@@ -113,7 +113,7 @@ func (m *Machine) Started(now offer.Time, id msg.TaskID) {
 	}
 	t.check, t.health = newCheck(m.now, t.info.Check), newHealth(m.now, t.info.HealthCheck)
 	if IsBrief(t.info) {
-		t.unsaid = m.now.Add(briefFor)
+		t.runningAt = m.now.Add(briefFor)
 		return
 	}
 	m.update(t, msg.TaskStatus{State: msg.TaskRunning})
@@ -192,7 +192,7 @@ func (m *Machine) NextDeadline() (offer.Time, bool) {
 		if !t.forced {
 			next = min(next, t.force)
 		}
-		next = min(next, t.unsaid, t.limit, t.check.due(), t.health.due())
+		next = min(next, t.runningAt, t.limit, t.check.due(), t.health.due())
 	}
 	return next, next != never
 }
@@ -229,7 +229,7 @@ func (m *Machine) find(id msg.TaskID) *task {
 // expire handles all deadlines that have passed.
 func (m *Machine) expire() {
 	for _, t := range m.tasks {
-		if t.unsaid <= m.now {
+		if t.runningAt <= m.now {
 			m.update(t, msg.TaskStatus{State: msg.TaskRunning})
 		}
 		if t.limit <= m.now {
@@ -257,6 +257,9 @@ func (m *Machine) kill(t *task, grace time.Duration, why string) {
 	}
 	t.killing, t.killed, t.force, t.limit, t.why = true, m.now, m.now.Add(grace), never, why
 	t.check, t.health = nil, nil
+	if t.runningAt != never {
+		m.update(t, msg.TaskStatus{State: msg.TaskRunning})
+	}
 	if m.cfg.Killing && !t.overdue {
 		m.update(t, msg.TaskStatus{State: msg.TaskKilling})
 	}
@@ -287,6 +290,6 @@ func (m *Machine) endIfDone() {
 
 // update reports a task's state, with the latest results of its checks.
 func (m *Machine) update(t *task, s msg.TaskStatus) {
-	s.Task, s.Check, s.Healthy, t.unsaid = t.info.ID, t.checked, t.healthy, never
+	s.Task, s.Check, s.Healthy, t.runningAt = t.info.ID, t.checked, t.healthy, never
 	m.emit(Update{s})
 }

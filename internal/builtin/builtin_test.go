@@ -328,3 +328,14 @@ func TestBriefTasks(t *testing.T) {
 	_, due := r.NextDeadline()
 	require.False(t, due)
 }
+
+// During a kill the next deadline is the SIGKILL, also for a brief task. An executor stores that time for the next run of its agent.
+func TestKillOfABriefTask(t *testing.T) {
+	r := newRig(t, builtin.Config{})
+	r.Launch(0, msg.TaskInfo{ID: "t", Labels: []resource.Label{{Key: builtin.BriefLabel}}})
+	r.Started(0, "t")
+	r.Kill(0, "t", msg.KillPolicy{Grace: time.Minute})
+	r.did("start t", "t RUNNING", "TERM t")
+	r.wait(time.Minute)
+	r.did("KILL t")
+}

@@ -26,7 +26,7 @@ const (
 
 // state is a parent's record of its command. It is valid only until the next boot, so it is not synced to the disk.
 type state struct {
-	Tried bool `json:",omitempty"` // the parent has set out to start the command
+	Tried bool `json:",omitempty"` // the parent has tried to start the command, or is about to
 
 	// Process, Began and Boot are the id of the command's first process, its start time and the id of the boot. Began and Boot are "" if the
 	// system does not provide them.

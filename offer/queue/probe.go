@@ -2,9 +2,9 @@ package queue
 
 import "slices"
 
-// This file finds out quickly whether a class may have a job for which there is room.
+// This file finds out quickly whether the agents may have room for some job of a class.
 
-// memory is what a class remembers of its searches.
+// memory has the results of earlier searches in a class.
 type memory struct {
 	exhausted bool   // no job of a live lane fits on the unreserved resources, except perhaps in the newcomers,
 	grew      uint64 // and on the agents that have grown since cluster.grew had this value
@@ -81,7 +81,7 @@ func (q *Queue) hasWitness(c *class) bool {
 	return false
 }
 
-// findWitness reports whether l is live, and there seems to be room for one of its jobs.
+// findWitness looks for a job of l that seems to have room, and reports whether it found one. It skips lanes that are not live.
 func (q *Queue) findWitness(l *lane) bool {
 	pass := func(v vec) bool { return q.probe(l.class, demand(v), true) }
 	if l.refuser != nil || !pass(vec(l.least)) || !q.isLive(l) {

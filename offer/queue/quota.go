@@ -28,7 +28,7 @@ type account struct {
 
 	unmet   [ledgers]vec // what is missing to meet its guarantee, and those below it
 	below   [ledgers]vec // the sum of unmet of the children
-	refused []*lane      // those of which its limit allows no job
+	refused []*lane      // its limit allows no job of these lanes
 	claims  []*claim     // those that keep a part of its limit; in the root: a part of the free resources
 	keepers []*claim     // the claims of jobs that wait for its limit
 }

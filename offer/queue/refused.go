@@ -2,8 +2,8 @@ package queue
 
 import "cmp"
 
-// A role at its limit has many jobs for which there is room. So that no search looks at them again and again, the limit
-// keeps the lanes that it has refused, until it allows more. The other lanes are live.
+// A role at its limit may have many jobs that would fit on the agents. Searches should not look at them again and again.
+// So a limit keeps the lanes that it has refused, until it allows more. The other lanes are live.
 
 // isAllowed reports whether quota may allow a job of l. If a limit refuses all of them, l is no longer live.
 func (q *Queue) isAllowed(l *lane) bool {

@@ -6,7 +6,7 @@ import (
 )
 
 // join runs a link to a port of the same Transport, and makes its other end. If the node that dials changes no message, the two
-// ends take them from each other's queues. Encoding them would be a large part of an agent's work for a small command.
+// ends take the messages from each other's queues. Encoding them would be a large part of an agent's work for a small command.
 func (l *link) join(other *port) error {
 	twin, err := other.newLink(l.port.self, "", false)
 	if err != nil {

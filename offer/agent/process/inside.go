@@ -84,7 +84,7 @@ func (l *Launcher) adoptInside(r record) (process, error) {
 		if r.Force != 0 {
 			m.Kill(now, r.Task, msg.KillPolicy{Grace: max(r.Force.Sub(now), 1)})
 		}
-		// All that has happened before. But the agent may have missed it, so the subscription must have the task's state.
+		// The earlier run has carried out these effects. But the agent may have missed the updates, so the last one is sent again.
 		var last builtin.Effect
 		for _, e := range m.Effects() {
 			if _, ok := e.(builtin.Update); ok {
@@ -98,7 +98,7 @@ func (l *Launcher) adoptInside(r record) (process, error) {
 }
 
 // Registered ends an executor whose task has not reached it before the agent's restart.
-func (in *insider) Registered(d framework.ExecutorDriver, _ msg.ExecutorInfo, _ msg.FrameworkInfo, _ msg.AgentInfo) {
+func (in *insider) Registered(_ framework.ExecutorDriver, _ msg.ExecutorInfo, _ msg.FrameworkInfo, _ msg.AgentInfo) {
 	if in.missed {
 		in.step((*builtin.Machine).Shutdown)
 	}
@@ -185,7 +185,7 @@ func (in *insider) Wait() (reaper.Exit, error) {
 	case err != nil:
 		return reaper.Exit{Status: 1}, nil
 	}
-	if _, updates := in.node.Session().Unacknowledged(); updates == 0 { // the agent has recorded all that the directory can tell
+	if _, updates := in.node.Session().Unacknowledged(); updates == 0 { // the agent has recorded the task's end
 		in.l.spareDir(r.Container)
 	}
 	return reaper.Exit{}, nil

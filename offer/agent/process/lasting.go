@@ -105,7 +105,9 @@ func (l LastingLauncher) Adopt(keep []msg.ContainerID, exited func(msg.Container
 		}
 		_ = l.watch(c, true, tell, func(context.Context) (process, error) {
 			if r, ok := l.lasting.readRecord(c); ok && kept {
-				return l.adoptInside(r)
+				if in, err := l.adoptInside(r); err == nil {
+					return in, nil
+				} // without an executor the agent will stop the command
 			}
 			return reaper.Adopt(l.lasting.dir(c)), nil
 		})
@@ -167,8 +169,8 @@ func (l *Lasting) start(s agent.Start, c reaper.Command, stdout, stderr *os.File
 	return p, nil
 }
 
-// startLasting starts the executor of a command task or of task groups so that its tasks outlive this program. If it must be a separate
-// process, that runs as the user of this program, so that root can start tasks as other users.
+// startLasting starts the executor of a command task or of task groups so that its tasks outlive this program. A separate executor
+// runs as the user of this program, so that root can start tasks as other users.
 func (l *Launcher) startLasting(s agent.Start, exited func(host.Exit)) error {
 	dir, err := sandboxOf(s)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/proffer-go/proffer/transport/host"
 )
 
-// program is an executor that runs as a process and subscribes at the agent's API, or one that is inside. It may get orders before it has
-// started.
+// program is an executor that runs as a process and subscribes at the agent's API. An insider counts as a program, too. A program may get
+// orders before it has started.
 type program struct {
 	lasting bool  // it outlives this program
 	end     order // SIGTERM

@@ -12,7 +12,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// record is what the next run needs to make an executor anew. It is in the file recordFile of the container's directory. Like the command,
+// record has the settings of an insider, for the agent's next run. It is in the file recordFile of the container's directory. Like the command,
 // it does not survive a reboot.
 type record struct {
 	Agent                                msg.Node
@@ -55,8 +55,8 @@ func (l *Lasting) readRecord(c msg.ContainerID) (r record, ok bool) {
 // maxSpare limits Launcher.spare.
 const maxSpare = 256
 
-// spareDir lets another container have the directory of c, which nobody needs any more. Creating and removing its files would cost as
-// much as a small command.
+// spareDir lets another container have the directory of c. The agent must have recorded the task's end. This saves the work of
+// creating and removing the files.
 func (l *Launcher) spareDir(c msg.ContainerID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

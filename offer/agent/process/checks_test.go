@@ -79,7 +79,8 @@ func TestGraceForOtherProcessGroups(t *testing.T) {
 		t.Skip("elsewhere only the group is known")
 	}
 	c := start(t, process.Options{})
-	task := shell("t", `setsid sh -c 'trap "sleep 0.1; echo saved > result; exit" TERM; sleep 300 & echo $$ > pid; wait' & wait`)
+	// The child writes the file. Just after the fork it still has the trap, and would lose a signal.
+	task := shell("t", `setsid sh -c 'trap "sleep 0.1; echo saved > result; exit" TERM; (echo $$ > pid; exec sleep 300) & wait' & wait`)
 	task.Kill.Grace = time.Hour
 	c.launch(task)
 	pid := c.pid("pid")

@@ -1,0 +1,22 @@
+package builtin
+
+import (
+	"slices"
+
+	"github.com/proffer-go/proffer/resource"
+)
+
+const (
+	// UnstartedLabel is in the last status of a command task whose command provably never started.
+	UnstartedLabel = "proffer/unstarted"
+	// UnstartedFile is a file in the sandbox. A script that starts the real command creates it if it cannot. Then the task's failure
+	// gets UnstartedLabel.
+	UnstartedFile = ".proffer-unstarted"
+	// GraceLabel marks a task that gets SIGTERM and its grace period at its maximum completion time. Others get SIGKILL at once.
+	GraceLabel = "proffer/grace"
+)
+
+// HasLabel reports whether one of the labels has this key.
+func HasLabel(labels []resource.Label, key string) bool {
+	return slices.ContainsFunc(labels, func(l resource.Label) bool { return l.Key == key })
+}

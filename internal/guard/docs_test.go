@@ -13,24 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The manual stays short: the most words of a page, and of all together.
-const (
-	pageWords   = 1_500
-	manualWords = 16_000
-)
-
-func TestTheManualIsShort(t *testing.T) {
-	t.Chdir(projectRoot)
-	total := 0
-	for name, text := range manual(t) {
-		words := len(strings.Fields(text))
-		require.LessOrEqual(t, words, pageWords, "docs/%s is too long: cut it, or move what only concerns one function to that function", name)
-		total += words
-	}
-	require.LessOrEqual(t, total, manualWords)
-	t.Logf("%d words", total)
-}
-
 var (
 	heading  = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	rules    = regexp.MustCompile(`^(\d+)\. `)

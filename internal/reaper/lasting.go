@@ -235,6 +235,18 @@ func (g *guardian) cutShort(why Cut) bool {
 	return true
 }
 
+// timeUp ends a command at Lasting.Limit.
+func (g *guardian) timeUp() {
+	switch grace := g.lasting.LimitGrace; {
+	case !g.cutShort(AtLimit):
+	case grace > 0:
+		g.end()
+		time.AfterFunc(grace, g.kill)
+	default:
+		g.kill()
+	}
+}
+
 // await waits until a program watches the command again, and returns the pipe with its orders. After Lasting.Patience it ends the
 // command. It returns nil if the directory was removed.
 func (g *guardian) await(former *os.File) *os.File {

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"time"
 	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 // Each command has its own parent process: a second process of this program, which only watches that command. It prevents that processes
@@ -59,8 +61,15 @@ var stopSignals = []os.Signal{syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP}
 // serve is the main function of a parent process. It runs one job after the other.
 func serve() {
 	owner := openLine(lineFD)
+	for _, fd := range descriptors() { // whoever started the program may have left private files open
+		if fd > lineFD {
+			syscall.CloseOnExec(fd)
+		}
+	}
+	_ = unix.Dup2(1, 2)                // from a pipe, which may lose its reader, to /dev/null
 	stopped := make(chan os.Signal, 1) // never emptied
 	signal.Notify(stopped, stopSignals...)
+	owner.tell(report{})
 	for len(os.Args) == 2 {
 		j, files, err := owner.receive()
 		if err != nil {
@@ -119,11 +128,7 @@ func (g *guardian) guard(c Command, stdout, stderr, orders *os.File) bool {
 	}()
 	go g.obey(orders)
 	if l := g.lasting; l != nil && l.Limit > 0 {
-		defer time.AfterFunc(l.Limit, func() {
-			if g.cutShort(AtLimit) {
-				g.kill()
-			}
-		}).Stop()
+		defer time.AfterFunc(l.Limit, g.timeUp).Stop()
 	}
 	g.reap()
 	finish()
@@ -185,11 +190,11 @@ func (g *guardian) obey(orders *os.File) {
 	}
 }
 
-// end asks all processes of the command to end.
+// end asks all processes of the command to end. It does so once, because many programs take a second SIGTERM as an order to hurry.
 func (g *guardian) end() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.retired {
+	if g.retired || g.asked {
 		return
 	}
 	g.asked = true

@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 
@@ -17,6 +18,16 @@ import (
 func inherit() *syscall.SysProcAttr {
 	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
 	return &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
+}
+
+// descriptors returns numbers that include all open descriptors of this process.
+func descriptors() (all []int) {
+	entries, _ := os.ReadDir("/proc/self/fd") // it exists: this process was started from /proc/self/exe
+	for _, e := range entries {
+		fd, _ := strconv.Atoi(e.Name())
+		all = append(all, fd)
+	}
+	return all
 }
 
 // join makes a process start in a control group.
@@ -61,12 +72,14 @@ func descendants() (found []relative) {
 			continue
 		}
 		stat, _ := os.ReadFile("/proc/" + name + "/stat")
-		var state string
-		var parent, group int
-		if _, err := fmt.Sscan(string(stat[bytes.LastIndexByte(stat, ')')+1:]), &state, &parent, &group); err != nil {
+		fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
+		if len(fields) < 18 {
 			continue // it has just ended
 		}
-		dead[pid] = state == "Z" || state == "X"
+		parent, _ := strconv.Atoi(fields[1])
+		group, _ := strconv.Atoi(fields[2])
+		threads, _ := strconv.Atoi(fields[17])
+		dead[pid] = (fields[0] == "Z" || fields[0] == "X") && threads <= 1 // the state is that of the main thread only
 		children[parent] = append(children[parent], relative{pid: pid, group: group})
 	}
 	for next := []relative{{pid: os.Getpid()}}; len(next) > 0; next = next[1:] {

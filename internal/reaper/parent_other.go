@@ -11,6 +11,16 @@ import (
 // inherit returns attributes that make the first process lead its own session. Only Linux lets a process inherit orphans.
 func inherit() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
 
+// descriptors returns numbers that include all open descriptors of this process. Not every system can list them.
+func descriptors() (all []int) {
+	limit := syscall.Rlimit{Cur: 1024}
+	_ = syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit)
+	for fd := range int(min(limit.Cur, 1<<16)) {
+		all = append(all, fd)
+	}
+	return all
+}
+
 // join does nothing: only Linux has control groups.
 func join(*syscall.SysProcAttr, *os.File) {}
 

@@ -3,6 +3,8 @@
 package reaper
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -84,15 +86,32 @@ func startParent(uid int) (*parent, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer theirs.Close() // otherwise this program would not notice its end
-	process := &exec.Cmd{Path: self, Args: []string{parentName, strings.Repeat(" ", maxTitle)}, Dir: "/",
+	var said beginning
+	process := &exec.Cmd{Path: self, Args: []string{parentName, strings.Repeat(" ", maxTitle)}, Dir: StartDir(),
 		Env:        append(os.Environ(), "GOMAXPROCS=1"), // it mostly waits; more threads would only cost time
-		ExtraFiles: []*os.File{theirs}, SysProcAttr: &syscall.SysProcAttr{Setsid: true}}
-	if err := process.Start(); err != nil {
+		ExtraFiles: []*os.File{theirs}, SysProcAttr: &syscall.SysProcAttr{Setsid: true}, Stderr: &said, WaitDelay: time.Second}
+	err = process.Start()
+	theirs.Close() // otherwise this program would not notice its end
+	if err != nil {
 		l.socket.Close()
 		return nil, err
 	}
-	return &parent{line: l, process: process, uid: uid}, nil
+	p := &parent{line: l, process: process, uid: uid}
+	if _, err := p.hearSoon(); err != nil {
+		p.close()
+		return nil, fmt.Errorf("this program was started a second time for that, and ended in its initialization (%v): %s", process.ProcessState,
+			cmp.Or(string(bytes.TrimSpace(said)), "it printed nothing"))
+	}
+	return p, nil
+}
+
+// beginning keeps the first bytes of a process's output.
+type beginning []byte
+
+func (b *beginning) Write(more []byte) (int, error) {
+	const most = 2000
+	*b = append(*b, more[:min(len(more), most-len(*b))]...)
+	return len(more), nil
 }
 
 // takeIdle removes the most recent parent that fits from the pool. It returns nil if there is none.

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/proffer-go/proffer/internal/awake"
 )
 
 // Process is a running command. Between this program and the command is a small parent process: see parent.go.
@@ -34,7 +36,8 @@ const (
 	orderKill = 'k' // SIGKILL
 )
 
-// report is a message of a parent. The first one says that the command runs, or why not. The second one says how it ended.
+// report is a message of a parent. It begins with an empty one. For each job, the first one says that the command runs, or why not. The
+// second one says how it ended.
 type report struct {
 	Failure string
 	PID     int
@@ -76,16 +79,22 @@ func Start(c Command, stdout, stderr *os.File) (*Process, error) {
 
 // awaitStart waits for the first report. After an error the parent has ended.
 func (p *parent) awaitStart() (pid int, err error) {
-	defer time.AfterFunc(patience, func() { _ = p.process.Process.Kill() }).Stop()
-	r, err := p.hear()
+	r, err := p.hearSoon()
 	if err != nil {
-		r.Failure = "the parent process, which is this program started again, ended early: " + err.Error()
+		p.close()
+		return 0, fmt.Errorf("%w (%v)", ErrMayHaveRun, p.process.ProcessState)
 	}
 	if r.Failure != "" {
 		p.close()
 		return 0, errors.New(r.Failure)
 	}
 	return r.PID, nil
+}
+
+// hearSoon waits for the next report. It kills a parent that sends none.
+func (p *parent) hearSoon() (report, error) {
+	defer awake.AfterFunc(patience, func() { _ = p.process.Process.Kill() })()
+	return p.hear()
 }
 
 // Signal sends SIGTERM, or with kill SIGKILL, to all processes of the command. It does nothing if the command has ended.

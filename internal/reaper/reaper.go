@@ -10,17 +10,36 @@
 // The package does not affect the rest of the program: it gets no orphans and no signals, and its other child processes are not touched.
 package reaper
 
-import "time"
+import (
+	"errors"
+	"os"
+	"time"
+)
+
+// ErrMayHaveRun is wrapped by the only error of Start and StartLasting that does not prove that the command has not started.
+var ErrMayHaveRun = errors.New("its parent process ended during the start")
+
+var startDir, _ = os.Getwd()
+
+// StartDir returns the working directory in which this program was started, or / if that cannot be entered any more. Another process of
+// this program must start there, because its init functions may read files.
+func StartDir() string {
+	if _, err := os.Stat(startDir + "/."); err != nil || startDir == "" {
+		return "/"
+	}
+	return startDir
+}
 
 // Command describes a command.
 type Command struct {
-	Program string // searched in the PATH of Env if it has no slash
-	Args    []string
-	Env     []string
-	Dir     string
-	User    *User  // nil: the user of this program
-	Name    string // shown in lists of processes
-	Group   string // directory of the Linux control group that it starts in; "": this program's group
+	Program  string // searched in the PATH of Env if it has no slash
+	DirFirst bool   // Program is searched in Dir before PATH
+	Args     []string
+	Env      []string
+	Dir      string
+	User     *User  // nil: the user of this program
+	Name     string // shown in lists of processes
+	Group    string // directory of the Linux control group that it starts in; "": this program's group
 	// MaxOutput limits the size of each of the files stdout and stderr in Dir, in bytes. The output must go to these files. A full file is
 	// renamed to stdout.1 or stderr.1, which replaces the previous one. 0: no limit, and the output may go to other files.
 	MaxOutput int64
@@ -44,8 +63,9 @@ type Lasting struct {
 	Dir string
 	// Patience is the time that the command goes on while no program watches it. Then it gets SIGTERM, and after Grace SIGKILL.
 	Patience, Grace time.Duration
-	// Limit is how long the command may run. Then it gets SIGKILL, unless it was asked to end. 0: no limit.
-	Limit time.Duration
+	// Limit is how long the command may run. Then it gets SIGKILL, unless it was asked to end. 0: no limit. With a LimitGrace it gets
+	// SIGTERM first, and SIGKILL that much later.
+	Limit, LimitGrace time.Duration
 }
 
 // Cut says why a lasting command was ended without an order. The values are stored.

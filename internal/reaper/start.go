@@ -3,11 +3,13 @@
 package reaper
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -18,16 +20,6 @@ import (
 
 // start starts the command in the working directory. files become its descriptors from 1 on.
 func (c *Command) start(files ...*os.File) (pid int, err error) {
-	defer os.Setenv("PATH", os.Getenv("PATH")) // for the next command
-	for _, v := range c.Env {
-		if path, ok := strings.CutPrefix(v, "PATH="); ok {
-			_ = os.Setenv("PATH", path)
-		}
-	}
-	path, err := exec.LookPath(c.Program)
-	if err != nil && !errors.Is(err, exec.ErrDot) {
-		return 0, c.explain(err)
-	}
 	attr := &syscall.ProcAttr{Env: c.Env, Files: []uintptr{0}, Sys: inherit()}
 	for _, f := range files {
 		attr.Files = append(attr.Files, f.Fd())
@@ -36,7 +28,7 @@ func (c *Command) start(files ...*os.File) (pid int, err error) {
 		attr.Sys.Credential = &syscall.Credential{Uid: u.UID, Gid: u.GID, Groups: u.Groups}
 	}
 	if c.Group == "" {
-		return c.fork(path, attr)
+		return c.search(attr)
 	}
 	group, err := os.Open(c.Group)
 	if err != nil {
@@ -45,12 +37,12 @@ func (c *Command) start(files ...*os.File) (pid int, err error) {
 	defer group.Close()
 	plain := *attr.Sys
 	join(attr.Sys, group)
-	if pid, err = c.fork(path, attr); !slices.ContainsFunc(cannotJoin, func(e error) bool { return errors.Is(err, e) }) {
+	if pid, err = c.search(attr); !slices.ContainsFunc(cannotJoin, func(e error) bool { return errors.Is(err, e) }) {
 		return pid, err
 	}
 	attr.Sys = &plain
 	spoiled = true
-	if e := cgroup.Within(c.Group, func() { pid, err = c.fork(path, attr) }); e != nil {
+	if e := cgroup.Within(c.Group, func() { pid, err = c.search(attr) }); e != nil {
 		return 0, fmt.Errorf("its control group: %w", e)
 	}
 	return pid, err
@@ -62,6 +54,48 @@ var spoiled bool
 // cannotJoin has the errors of a kernel that cannot start a process in another control group: it is older than 5.7, or a container forbids
 // the call.
 var cannotJoin = []error{syscall.ENOSYS, syscall.EINVAL, syscall.E2BIG, syscall.EPERM}
+
+// search starts the first file of the program's name that the command's user may run. Only an attempt shows that: root has other rights,
+// and on a network disk often fewer.
+func (c *Command) search(attr *syscall.ProcAttr) (pid int, err error) {
+	if strings.Contains(c.Program, "/") {
+		if info, err := os.Stat(c.Program); err == nil && info.IsDir() {
+			return 0, c.explain(syscall.EISDIR)
+		}
+		return c.fork(c.Program, attr)
+	}
+	failure := c.explain(exec.ErrNotFound)
+	for _, dir := range c.path() {
+		file := cmp.Or(dir, ".") + "/" + c.Program
+		info, err := os.Stat(file)
+		hidden := errors.Is(err, fs.ErrPermission)
+		if !hidden && (err != nil || info.IsDir() || info.Mode()&0o111 == 0) {
+			continue
+		}
+		switch pid, err = c.fork(file, attr); {
+		case hidden && (errors.Is(err, syscall.EACCES) || errors.Is(err, fs.ErrNotExist)):
+		case errors.Is(err, syscall.EACCES):
+			failure = err
+		default:
+			return pid, err
+		}
+	}
+	return 0, failure
+}
+
+// path returns the directories in which the program is searched.
+func (c *Command) path() []string {
+	path := os.Getenv("PATH")
+	for _, v := range c.Env {
+		if own, ok := strings.CutPrefix(v, "PATH="); ok {
+			path = own
+		}
+	}
+	if c.DirFirst {
+		return append([]string{"."}, filepath.SplitList(path)...)
+	}
+	return filepath.SplitList(path)
+}
 
 // fork starts the program at path.
 func (c *Command) fork(path string, attr *syscall.ProcAttr) (pid int, err error) {
@@ -83,12 +117,6 @@ func (c *Command) fork(path string, attr *syscall.ProcAttr) (pid int, err error)
 
 // explain returns err with the cause and a hint, for a program that did not start.
 func (c *Command) explain(err error) error {
-	if e := (*exec.Error)(nil); errors.As(err, &e) {
-		err = e.Err
-	}
-	if e := (*fs.PathError)(nil); errors.As(err, &e) {
-		err = e.Err
-	}
 	hint := ""
 	switch {
 	case errors.Is(err, exec.ErrNotFound) && strings.Contains(c.Program, " "):

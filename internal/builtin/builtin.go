@@ -11,6 +11,7 @@ import (
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 )
 
 // Default settings (docs/design.md §4).
@@ -39,7 +40,8 @@ type Machine struct {
 	cfg     Config
 	now     offer.Time
 	tasks   []*task // that have not ended, in order of their launch
-	closing bool    // Shutdown was called
+	used    bool    // it has had a task
+	closing bool    // Shutdown or Close was called
 	ended   bool
 	out     []Effect
 }
@@ -76,10 +78,17 @@ func New(cfg Config) *Machine {
 }
 
 // Launch adds a task, or the tasks of a group. For each task the effects are an update with TASK_STARTING and a Start. A brief
-// task gets only the Start.
+// task gets only the Start. After Shutdown or Close the tasks end without a start.
 func (m *Machine) Launch(now offer.Time, tasks ...msg.TaskInfo) {
 	m.at(now)
-	if m.closing || m.ended {
+	if m.ended {
+		return
+	}
+	if m.used = true; m.closing {
+		for _, i := range tasks {
+			m.update(&task{info: i}, killedUnstarted())
+		}
+		m.endIfDone()
 		return
 	}
 	g := &group{}
@@ -126,10 +135,14 @@ func (m *Machine) NotStarted(now offer.Time, id msg.TaskID, why string) {
 	switch {
 	case t == nil:
 	case t.killing:
-		m.finish(t, msg.TaskStatus{State: msg.TaskKilled, Message: "killed before its command was started"})
+		m.finish(t, killedUnstarted())
 	default:
 		m.finish(t, msg.TaskStatus{State: msg.TaskFailed, Reason: msg.ReasonContainerLaunchFailed, Message: why})
 	}
+}
+
+func killedUnstarted() msg.TaskStatus {
+	return msg.TaskStatus{State: msg.TaskKilled, Message: "killed before its command was started", Labels: []resource.Label{{Key: UnstartedLabel}}}
 }
 
 // Exited reports that a task's process has ended.
@@ -162,6 +175,44 @@ func (m *Machine) Kill(now offer.Time, id msg.TaskID, p msg.KillPolicy) {
 		m.kill(t, cmp.Or(p.Grace, t.grace()), "")
 	}
 	m.expire()
+}
+
+// TimeUp reports that a task's maximum completion time has passed by the host's clock, which may have started earlier.
+func (m *Machine) TimeUp(now offer.Time, id msg.TaskID) {
+	m.at(now)
+	if t := m.find(id); t != nil {
+		m.timeUp(t)
+	}
+	m.expire()
+}
+
+// Overdue reports whether a task is being ended because of its maximum completion time.
+func (m *Machine) Overdue(id msg.TaskID) bool {
+	t := m.find(id)
+	return t != nil && t.overdue
+}
+
+// GraceAtLimit returns the time between SIGTERM and SIGKILL when a task's maximum completion time has passed.
+func GraceAtLimit(t msg.TaskInfo) time.Duration {
+	if !HasLabel(t.Labels, GraceLabel) {
+		return 0
+	}
+	return cmp.Or(t.Kill.Grace, killGrace)
+}
+
+func (m *Machine) timeUp(t *task) {
+	t.overdue = true
+	why := "it ran longer than its maximum of " + t.info.MaxCompletion.String()
+	m.kill(t, GraceAtLimit(t.info), why)
+	t.why = why
+}
+
+// Close is like Shutdown, but an executor that has had no task waits for it. The task may be on its way, and only the executor can report
+// that it has not started.
+func (m *Machine) Close(now offer.Time) {
+	if m.closing = true; m.used {
+		m.Shutdown(now)
+	}
 }
 
 // Shutdown ends all tasks. Each has its own grace period, but all end early enough to send the last updates.
@@ -233,8 +284,7 @@ func (m *Machine) expire() {
 			m.update(t, msg.TaskStatus{State: msg.TaskRunning})
 		}
 		if t.limit <= m.now {
-			t.overdue = true
-			m.kill(t, 0, "it ran longer than its maximum of "+t.info.MaxCompletion.String())
+			m.timeUp(t)
 		}
 		if t.force <= m.now && !t.forced {
 			t.forced = true

@@ -206,7 +206,7 @@ func TestShutdown(t *testing.T) {
 	r.Shutdown(r.now)
 	r.did("TERM t1", "TERM t2")
 	r.Launch(r.now, task("t3"))
-	r.did()
+	r.did("t3 KILLED: killed before its command was started")
 	r.wait(3 * time.Second)
 	r.did("KILL t1")
 	r.wait(6 * time.Second)
@@ -338,4 +338,30 @@ func TestKillOfABriefTask(t *testing.T) {
 	r.did("start t", "t RUNNING", "TERM t")
 	r.wait(time.Minute)
 	r.did("KILL t")
+}
+
+// With GraceLabel a task gets its grace period at its time limit.
+func TestGraceAtTheLimit(t *testing.T) {
+	i := task("t")
+	i.MaxCompletion, i.Kill.Grace, i.Labels = time.Minute, 7*time.Second, []resource.Label{{Key: builtin.GraceLabel}}
+	r := newRig(t, builtin.Config{Killing: true})
+	r.run(i)
+	r.wait(time.Minute)
+	r.did("TERM t")
+	r.wait(7 * time.Second)
+	r.did("KILL t")
+	r.Exited(r.now, "t", builtin.Exit{})
+	r.did("t FAILED: MAX_COMPLETION_TIME_REACHED: Command exited with status 0; it ran longer than its maximum of 1m0s", "end")
+}
+
+// An executor that is closed before its task arrives still answers for that task.
+func TestCloseWaitsForTheTask(t *testing.T) {
+	r := newRig(t, builtin.Config{})
+	r.Close(r.now)
+	r.did()
+	r.Launch(r.now, task("t"))
+	did := r.Effects()
+	require.Len(t, did, 2)
+	require.True(t, builtin.HasLabel(did[0].(builtin.Update).Status.Labels, builtin.UnstartedLabel))
+	require.Equal(t, builtin.End{}, did[1])
 }

@@ -3,6 +3,7 @@ package builtin
 import (
 	"slices"
 
+	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -19,4 +20,9 @@ const (
 // HasLabel reports whether one of the labels has this key.
 func HasLabel(labels []resource.Label, key string) bool {
 	return slices.ContainsFunc(labels, func(l resource.Label) bool { return l.Key == key })
+}
+
+// FailedToStart reports whether a status says that a task has failed because its agent could not start it.
+func FailedToStart(s msg.TaskStatus) bool {
+	return s.State == msg.TaskFailed && (s.Reason == msg.ReasonContainerLaunchFailed || HasLabel(s.Labels, UnstartedLabel))
 }

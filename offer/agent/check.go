@@ -204,7 +204,7 @@ func (m *checker) checkExecutor(f *framework, e *executor) error {
 		return broken("executor %s: link %d is unknown or belongs to another executor", e.id, e.link)
 	case e.state == execRunning && e.link == 0 && !e.patience.on():
 		return broken("executor %s: it is disconnected, but has no reconnect timer", e.id)
-	case e.state == execRegistering && (e.asked && !e.fetching()) != e.patience.on():
+	case e.state == execRegistering && !e.adoptedCommand() && (e.asked && !e.fetching()) != e.patience.on():
 		return broken("executor %s: the registration timer is wrong: start requested %v, timer on %v", e.id, e.asked, e.patience.on())
 	case e.state == execTerminating && !e.stopping && !e.patience.on():
 		return broken("executor %s: it is terminating, but has no shutdown timer", e.id)

@@ -44,7 +44,7 @@ type Timeouts struct {
 	RegistrationBackoff    time.Duration // limit of the first random delay between attempts: 1 s; doubles up to the cap
 	RegistrationBackoffCap time.Duration // 1 min
 	ExecutorRegistration   time.Duration // time for an executor to subscribe: 1 min
-	ExecutorReregistration time.Duration // time for an executor to return after a restart of the agent: 10 s, at most 15 s
+	ExecutorReregistration time.Duration // time for an executor to return after a restart of the agent: 10 s, at most 15 s; a running command outlasts it
 	ExecutorShutdownGrace  time.Duration // time between SHUTDOWN and the stop, unless the executor has its own: 5 s
 	ExecutorRecovery       time.Duration // time for an executor of a checkpointing framework to return after its link broke: 15 min
 	ExecutorHeartbeat      time.Duration // 30 min

@@ -191,7 +191,11 @@ func (m *Machine) stop(e *executor) {
 func (m *Machine) stateTimedOut(e *executor) {
 	switch e.state {
 	case execRegistering:
-		if e.awaited {
+		if e.adoptedCommand() && !e.mustKill() {
+			m.back(e) // the agent goes on without it
+			return
+		}
+		if e.restored {
 			m.tooLate(e)
 			break
 		}
@@ -258,8 +262,8 @@ func (m *Machine) terminated(e *executor, status int) {
 	}
 	for _, id := range sortedKeys(e.live) {
 		t := e.live[id]
-		t.launch = nil
 		if f.ending {
+			t.launch = nil
 			m.forget(t)
 			continue
 		}

@@ -161,6 +161,7 @@ func (m *Machine) input(in msg.Input) error {
 	}
 	switch in := in.(type) {
 	case msg.Tick:
+		m.timers.postpone(in.Paused) // others are not to blame for this time
 		return nil
 	case msg.Restored:
 		return m.restore(in)

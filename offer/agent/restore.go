@@ -88,7 +88,7 @@ func (m *Machine) rebuild(c checkpoint) {
 	m.restoreGPUs()
 	m.restoreOutcomes(c)
 	m.remount()
-	m.settleTasks()
+	m.settleTasks(c.rebooted)
 	if m.drain = c.drain; m.drain != nil {
 		m.killAll()
 	}
@@ -152,7 +152,11 @@ func (m *Machine) restoreTask(k msg.KeptTask, updates []msg.KeptUpdate) {
 }
 
 // settleTasks ends the tasks whose executor was not started or has ended, and removes empty frameworks.
-func (m *Machine) settleTasks() {
+func (m *Machine) settleTasks(rebooted bool) {
+	staging, running := "the agent was restarted before it was delivered", "its executor ended while the agent was away"
+	if rebooted {
+		staging, running = "its machine was rebooted before it had reported a start", "its machine was rebooted"
+	}
 	for _, fid := range sortedKeys(m.frameworks) {
 		f := m.frameworks[fid]
 		for _, id := range sortedKeys(f.tasks) {
@@ -161,9 +165,9 @@ func (m *Machine) settleTasks() {
 				m.forget(t)
 			case t.state.Terminal() || t.exec != nil:
 			case t.state == msg.TaskStaging:
-				m.report(t, msg.TaskDropped, msg.ReasonAgentRestarted, "the agent was restarted before it was delivered")
+				m.report(t, msg.TaskDropped, msg.ReasonAgentRestarted, staging)
 			default:
-				m.report(t, msg.TaskFailed, msg.ReasonExecutorTerminated, "its executor ended while the agent was away")
+				m.report(t, msg.TaskFailed, msg.ReasonExecutorTerminated, running)
 			}
 		}
 		m.sweep(f)
@@ -226,6 +230,18 @@ func (m *Machine) back(e *executor) {
 		e.awaited = false
 		m.awaited--
 	}
+}
+
+// adoptedCommand reports whether e is the executor of a command that the host has found running, and has not returned yet. It has no
+// deadline, because the host reports its end.
+func (e *executor) adoptedCommand() bool {
+	return e.command && e.restored && e.started && e.ever && e.state == execRegistering
+}
+
+// mustKill reports whether a kill waits for the executor of a command.
+func (e *executor) mustKill() bool {
+	t := e.live[msg.TaskID(e.id)]
+	return t != nil && t.kill != nil
 }
 
 // tooLate gives up an executor that did not return in time (docs/frameworks.md §4).

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
 
@@ -69,12 +71,20 @@ func (m *Machine) report(t *task, s msg.TaskState, r msg.Reason, text string) {
 	if t.exec != nil {
 		st.Container, st.Limitation = t.exec.container, t.exec.exceeded
 	}
+	if t.launch != nil && t.exec.command && !provesNoStart(s, r) {
+		st.Labels = []resource.Label{{Key: builtin.UnstartedLabel}}
+	}
 	value, err := writtenUpdate(t, st)
 	if err != nil {
 		m.halt(fmt.Errorf("%w: %w", ErrCheckpoint, err))
 		return
 	}
 	m.keep(t, st, value)
+}
+
+// provesNoStart reports whether a task's last state and its reason say by themselves that the task has not started.
+func provesNoStart(s msg.TaskState, r msg.Reason) bool {
+	return r == msg.ReasonContainerLaunchFailed || r == msg.ReasonTaskKilledDuringLaunch || s == msg.TaskDropped
 }
 
 // own returns a status made by the agent.
@@ -128,6 +138,9 @@ func (m *Machine) kill(k msg.KillTask) error {
 	t.kill = &k.Policy
 	if t.exec.state == execRunning && t.exec.link != 0 {
 		m.send(t.exec.link, msg.KillOnExecutor{Task: k.Task, Policy: k.Policy})
+	}
+	if e := t.exec; e.adoptedCommand() && !e.patience.on() {
+		m.timers.set(e.patience, m.now.Add(m.cfg.Timeouts.ExecutorReregistration))
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"container/heap"
+	"time"
 
 	"github.com/proffer-go/proffer/offer"
 )
@@ -34,6 +35,16 @@ func (ts *timers) set(t *timer, at offer.Time) {
 func (ts *timers) stop(t *timer) {
 	if t.on() {
 		heap.Remove(&ts.heap, t.slot)
+	}
+}
+
+// postpone makes all timers due later by d. Their order stays.
+func (ts *timers) postpone(d time.Duration) {
+	if d <= 0 {
+		return
+	}
+	for _, t := range ts.heap {
+		t.at = t.at.Add(d)
 	}
 }
 

@@ -49,7 +49,7 @@ type LinkDown struct {
 
 // Tick lets the machine see the time that Step is given.
 type Tick struct {
-	// Paused tells a master for how long its process did not run before this step. It does not blame others for this time
+	// Paused tells a master or an agent for how long its process did not run before this step. It does not blame others for this time
 	// (docs/failures.md §7). A host sends it before any other input after the pause.
 	Paused time.Duration
 }

@@ -4,7 +4,9 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/master"
@@ -34,7 +36,7 @@ func logMaster(log *slog.Logger) host.Observer {
 			case master.AgentAdded:
 				connected[e.Agent.Info.ID] = true
 				delete(refused, "agent"+e.Agent.Info.Hostname)
-				log.Info("agent joined", "agent", e.Agent.Info.ID, "host", e.Agent.Info.Hostname, "node", e.Agent.Node, "resources", e.Agent.Total)
+				log.Info("agent joined", "agent", e.Agent.Info.ID, "host", e.Agent.Info.Hostname, "node", e.Agent.Node, "resources", e.Agent.Total.String())
 			case master.AgentUpdated:
 				id := e.Agent.Info.ID
 				switch {
@@ -89,8 +91,19 @@ const maxRefused = 1000
 // logAgent returns an observer that logs the events of an agent for its operator. A repeated cause is logged once.
 func logAgent(log *slog.Logger, leader func() msg.Node, report func(Status)) host.Observer {
 	last, stopped := "", false
+	trouble, troubleAt := "", offer.Time(0)
+	notStarted := func(now offer.Time, task msg.TaskID, cause string) {
+		if cause != trouble || now.Sub(troubleAt) > time.Minute {
+			trouble, troubleAt = cause, now
+			log.Warn("a task could not start", "task", task, "cause", cause)
+		}
+	}
 	return func(o host.Observation) {
 		switch what := o.What.(type) {
+		case host.Delivered:
+			if u, ok := what.Body.(msg.ExecutorUpdate); ok && builtin.FailedToStart(u.Status) {
+				notStarted(o.Time, u.Status.Task, u.Status.Message)
+			}
 		case host.LinkDown:
 			if !stopped && what.Peer == leader() && what.Cause != last {
 				last = what.Cause
@@ -111,6 +124,10 @@ func logAgent(log *slog.Logger, leader func() msg.Node, report func(Status)) hos
 					last = e.Text
 					log.Error("refused by the master; trying again", "master", leader(), "cause", e.Text,
 						"cure", "add a rule to register_agents in the master's --acls, or show another credential with --master-credentials")
+				}
+			case agent.EventTaskUpdated:
+				if e.Reason == msg.ReasonContainerLaunchFailed || e.Reason == msg.ReasonExecutorRegistrationTimeout {
+					notStarted(o.Time, e.Task, e.Text)
 				}
 			case agent.EventRecovered:
 				log.Info("recovered", "what", e.Text)

@@ -17,15 +17,16 @@ import (
 // AgentNode runs an agent's machine.
 type AgentNode struct {
 	*node
-	machine  *agent.Machine
-	rd       agent.Ready
-	volumes  Volumes
-	launcher Launcher
-	exits    exits
-	fetching map[msg.ContainerID]context.CancelFunc // cancels the fetching of an executor's files
-	records  *recorder                              // nil without a checkpoint
-	lasting  bool                                   // the launcher outlives the node
-	workDir  string
+	machine   *agent.Machine
+	rd        agent.Ready
+	volumes   Volumes
+	launcher  Launcher
+	exits     exits
+	preparing map[msg.ContainerID]context.CancelFunc // cancels the wait of a start, for room or for its files
+	records   *recorder                              // nil without a checkpoint
+	lasting   bool                                   // the launcher outlives the node
+	workDir   string
+	sandboxes *sandboxes // nil: the node removes none
 }
 
 // OpenAgent makes an agent, reads its checkpoint (WithCheckpoint) and opens its node. The node's name is cfg.Node, or the one of
@@ -52,7 +53,8 @@ func OpenAgent(ctx context.Context, tr transport.Transport, cfg agent.Config, ex
 		return nil, fmt.Errorf("host: %w", err)
 	}
 	n := &AgentNode{node: newNode(o, m), machine: m, volumes: o.volumes, launcher: o.launcher, workDir: cfg.WorkDir,
-		fetching: map[msg.ContainerID]context.CancelFunc{}}
+		preparing: map[msg.ContainerID]context.CancelFunc{}}
+	n.pauses.least = minAgentPause
 	if n.volumes == nil {
 		n.volumes = volumesFor(cfg.WorkDir)
 	}

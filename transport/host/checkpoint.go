@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/awake"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -35,7 +36,7 @@ func newRecorder(n *AgentNode, timeout time.Duration) *recorder {
 
 // load reads the checkpoint. It is the machine's first input, so load queues it before the port is open.
 func (r *recorder) load(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
+	ctx, cancel := awake.WithTimeout(ctx, loadTimeout)
 	defer cancel()
 	var in msg.Restored
 	err := r.store.Load(ctx, func(key string, value []byte) error {
@@ -81,7 +82,7 @@ func (r *recorder) save(batch []agent.Record) {
 }
 
 func (r *recorder) ask(batch []agent.Record) msg.Recorded {
-	ctx, cancel := context.WithTimeout(context.Background(), r.timeout)
+	ctx, cancel := awake.WithTimeout(context.Background(), r.timeout)
 	defer cancel()
 	return msg.Recorded{Seq: batch[len(batch)-1].Seq, Err: r.store.Save(ctx, batch)}
 }

@@ -14,7 +14,10 @@ const (
 	minElectedPause = time.Second
 )
 
-// pauses notices when the process of a master did not run. The zero value notices nothing.
+// minAgentPause is the same for an agent's node. It is less than the grace period of an executor.
+const minAgentPause = 2 * time.Second
+
+// pauses notices when the process of a master or an agent did not run. The zero value notices nothing.
 type pauses struct {
 	least time.Duration // the shortest pause that counts
 	due   offer.Time    // the latest time for the next turn; 0: there is none

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/proffer-go/proffer/internal/sandbox"
@@ -20,10 +21,12 @@ const (
 	sweepInterval = time.Hour
 	diskInterval  = 5 * time.Second  // between two looks at the free space
 	readingTime   = 10 * time.Second // that clients have for the output of an ended run, even on a full disk
+	roomTimeout   = 30 * time.Second // that a start waits for room on the disk
+	roomInterval  = time.Second      // between two sweeps meanwhile
 )
 
-// crowded is a variable for tests.
-var crowded = sandbox.Crowded
+// These are variables for tests.
+var crowded, full = sandbox.Crowded, sandbox.Full
 
 // hasSandboxes reports whether the node makes sandboxes in a work directory. Otherwise the caller manages the agent's files.
 func (n *AgentNode) hasSandboxes() bool {
@@ -57,12 +60,32 @@ type sandboxes struct {
 	n    *AgentNode
 	root string        // the agent's WorkDir
 	age  time.Duration // below 0: none is removed
+
+	mu    sync.Mutex // one sweep at a time
+	swept time.Time  // the last sweep
+	young bool       // it has kept sandboxes only for their readers
 }
 
 // sweepSandboxes starts the sweeps.
 func (n *AgentNode) sweepSandboxes() {
 	if n.hasSandboxes() {
-		n.inBackground((&sandboxes{n, filepath.FromSlash(n.workDir), cmp.Or(n.opts.sandboxAge, sandboxAge)}).watch)
+		n.sandboxes = &sandboxes{n: n, root: filepath.FromSlash(n.workDir), age: cmp.Or(n.opts.sandboxAge, sandboxAge)}
+		n.inBackground(n.sandboxes.watch)
+	}
+}
+
+// needRoom reports whether a start should call awaitRoom first. s may be nil.
+func (s *sandboxes) needRoom() bool { return s != nil && s.age > 0 && full(s.root) }
+
+// awaitRoom waits while the disk is full and there are sandboxes that can soon be removed. Many short tasks fill a small disk faster
+// than their output is read.
+func (s *sandboxes) awaitRoom(ctx context.Context) {
+	for end := time.Now().Add(roomTimeout); s.sweep(roomInterval) && full(s.root) && time.Now().Before(end); {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(roomInterval):
+		}
 	}
 }
 
@@ -75,10 +98,10 @@ func (s *sandboxes) watch() {
 	}
 	for due := time.Now().Add(firstSweep); s.age > 0; {
 		if now := time.Now(); !now.Before(due) {
-			s.sweep(now)
+			s.sweep(0)
 			due = now.Add(max(firstSweep, min(sweepInterval, s.age/10)))
 		} else if crowded(s.root) {
-			s.sweep(now)
+			s.sweep(0)
 		}
 		select {
 		case <-s.n.gone:
@@ -134,11 +157,19 @@ func (s *sandboxes) ended(now time.Time) (all []endedRun) {
 }
 
 // sweep removes sandboxes that are too old, and then more of them while the disk is crowded. Those that cannot be removed are skipped
-// until the next sweep.
-func (s *sandboxes) sweep(now time.Time) {
+// until the next sweep. It reports whether more sandboxes can soon be removed. After such a sweep it pauses for rest.
+func (s *sandboxes) sweep(rest time.Duration) (more bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	if now.Sub(s.swept) < rest && s.young {
+		return true
+	}
+	s.swept, s.young = now, false
 	var around []string // parent directories, which may be empty now; inner ones first
 	for _, run := range s.ended(now) {
 		if s.n.isEnded() || run.age < s.age && (run.age < readingTime || !crowded(s.root)) {
+			s.young = run.age < readingTime
 			break
 		}
 		if removeAll(run.dir) != nil {
@@ -151,6 +182,7 @@ func (s *sandboxes) sweep(now time.Time) {
 		}
 	}
 	_ = s.n.do(context.Background(), func() { removeEmpty(around) }) // on the node's goroutine, so that no sandbox is being made at the same time
+	return s.young
 }
 
 // removeAll is like os.RemoveAll, but also removes contents that their owner made read-only. A remaining process may replace

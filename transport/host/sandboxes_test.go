@@ -128,3 +128,36 @@ func TestSandboxesMakeRoom(t *testing.T) {
 		cell.servers.wg.Wait()
 	})
 }
+
+// On a full disk a start waits until the sandbox of an ended run may be removed. It does not wait if there is none.
+func TestStartWaitsForRoom(t *testing.T) {
+	for _, own := range []bool{true, false} {
+		root := t.TempDir()
+		isFull := func(string) bool { return !own || exists(filepath.Join(root, "frameworks/F")) }
+		host.SetCrowded(t, isFull)
+		host.SetFull(t, isFull)
+		synctest.Test(t, func(t *testing.T) {
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			if own {
+				leftBehind(t, root, "a", 0)
+			}
+			var started atomic.Bool
+			cell := newCell(t, ctx, false)
+			cfg := agentConfig("agent-1")
+			cfg.WorkDir = root
+			a, err := host.OpenAgent(ctx, cell.nw, cfg, host.Executors{"patient": func(host.StartInfo) framework.Executor {
+				started.Store(true)
+				return &patient{}
+			}})
+			require.NoError(t, err)
+			cell.servers.run(func() error { return a.Run(ctx) })
+			time.Sleep(9 * time.Second)
+			require.Equal(t, !own, started.Load())
+			time.Sleep(3 * time.Second)
+			require.True(t, started.Load())
+			stop()
+			cell.servers.wg.Wait()
+		})
+	}
+}

@@ -7,39 +7,53 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// start makes an executor's sandbox, fetches its files, and launches it.
+// start starts an executor, as soon as the disk has room for it.
 func (n *AgentNode) start(s agent.Start) {
 	n.exits.runs[s.Container] = 0
-	err := n.volumes.Sandbox(s.Directory)
+	if !n.sandboxes.needRoom() {
+		n.furnish(s, nil)
+		return
+	}
+	n.prepare(s, n.furnish, func(ctx context.Context) error {
+		n.sandboxes.awaitRoom(ctx)
+		return nil
+	})
+}
+
+// furnish makes an executor's sandbox, fetches its files, and launches it, unless err has an earlier error.
+func (n *AgentNode) furnish(s agent.Start, err error) {
+	if err == nil {
+		err = n.volumes.Sandbox(s.Directory)
+	}
 	if err == nil {
 		err = n.noteUser(s)
 	}
 	if f, ok := n.launcher.(Fetcher); ok && err == nil && len(s.Fetch()) > 0 {
-		n.fetch(f, s)
+		n.prepare(s, n.launch, func(ctx context.Context) error { return f.Fetch(ctx, s) })
 		return
 	}
 	n.launch(s, err)
 }
 
-// fetch fetches an executor's files and then launches it. For a live node it fetches on another goroutine.
-func (n *AgentNode) fetch(f Fetcher, s agent.Start) {
+// prepare does slow work for a start, and then calls next on the node's goroutine. For a live node the work runs on another goroutine.
+func (n *AgentNode) prepare(s agent.Start, next func(agent.Start, error), work func(context.Context) error) {
 	ctx, cancel := context.WithCancel(context.Background())
-	n.fetching[s.Container] = cancel
-	fetched := func(err error) {
+	n.preparing[s.Container] = cancel
+	done := func(err error) {
 		if err == nil {
 			err = ctx.Err() // it was stopped meanwhile
 		}
 		cancel()
-		delete(n.fetching, s.Container)
-		n.launch(s, err)
+		delete(n.preparing, s.Container)
+		next(s, err)
 	}
 	if n.opts.hand {
-		fetched(f.Fetch(ctx, s))
+		done(work(ctx))
 		return
 	}
 	n.inBackground(func() {
-		err := f.Fetch(ctx, s)
-		n.push(item{do: func() { fetched(err) }})
+		err := work(ctx)
+		n.push(item{do: func() { done(err) }})
 	})
 	n.inBackground(func() {
 		select {
@@ -66,9 +80,9 @@ func (n *AgentNode) launch(s agent.Start, err error) {
 	r.started()
 }
 
-// stop stops an executor. If its files are still being fetched, it is not launched.
+// stop stops an executor. If it is still being prepared, it is not launched.
 func (n *AgentNode) stop(c msg.ContainerID) {
-	if cancel := n.fetching[c]; cancel != nil {
+	if cancel := n.preparing[c]; cancel != nil {
 		cancel()
 		return
 	}

@@ -212,17 +212,20 @@ func (l *Launcher) command(s agent.Start, name, dir string, i msg.CommandInfo, e
 	case len(i.Arguments) == 0:
 		c.Args = []string{i.Value}
 	}
-	u, home, err := l.identify(i.User, s.Framework.User)
+	u, account, err := l.identify(i.User, s.Framework.User)
 	if err != nil {
 		return c, err
 	}
 	c.User = u
 	values := map[string]string{
 		"PATH":               defaultPath,
-		"HOME":               home,
+		"HOME":               account.HomeDir,
 		"MESOS_SANDBOX":      dir,
 		"MESOS_FRAMEWORK_ID": string(s.Framework.ID),
 		"MESOS_EXECUTOR_ID":  string(s.Executor.ID),
+	}
+	if name := account.Username; name != "" {
+		values["USER"], values["LOGNAME"] = name, name
 	}
 	for _, v := range slices.Concat(env, l.opts.Env, i.Env) {
 		switch {

@@ -4,9 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -17,7 +14,6 @@ import (
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
-	"github.com/proffer-go/proffer/resource"
 )
 
 // maxMessage limits the text of a status, because errors quote texts of the framework.
@@ -42,7 +38,7 @@ type executor struct {
 	ended   bool // over is closed
 	left    bool // the next run of the agent takes over, so nothing more is done
 	tasks   map[msg.TaskID]*task
-	empty   map[msg.TaskID][]resource.Label // for the last status
+	traces  map[msg.TaskID]traces // for the last status
 	alarm   *time.Timer
 }
 
@@ -62,7 +58,7 @@ var (
 
 func newExecutor(l *Launcher, s agent.Start, dir string) *executor {
 	x := &executor{l: l, start: s, dir: dir, began: time.Now(), over: make(chan struct{}), tasks: map[msg.TaskID]*task{},
-		empty:   map[msg.TaskID][]resource.Label{},
+		traces:  map[msg.TaskID]traces{},
 		machine: builtin.New(builtin.Config{Killing: s.Framework.Capabilities.TaskKillingState, ShutdownGrace: s.ShutdownGrace})}
 	x.alarm = time.AfterFunc(time.Hour, func() { x.step((*builtin.Machine).Tick) })
 	x.alarm.Stop()
@@ -117,8 +113,8 @@ func (x *executor) do(e builtin.Effect) {
 		})
 	case builtin.Update:
 		if id := e.Status.Task; e.Status.State.Terminal() {
-			e.Status.Labels = x.empty[id]
-			delete(x.empty, id)
+			x.traces[id].addTo(&e.Status)
+			delete(x.traces, id)
 		}
 		blame(x.group, &e.Status)
 		e.Status.Message = strings.ToValidUTF8(e.Status.Message[:min(len(e.Status.Message), maxMessage)], "?")
@@ -139,7 +135,11 @@ func (x *executor) run(t *task) {
 	p, err := x.launch(t)
 	if err != nil {
 		x.step(func(m *builtin.Machine, now offer.Time) {
-			delete(x.tasks, id)
+			if delete(x.tasks, id); errors.Is(err, reaper.ErrMayHaveRun) {
+				x.traces[id] = traces{remark: "; " + err.Error()}
+				m.Exited(now, id, builtin.Exit{Status: -1})
+				return
+			}
 			m.NotStarted(now, id, err.Error())
 		})
 		return
@@ -163,31 +163,15 @@ func (x *executor) await(t *task) {
 		}
 		id := t.info.ID
 		if p, ok := t.proc.(*reaper.LastingProcess); ok {
-			explainCut(m, now.Add(t.info.MaxCompletion), p.Cut())
+			explainCut(m, now, id, p.Cut())
 		}
-		if builtin.IsBrief(t.info) {
-			x.empty[id] = emptyFiles(t.dir)
-		}
+		x.traces[id] = readTraces(t, exit)
 		if delete(x.tasks, id); err != nil {
 			m.NotStarted(now, id, fmt.Sprintf("%v: %v", ErrCommand, err))
 		} else {
 			m.Exited(now, id, builtin.Exit(exit))
 		}
 	})
-}
-
-// emptyFiles returns a builtin.EmptyLabel for each output file in dir that is empty, and was never full.
-func emptyFiles(dir string) (labels []resource.Label) {
-	for _, name := range []string{"stdout", "stderr"} {
-		file := filepath.Join(dir, name)
-		if info, err := os.Lstat(file); err != nil || !info.Mode().IsRegular() || info.Size() > 0 {
-			continue
-		}
-		if _, err := os.Lstat(file + ".1"); errors.Is(err, fs.ErrNotExist) {
-			labels = append(labels, resource.Label{Key: builtin.EmptyLabel, Value: &name})
-		}
-	}
-	return labels
 }
 
 // kill ends all processes at once and waits for them.

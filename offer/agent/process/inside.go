@@ -38,7 +38,8 @@ type insider struct {
 // startInside starts the executor of s.
 func (l *Launcher) startInside(s agent.Start, dir string) (process, error) {
 	r := record{Agent: s.Agent, Framework: s.Framework.ID, Container: s.Container, Task: s.Task.ID, Killing: s.Framework.Capabilities.TaskKillingState,
-		Recovery: s.RecoveryTimeout, Shutdown: s.ShutdownGrace, KillGrace: s.Task.Kill.Grace, Limit: s.Task.MaxCompletion}
+		Recovery: s.RecoveryTimeout, Shutdown: s.ShutdownGrace, KillGrace: s.Task.Kill.Grace, Limit: s.Task.MaxCompletion,
+		GraceAtLimit: builtin.GraceAtLimit(s.Task) > 0}
 	err := l.makeDir(s.Container)
 	if err == nil {
 		err = l.lasting.write(r)
@@ -76,11 +77,14 @@ func (l *Launcher) adoptInside(r record) (process, error) {
 	if in.missed = reaper.NeverBegan(l.lasting.dir(r.Container)); in.missed {
 		return in, nil // the agent drops the task when the executor subscribes without it
 	}
-	t := &task{info: msg.TaskInfo{ID: r.Task, Kill: msg.KillPolicy{Grace: r.KillGrace}, MaxCompletion: r.Limit}, cancel: func() {}, proc: reaper.Adopt(l.lasting.dir(r.Container))}
+	t := &task{info: r.task(), cancel: func() {}, proc: reaper.Adopt(l.lasting.dir(r.Container))}
 	x.step(func(m *builtin.Machine, now offer.Time) {
 		x.tasks[r.Task] = t
 		m.Launch(now, t.info)
 		m.Started(now, r.Task)
+		if r.Overdue {
+			m.TimeUp(now, r.Task)
+		}
 		if r.Force != 0 {
 			m.Kill(now, r.Task, msg.KillPolicy{Grace: max(r.Force.Sub(now), 1)})
 		}
@@ -107,7 +111,8 @@ func (in *insider) Registered(_ framework.ExecutorDriver, _ msg.ExecutorInfo, _ 
 // begin starts the command.
 func (in *insider) begin(t *task, c reaper.Command) (p process, err error) {
 	s := in.start
-	l := reaper.Lasting{Dir: in.l.lasting.dir(s.Container), Patience: s.RecoveryTimeout, Grace: s.ShutdownGrace, Limit: t.info.MaxCompletion}
+	l := reaper.Lasting{Dir: in.l.lasting.dir(s.Container), Patience: s.RecoveryTimeout, Grace: s.ShutdownGrace, Limit: t.info.MaxCompletion,
+		LimitGrace: builtin.GraceAtLimit(t.info)}
 	err = in.l.withOutput(t.ctx, c, func(c reaper.Command, stdout, stderr *os.File) error {
 		if p, err = reaper.StartLasting(c, l, stdout, stderr); err != nil {
 			return fmt.Errorf("%w: %w", ErrCommand, err)
@@ -126,15 +131,15 @@ func (in *insider) noteKill() {
 	if !due {
 		force = in.now()
 	}
-	in.record.Force = force
+	in.record.Force, in.record.Overdue = force, in.machine.Overdue(in.record.Task)
 	_ = in.l.lasting.write(in.record) // an error: after a restart the task would end as if it had failed
 }
 
-// explainCut tells the machine why the parent process has ended a command. limit is not before the end of the task's time.
-func explainCut(m *builtin.Machine, limit offer.Time, why reaper.Cut) {
+// explainCut tells the machine why the parent process has ended a command.
+func explainCut(m *builtin.Machine, now offer.Time, id msg.TaskID, why reaper.Cut) {
 	switch why {
 	case reaper.AtLimit:
-		m.Tick(limit)
+		m.TimeUp(now, id)
 	case reaper.Unwatched:
 		m.Shutdown(0)
 	}
@@ -143,7 +148,7 @@ func explainCut(m *builtin.Machine, limit offer.Time, why reaper.Cut) {
 // Signal asks the executor to end, or with kill ends it at once.
 func (in *insider) Signal(kill bool) {
 	if !kill {
-		in.step((*builtin.Machine).Shutdown)
+		in.step((*builtin.Machine).Close)
 		return
 	}
 	in.killed.give()

@@ -107,7 +107,8 @@ func (l LastingLauncher) Adopt(keep []msg.ContainerID, exited func(msg.Container
 			if r, ok := l.lasting.readRecord(c); ok && kept {
 				if in, err := l.adoptInside(r); err == nil {
 					return in, nil
-				} // without an executor the agent will stop the command
+				}
+				l.Stop(c) // without an executor nobody would report its task
 			}
 			return reaper.Adopt(l.lasting.dir(c)), nil
 		})
@@ -195,7 +196,8 @@ func (l *Launcher) startLasting(s agent.Start, exited func(host.Exit)) error {
 		msg.EnvVar{Name: "MESOS_EXECUTOR_ID", Value: string(s.Executor.ID)},
 		msg.EnvVar{Name: "GOMAXPROCS", Value: "1"}, // it mostly waits; more threads would only cost time
 		msg.EnvVar{Name: settingsVariable, Value: string(settings)})
-	c := reaper.Command{Program: self, Args: append([]string{os.Args[0]}, l.lasting.Arguments...), Dir: dir, Name: string(s.Framework.ID) + "/" + string(s.Executor.ID)}
+	c := reaper.Command{Program: self, Args: append([]string{os.Args[0]}, l.lasting.Arguments...), Dir: reaper.StartDir(),
+		Name: string(s.Framework.ID) + "/" + string(s.Executor.ID)}
 	if !s.Command { // the executor of a command task does not count as a part of the container
 		c.Group = l.opts.Limits.group(s.Container)
 	}

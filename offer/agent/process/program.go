@@ -80,7 +80,9 @@ func (l *Launcher) programCommand(s agent.Start) (c reaper.Command, err error) {
 	if l.opts.ExecutorEnv != nil {
 		env = append(env, l.opts.ExecutorEnv(s)...)
 	}
-	return l.command(s, string(s.Executor.ID), dir, *s.Executor.Command, env)
+	c, err = l.command(s, string(s.Executor.ID), dir, *s.Executor.Command, env)
+	c.DirFirst = true // as in Mesos, so that a fetched program is found
+	return c, err
 }
 
 func (l *Launcher) startProgram(s agent.Start, exited func(host.Exit)) error {

@@ -7,9 +7,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/internal/reaper"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 )
 
 // record has the settings of an insider, for the agent's next run. It is in the file recordFile of the container's directory. Like the command,
@@ -22,6 +24,17 @@ type record struct {
 	Killing                              bool       // the framework can handle TASK_KILLING
 	Recovery, Shutdown, KillGrace, Limit time.Duration
 	Force                                offer.Time `json:",omitempty"` // when SIGKILL is due; 0: the task was not asked to end
+	GraceAtLimit                         bool       `json:",omitempty"` // the task has builtin.GraceLabel
+	Overdue                              bool       `json:",omitempty"` // it was asked to end because of Limit
+}
+
+// task returns what the executor must know of its task.
+func (r record) task() msg.TaskInfo {
+	t := msg.TaskInfo{ID: r.Task, Kill: msg.KillPolicy{Grace: r.KillGrace}, MaxCompletion: r.Limit}
+	if r.GraceAtLimit {
+		t.Labels = []resource.Label{{Key: builtin.GraceLabel}}
+	}
+	return t
 }
 
 const recordFile = "executor"

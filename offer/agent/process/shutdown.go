@@ -23,7 +23,7 @@ func (l *Launcher) Shutdown(ctx context.Context) {
 	}
 	l.mu.Unlock()
 	for _, x := range all {
-		x.step((*builtin.Machine).Shutdown)
+		x.step((*builtin.Machine).Close)
 	}
 	for wait := time.Millisecond; l.running() && ctx.Err() == nil; wait = min(2*wait, 50*time.Millisecond) {
 		select {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/internal/builtin"
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -59,9 +58,7 @@ func (e Executor) Registered(d framework.ExecutorDriver, i msg.ExecutorInfo, f m
 }
 
 // End asks all tasks to end, waits for them, and then ends the session.
-func (e Executor) End() {
-	e.step(func(m *builtin.Machine, now offer.Time) { m.Shutdown(now) })
-}
+func (e Executor) End() { e.step((*builtin.Machine).Close) }
 
 // Close ends all processes at once and waits for them. Call it after the session.
 func (e Executor) Close() { e.kill() }

@@ -18,12 +18,12 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// identify returns the user that a command runs as, and the user's home directory. named is the user in the command, frameworks the one in
+// identify returns the user that a command runs as, and the user's account, which may have only a home directory. named is the user in the command, frameworks the one in
 // its FrameworkInfo. For the user of this program it returns nil.
-func (l *Launcher) identify(named, frameworks string) (*reaper.User, string, error) {
+func (l *Launcher) identify(named, frameworks string) (*reaper.User, *user.User, error) {
 	if l.opts.SwitchUser {
 		if named = cmp.Or(named, frameworks); named == "" {
-			return nil, "", fmt.Errorf("%w: neither it nor its framework names a user; set user in FrameworkInfo", ErrCommand)
+			return nil, nil, fmt.Errorf("%w: neither it nor its framework names a user; set user in FrameworkInfo", ErrCommand)
 		}
 	}
 	me := os.Geteuid()
@@ -34,30 +34,30 @@ func (l *Launcher) identify(named, frameworks string) (*reaper.User, string, err
 	}
 	switch {
 	case err != nil && name == strconv.Itoa(me) && !l.opts.SwitchUser: // in containers the user often has no entry
-		return nil, "/", nil
+		return nil, &user.User{HomeDir: "/"}, nil
 	case err != nil:
-		return nil, "", fmt.Errorf("%w: its user %q is not known here; create that user on the agent's machine, or name another one", ErrCommand, name)
+		return nil, nil, fmt.Errorf("%w: its user %q is not known here; create that user on the agent's machine, or name another one", ErrCommand, name)
 	case l.opts.SwitchUser && u.Username != name: // access control lists have the users' names
-		return nil, "", fmt.Errorf("%w: its user %q is called %q here; use that name", ErrCommand, name, u.Username)
+		return nil, nil, fmt.Errorf("%w: its user %q is called %q here; use that name", ErrCommand, name, u.Username)
 	case u.Uid == strconv.Itoa(me):
-		return nil, u.HomeDir, nil
+		return nil, u, nil
 	case me != 0:
-		return nil, "", fmt.Errorf("%w: its user is %q, and the agent, which runs as user %d, must be root to run commands as others; name no user",
+		return nil, nil, fmt.Errorf("%w: its user is %q, and the agent, which runs as user %d, must be root to run commands as others; name no user",
 			ErrCommand, name, me)
 	}
 	groups, err := u.GroupIds()
 	if err != nil {
-		return nil, "", fmt.Errorf("%w: its user %q: %w", ErrCommand, name, err)
+		return nil, nil, fmt.Errorf("%w: its user %q: %w", ErrCommand, name, err)
 	}
 	var ids []uint32
 	for _, text := range append([]string{u.Uid, u.Gid}, groups...) {
 		n, err := strconv.ParseUint(text, 10, 32)
 		if err != nil {
-			return nil, "", fmt.Errorf("%w: its user %q: %w", ErrCommand, name, err)
+			return nil, nil, fmt.Errorf("%w: its user %q: %w", ErrCommand, name, err)
 		}
 		ids = append(ids, uint32(n))
 	}
-	return &reaper.User{UID: ids[0], GID: ids[1], Groups: ids[2:]}, u.HomeDir, nil
+	return &reaper.User{UID: ids[0], GID: ids[1], Groups: ids[2:]}, u, nil
 }
 
 // own makes a user the owner of a sandbox. Each directory changes its owner after its content, so that the user cannot change the content

@@ -114,3 +114,12 @@ func TestSwitchUser(t *testing.T) {
 		require.Contains(t, c.until("t", msg.TaskFailed).Message, want)
 	}
 }
+
+func TestCommandKnowsItsUser(t *testing.T) {
+	me, err := user.Current()
+	require.NoError(t, err)
+	c := start(t, process.Options{})
+	c.launch(shell("t", "echo $USER $LOGNAME"))
+	c.until("t", msg.TaskFinished)
+	require.Equal(t, me.Username+" "+me.Username+"\n", c.file("stdout"))
+}

@@ -1,0 +1,78 @@
+package process
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
+)
+
+// traces is what the sandbox of an ended command adds to its last status.
+type traces struct {
+	labels []resource.Label
+	remark string
+}
+
+func readTraces(t *task, exit reaper.Exit) (found traces) {
+	if t.dir == "" { // an earlier run of the agent has started it
+		return found
+	}
+	if builtin.IsBrief(t.info) {
+		found.labels = emptyFiles(t.dir)
+	}
+	if exit.Status <= 0 {
+		return found
+	}
+	if _, err := os.Lstat(filepath.Join(t.dir, builtin.UnstartedFile)); err == nil {
+		found.labels = append(found.labels, resource.Label{Key: builtin.UnstartedLabel})
+		if cause := firstError(t.dir); cause != "" {
+			found.remark = ": " + cause
+		}
+	}
+	return found
+}
+
+func (t traces) addTo(s *msg.TaskStatus) {
+	s.Labels = slices.Concat(s.Labels, t.labels)
+	s.Message += t.remark
+}
+
+// emptyFiles returns a builtin.EmptyLabel for each output file in dir that is empty, and was never full.
+func emptyFiles(dir string) (labels []resource.Label) {
+	for _, name := range []string{"stdout", "stderr"} {
+		file := filepath.Join(dir, name)
+		if info, err := os.Lstat(file); err != nil || !info.Mode().IsRegular() || info.Size() > 0 {
+			continue
+		}
+		if _, err := os.Lstat(file + ".1"); errors.Is(err, fs.ErrNotExist) {
+			labels = append(labels, resource.Label{Key: builtin.EmptyLabel, Value: &name})
+		}
+	}
+	return labels
+}
+
+// firstError returns the first line of the file stderr in a sandbox. The task may have replaced that file with a link or a pipe.
+func firstError(dir string) string {
+	box, err := os.OpenRoot(dir)
+	if err != nil {
+		return ""
+	}
+	defer box.Close()
+	f, err := box.OpenFile("stderr", os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	text, _ := io.ReadAll(io.NewSectionReader(f, 0, 500)) // a pipe has no sections
+	line, _, _ := strings.Cut(string(text), "\n")
+	return line
+}

@@ -15,7 +15,8 @@ import (
 
 var agentsCommand = operatorCommand{name: "agents", summary: "list the machines of the cluster", prints: true,
 	help: `Lists the agents with their used and total resources (mem and disk in MiB), and what is reserved for which role. An agent is active,
-draining, drained, disconnected, unreachable, or awaited by a new master.`,
+draining, drained, disconnected, unreachable, or awaited by a new master. If an agent could not start its latest task, a line
+below the table gives the cause.`,
 	flags: noFlags(func(o *operator) error { return o.printAgents("") })}.command()
 
 // agentRow is an agent in any state but gone.
@@ -27,6 +28,7 @@ type agentRow struct {
 	Total      amountsByName               `json:"total"`
 	Reserved   map[role.Name]amountsByName `json:"reserved"`
 	Attributes string                      `json:"attributes"`
+	Trouble    string                      `json:"trouble,omitempty"`
 
 	short string
 	books master.AgentRow
@@ -64,7 +66,16 @@ func (o *operator) printAgents(id offer.AgentID) error {
 	if err != nil {
 		return err
 	}
-	return printRows(o, agentHeader, slices.DeleteFunc(agentRows(all), func(a agentRow) bool { return id != "" && a.ID != id }))
+	rows := slices.DeleteFunc(agentRows(all), func(a agentRow) bool { return id != "" && a.ID != id })
+	if err := printRows(o, agentHeader, rows); err != nil || o.json {
+		return err
+	}
+	for _, a := range rows {
+		if a.Trouble != "" {
+			fmt.Fprintln(o.Stdout, printable(fmt.Sprintf("Trouble on %s (%s): %s", a.Host, a.short, a.Trouble)))
+		}
+	}
+	return nil
 }
 
 // agentRows returns the rows, sorted by host name.
@@ -72,7 +83,8 @@ func agentRows(all master.AgentsResult) (rows []agentRow) {
 	var ids []offer.AgentID
 	add := func(a master.AgentRow, state string) {
 		row := agentRow{Host: a.Info.Hostname, ID: a.Info.ID, State: state, Used: amountsIn(a.Allocated.Quantities().All()),
-			Total: amountsIn(a.Total.Quantities().All()), Reserved: map[role.Name]amountsByName{}, Attributes: a.Info.Attributes.String(), books: a}
+			Total: amountsIn(a.Total.Quantities().All()), Reserved: map[role.Name]amountsByName{}, Attributes: a.Info.Attributes.String(),
+			Trouble: a.Trouble, books: a}
 		for r, reserved := range a.Total.Reservations() {
 			row.Reserved[r] = amountsIn(reserved.Quantities().All())
 		}

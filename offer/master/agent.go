@@ -35,6 +35,7 @@ type agent struct {
 	ping       alarm // for the next ping; set as long as the agent is registered
 	reregister alarm // set while disconnected
 	recount    agentRecount
+	trouble    trouble
 }
 
 func (a *agent) report() AgentReport {

@@ -126,7 +126,7 @@ func (m *Machine) readState() StateResult {
 func (m *Machine) readAgents() (r AgentsResult) {
 	for _, a := range m.sortedAgents() {
 		books, _ := m.alloc.Agent(a.info.ID)
-		r.Agents = append(r.Agents, AgentRow{a.report(), books.Allocated.Unallocate(), books.Offered.Unallocate()})
+		r.Agents = append(r.Agents, AgentRow{a.report(), books.Allocated.Unallocate(), books.Offered.Unallocate(), a.trouble.cause})
 	}
 	r.Recovered, r.Unreachable, r.Gone = m.absentAgents()
 	return r

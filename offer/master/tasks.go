@@ -67,6 +67,9 @@ func (m *Machine) statusUpdate(a *agent, b msg.StatusUpdate) error {
 	if t == nil {
 		return nil
 	}
+	if b.Status.UUID != t.Forwarded.UUID {
+		a.noteTrouble(t, b.Status)
+	}
 	m.record(t, b)
 	if t.State.Terminal() && t.Forwarded.UUID.IsZero() {
 		m.endTask(t) // no framework will acknowledge it

@@ -137,6 +137,7 @@ func (v *viewer) agents(r AgentsResult) AgentsResult {
 	r.Agents = mapped(r.Agents, func(a AgentRow) AgentRow {
 		a.Info.Resources, a.Total = v.resources(a.Info.Resources), v.resources(a.Total)
 		a.Allocated, a.Offered = v.resources(a.Allocated), v.resources(a.Offered)
+		a.Trouble = v.trouble(a)
 		return a
 	})
 	r.Recovered = mapped(r.Recovered, func(a RecoveredRow) RecoveredRow {

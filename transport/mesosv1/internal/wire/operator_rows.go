@@ -34,6 +34,7 @@ func agentRow(o *Object, a *master.AgentRow) {
 	TimeInfo(o, "estimated_drain_start_time", &a.DrainSince, May)
 	if o.extended() {
 		Flag(o, "tls", &a.Info.TLS)
+		Text(o, "trouble", &a.Trouble, May)
 	}
 	if o.reading {
 		a.Connected = active

@@ -1,0 +1,38 @@
+package master
+
+import (
+	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+// trouble says why an agent could not start a task. It is zero if the agent has started one since.
+type trouble struct {
+	cause     string
+	framework offer.FrameworkID // of the task
+	user      string
+}
+
+const (
+	maxTrouble     = 500 // bytes
+	unknownTrouble = "a task could not start"
+)
+
+// noteTrouble is called with each new status of a task, before the task gets it.
+func (a *agent) noteTrouble(t *task, s msg.TaskStatus) {
+	switch {
+	case builtin.FailedToStart(s):
+		a.trouble = trouble{unknownTrouble + ": " + msg.CutText(s.Message, maxTrouble), t.Framework, t.User}
+	case (s.State == msg.TaskRunning || s.State == msg.TaskFinished) && t.Forwarded.State != msg.TaskRunning:
+		a.trouble = trouble{}
+	}
+}
+
+// trouble returns the AgentRow.Trouble that the caller may see. The cause may quote a command.
+func (v *viewer) trouble(row AgentRow) string {
+	if a := v.m.agents[row.Info.ID]; row.Trouble != "" && (a == nil || !v.seesPart(a.trouble.framework, a.trouble.user, msg.GetTasks{}) ||
+		!v.sees(Request{Action: AccessSandbox, Framework: a.trouble.framework, User: a.trouble.user})) {
+		return unknownTrouble
+	}
+	return row.Trouble
+}

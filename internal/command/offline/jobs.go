@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/offer/queue/workload"
 	"github.com/proffer-go/proffer/resource"
@@ -25,8 +26,13 @@ import (
 
 const jobsUsage = `usage: proffer jobs [flags] TRACE
 
-Replays recorded jobs on the job queue, in virtual time, and prints how long they would have waited. TRACE is a file in the Standard
-Workload Format, or CSV; it may be compressed with gzip. - reads standard input. A job ends at the latest when its requested time is over.
+Replays recorded jobs on the job queue, in virtual time, and prints how long they would have waited. TRACE is the output of Slurm's sacct,
+CSV, or a file in the Standard Workload Format; it may be compressed with gzip. - reads standard input. A job ends at the latest when its
+requested time is over.
+
+Export the jobs of Slurm with this line. A job on N nodes becomes N equal members. Steps, and jobs that never started, are left out.
+  sacct --allusers --allocations --duplicates --parsable2 --starttime now-30days \
+    --format JobID,User,Account,Partition,Submit,Start,Elapsed,Timelimit,AllocTRES,State >jobs.txt
 
 The Parallel Workloads Archive has many files in the Standard Workload Format. A job that used N processors becomes N members with one cpu each.
 
@@ -58,9 +64,12 @@ var jobRoles = map[string]func(workload.Job) role.Name{
 	"role":  nil,
 	"none":  func(workload.Job) role.Name { return "all" },
 	"user":  func(j workload.Job) role.Name { return cmp.Or(detailsOf(j).User, numbered("user", j.User)) },
-	"group": func(j workload.Job) role.Name { return cmp.Or(detailsOf(j).Group, numbered("group", j.Group)) },
-	"queue": func(j workload.Job) role.Name { return cmp.Or(detailsOf(j).Queue, numbered("queue", j.Queue)) },
+	"group": groupOf, "account": groupOf,
+	"queue": queueOf, "partition": queueOf,
 }
+
+func groupOf(j workload.Job) role.Name { return cmp.Or(detailsOf(j).Group, numbered("group", j.Group)) }
+func queueOf(j workload.Job) role.Name { return cmp.Or(detailsOf(j).Queue, numbered("queue", j.Queue)) }
 
 func detailsOf(j workload.Job) *workload.Details { return cmp.Or(j.Details, &workload.Details{}) }
 
@@ -97,11 +106,14 @@ func (o *jobsOptions) run(c *cli.Call) error {
 	case errors.Is(err, context.Canceled):
 		return cli.Exit(cli.ExitInterrupted, cli.ErrInterrupted)
 	case errors.Is(err, workload.ErrProcessors) && trace.Jobs[0].Details != nil:
-		return cli.Exit(cli.ExitUsage, errors.New("CSV does not say which machines there are: name them with --machines FILE, or with --agents and --resources"))
+		return cli.Exit(cli.ExitUsage, errors.New("the trace does not say which machines there are: name them with --machines FILE, or with --agents and --resources"))
 	case errors.Is(err, workload.ErrProcessors):
 		return cli.Exit(cli.ExitUsage, fmt.Errorf("%w with --resources, such as cpus:100", err))
 	case err != nil:
 		return cli.Exit(cli.ExitUsage, err)
+	}
+	for _, note := range o.missingResources(trace) {
+		c.Tell(note)
 	}
 	if o.html != "" { // first, because the reader of the rest may stop early
 		err = page.write(*o, trace, result)
@@ -127,7 +139,7 @@ func jobsFlags(f *cli.Flags) (check, run cli.Action) {
 	resources := f.String("resources", "", "resources of each agent, such as cpus:100 (default: the processors of the trace, divided among the agents)")
 	behind := f.String("behind", "estimates", "what later jobs do while the first job does not fit. wait: they wait, too. estimates: they start if this does not delay the first job, judged by the requested times. pass: they start whenever they fit")
 	f.StringVar(&o.machines, "machines", "", "read the agents from this CSV `FILE`, with some of the columns name, cpus, mem, disk, gpus, model and count")
-	roles := f.String("roles", "role", "what becomes a role, so that roles share the machines fairly: none, user, group, queue, or role (the column of CSV, if there is one)")
+	roles := f.String("roles", "role", "what becomes a role, so that roles share the machines fairly: none, user, group or account, queue or partition, or role (the column of CSV, if there is one)")
 	fill := f.String("fill", "pack", "which agent a job gets. pack: the fullest. spread: the emptiest. least-waste: the one where it takes the least from later jobs with gpus")
 	reclaim := f.String("reclaim", "none", "for what running jobs are stopped: none, all, or some of guarantees, shares and priority, separated by commas. A stopped job runs again from its beginning")
 	f.DurationVar(&o.Queue.MinRun, "min-run", 0, "with --reclaim, stop no job before it has run this long, such as 10m")
@@ -149,7 +161,7 @@ func jobsFlags(f *cli.Flags) (check, run cli.Action) {
 			return fmt.Errorf("--behind %q: want wait, estimates or pass", *behind)
 		}
 		if o.Role, ok = jobRoles[*roles]; !ok {
-			return fmt.Errorf("--roles %q: want none, user, group, queue or role", *roles)
+			return fmt.Errorf("--roles %q: want none, user, group, account, queue, partition or role", *roles)
 		}
 		if o.Queue.Fill, ok = fills[*fill]; !ok {
 			return fmt.Errorf("--fill %q: want pack, spread or least-waste", *fill)
@@ -200,6 +212,25 @@ func (o *jobsOptions) read(c *cli.Call) (trace *workload.Trace, err error) {
 		o.Machines, notes, err = workload.ReadMachines(r)
 		return notes, err
 	})
+}
+
+// missingResources names the resources that jobs need and no machine has. It is easy to forget the memory, which every job of Slurm needs.
+func (o *jobsOptions) missingResources(t *workload.Trace) (notes []string) {
+	for _, name := range []string{"cpus", "mem", "disk", "gpus"} {
+		if o.Resources.Quantity(name) > 0 || slices.ContainsFunc(o.Machines, func(m offer.AgentSpec) bool { return m.Total.Quantity(name) > 0 }) {
+			continue
+		}
+		jobs := 0
+		for _, j := range t.Jobs {
+			if d := j.Details; d != nil && (d.Needs.Quantity(name) > 0 || name == "gpus" && d.GPUShare > 0) {
+				jobs++
+			}
+		}
+		if jobs > 0 {
+			notes = append(notes, fmt.Sprintf("no machine has %s, so %d of %d jobs cannot start; add %s to --resources or --machines", name, jobs, len(t.Jobs), name))
+		}
+	}
+	return notes
 }
 
 // readInput calls read with a file, or with standard input for "-".

@@ -24,10 +24,23 @@ var jobsPageTemplate = template.Must(template.New("jobs").Parse(jobsPageText))
 
 // jobsPage collects the data for the page about a replay.
 type jobsPage struct {
-	began               time.Duration // the first submission
-	ended               time.Duration // since then
-	used, waiting, lost series        // processors
-	waits               []int         // jobs in each of waitClasses
+	began      time.Duration // the first submission
+	ended      time.Duration // since then
+	cpus, gpus usage
+	waits      []int // jobs in each of waitClasses
+}
+
+// usage is what happened to one resource over time.
+type usage struct{ used, waiting, lost series }
+
+// add records a run that needs an amount. Times count from began.
+func (u *usage) add(s workload.Start, began time.Duration, amount float64) {
+	at := s.At - began
+	u.used.add(at, at+s.Runs, amount)
+	u.waiting.add(max(s.Job.Submitted, s.Requeued)-began, at, amount)
+	if s.Stopped {
+		u.lost.add(at, at+s.Runs, amount)
+	}
 }
 
 // waitClasses are the upper limits of the classes of waiting times. The last class has no limit.
@@ -52,12 +65,10 @@ func newJobsPage(t *workload.Trace) *jobsPage {
 
 // started records the start of a job.
 func (p *jobsPage) started(s workload.Start) {
-	at, count := s.At-p.began, s.Job.CPUs()
-	p.used.add(at, at+s.Runs, count)
-	p.waiting.add(max(s.Job.Submitted, s.Requeued)-p.began, at, count)
-	p.ended = max(p.ended, at+s.Runs)
+	p.cpus.add(s, p.began, s.Job.CPUs())
+	p.gpus.add(s, p.began, s.Job.GPUs())
+	p.ended = max(p.ended, s.At-p.began+s.Runs)
 	if s.Stopped {
-		p.lost.add(at, at+s.Runs, count)
 		return
 	}
 	for i, c := range waitClasses {
@@ -98,6 +109,9 @@ func (p *jobsPage) write(o jobsOptions, t *workload.Trace, r *workload.Result) e
 		name = "Standard input"
 	}
 	data := map[string]any{"Trace": name, "CPUs": amountText(r.CPUs), "Rules": rulesText(o.Queue, t), "Figures": o.figures(t, r), "Roles": roleBars(r)}
+	if r.GPUs > 0 {
+		data["GPUs"] = amountText(r.GPUs)
+	}
 	if t.Endless {
 		bars := []bar{{"cpus", 100 * r.Utilisation, percentText(r.Utilisation)}}
 		if r.GPUs > 0 {
@@ -105,9 +119,9 @@ func (p *jobsPage) write(o jobsOptions, t *workload.Trace, r *workload.Result) e
 		}
 		data["Allocated"] = bars
 	} else {
-		charts := []chart{p.chart("Processors in use", &p.used, r.CPUs), p.chart("Processors that waiting jobs need", &p.waiting, 0)}
-		if r.Stops > 0 {
-			charts = append(charts, p.chart("Processors whose work was lost in a stop", &p.lost, 0))
+		charts := p.charts("Processors", &p.cpus, r.CPUs, r.Stops > 0)
+		if r.GPUs > 0 {
+			charts = append(charts, p.charts("GPUs", &p.gpus, r.GPUs, r.LostGPUSeconds > 0)...)
 		}
 		data["Charts"], data["Waits"] = charts, p.waitBars(r.Jobs)
 	}
@@ -143,6 +157,15 @@ func rulesText(cfg queue.Config, t *workload.Trace) string {
 		text += " A job goes where it takes the least from later jobs with gpus."
 	}
 	return text
+}
+
+// charts draws the use of a resource of which the machines have total.
+func (p *jobsPage) charts(name string, u *usage, total float64, lost bool) []chart {
+	charts := []chart{p.chart(name+" in use", &u.used, total), p.chart(name+" that waiting jobs need", &u.waiting, 0)}
+	if lost {
+		charts = append(charts, p.chart(name+" whose work was lost in a stop", &u.lost, 0))
+	}
+	return charts
 }
 
 // chart draws a series with top as the upper end of the scale; 0: the largest value.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/offer/queue/workload"
+	"github.com/proffer-go/proffer/resource"
 )
 
 // The page of a replay is one well-formed file. It has the figures that the command prints, and asks no other host for anything.
@@ -66,13 +67,24 @@ func TestJobsPictures(t *testing.T) {
 	p := newJobsPage(&workload.Trace{Jobs: []workload.Job{{Submitted: time.Hour}}})
 	p.started(workload.Start{Job: workload.Job{Submitted: time.Hour, Count: 3}, At: time.Hour, Runs: 2 * time.Second})
 	p.started(workload.Start{Job: workload.Job{Submitted: time.Hour, Count: 8}, At: time.Hour + 2*time.Second, Runs: 2 * time.Second})
-	used, waiting := p.chart("", &p.used, 10), p.chart("", &p.waiting, 0)
+	used, waiting := p.chart("", &p.cpus.used, 10), p.chart("", &p.cpus.waiting, 0)
 	require.Equal(t, "M0 100V70.0H250.0V70.0H500.0V20.0H750.0V20.0H1000.0V100Z", used.Area)
 	require.Equal(t, "M0 100V0.0H250.0V0.0H500.0V100Z", waiting.Area)
 	require.Equal(t, []tick{{0, "0"}, {25, "2"}, {50, "4"}, {75, "6"}, {100, "8"}}, waiting.Levels)
-	require.Equal(t, []tick{{0, "0"}, {40, "2"}, {80, "4"}, {100, "5"}}, p.chart("", &p.used, 5).Levels, "the top is always named")
+	require.Equal(t, []tick{{0, "0"}, {40, "2"}, {80, "4"}, {100, "5"}}, p.chart("", &p.cpus.used, 5).Levels, "the top is always named")
 	require.Equal(t, []tick{{0, "0"}, {25, "1 s"}, {50, "2 s"}, {75, "3 s"}, {100, "4 s"}}, used.Times)
 	require.Equal(t, []bar{{"none", 50, "1"}, {"up to 1 min", 50, "1"}}, p.waitBars(2)[:2])
+}
+
+// The pictures of gpus count all members, and shares of devices.
+func TestJobsPicturesOfGPUs(t *testing.T) {
+	p := newJobsPage(&workload.Trace{Jobs: []workload.Job{{}}})
+	p.started(workload.Start{Job: workload.Job{Count: 2, Details: &workload.Details{Needs: resource.MustParse("cpus:9;gpus:2")}}, Runs: time.Second, Stopped: true})
+	p.started(workload.Start{Job: workload.Job{Count: 1, Details: &workload.Details{GPUShare: 0.5}}, At: time.Second, Runs: time.Second})
+	charts := p.charts("GPUs", &p.gpus, 5, true)
+	require.Equal(t, "M0 100V20.0H500.0V90.0H1000.0V100Z", charts[0].Area, "4 of 5 in use, then 0.5")
+	require.Equal(t, "M0 100V50.0H500.0V100Z", charts[1].Area, "0.5 wait, on a scale up to 1")
+	require.Equal(t, "M0 100V0.0H500.0V100Z", charts[2].Area, "4 are lost")
 }
 
 // A page that cannot be written costs no result.

@@ -86,7 +86,7 @@ func TestJobsMisused(t *testing.T) {
 		{[]string{"jobs"}, "", "proffer jobs: name one trace, not 0; - reads standard input\n"},
 		{[]string{"jobs", "--behind", "x", "-"}, "", "proffer jobs: --behind \"x\": want wait, estimates or pass\n"},
 		{[]string{"jobs", "--fill", "x", "-"}, "", "proffer jobs: --fill \"x\": want pack, spread or least-waste\n"},
-		{[]string{"jobs", "-"}, "cpus\n1\n", "proffer jobs: CSV does not say which machines there are: name them with --machines FILE, or with --agents and --resources\n"},
+		{[]string{"jobs", "-"}, "cpus\n1\n", "proffer jobs: the trace does not say which machines there are: name them with --machines FILE, or with --agents and --resources\n"},
 		{[]string{"jobs", "-"}, "", "proffer jobs: the file has no job that ran: not a trace in the Standard Workload Format\n"},
 		{[]string{"jobs", "-"}, "1 2 3\n", "proffer jobs: line 1: not a trace in the Standard Workload Format: the line has 3 numbers, but a job needs 18\n"},
 		{[]string{"jobs", "-"}, strings.TrimPrefix(smallTrace, "; MaxProcs: 5\n"),
@@ -126,4 +126,31 @@ cpus allocated    50.0 %
 gpus allocated    75.00 %
 at 100 % load     50.00 % of the gpus
 `, out.String())
+}
+
+// The sacct line of the help is that of the manual. The file is what Slurm printed for it.
+func TestJobsOfSlurm(t *testing.T) {
+	const file = "../../../offer/queue/workload/testdata/sacct.txt"
+	printed, err := os.ReadFile(file)
+	require.NoError(t, err)
+	manual, err := os.ReadFile("../../../docs/replay.md")
+	require.NoError(t, err)
+	header, _, _ := strings.Cut(string(printed), "\n")
+	for _, text := range []string{jobsUsage, string(manual)} {
+		require.Contains(t, text, "--format "+strings.ReplaceAll(header, "|", ",")+" ")
+	}
+
+	var out, errors bytes.Buffer
+	page := filepath.Join(t.TempDir(), "page.html")
+	require.Zero(t, run([]string{"jobs", file, "--agents", "3", "--resources", "cpus:8;mem:32000;gpus:4", "--roles", "account", "--html", page}, nil, &out, &errors))
+	require.Contains(t, out.String(), "jobs              13\n")
+	require.Contains(t, out.String(), "physics               68.9 %")
+	written, err := os.ReadFile(page)
+	require.NoError(t, err)
+	for _, text := range []string{"24 processors and 12 GPUs", "GPUs in use", "GPUs that waiting jobs need"} {
+		require.Contains(t, string(written), text)
+	}
+
+	require.Zero(t, run([]string{"jobs", file, "--resources", "cpus:64;mem:64000"}, nil, &out, &errors))
+	require.Contains(t, errors.String(), "no machine has gpus, so 3 of 13 jobs cannot start")
 }

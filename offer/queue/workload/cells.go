@@ -38,6 +38,8 @@ func (c *cells) given(name string) bool {
 	switch strings.ToLower(c.text(name)) {
 	case "", "-", "na", "n/a", "none", "null", "nan", "unknown", "unlimited":
 		return false
+	case "partition_limit", "invalid": // sacct prints these in place of a time
+		return !c.sacct || c.columns[name].kind != timeKind
 	}
 	return true
 }
@@ -52,7 +54,7 @@ func unitOf(k kind, unit string) (size float64, ok bool) {
 	case k == sizeKind && unit == "bytes":
 		return 1.0 / (1 << 20), true
 	case k == sizeKind:
-		power := strings.IndexByte("kmgt", unit[0])
+		power := strings.IndexByte("kmgtp", unit[0])
 		return math.Ldexp(1, 10*(power-1)), power >= 0 && slices.Contains([]string{"", "b", "i", "ib"}, unit[1:])
 	case k == timeKind:
 		size, ok = timeUnits[unit]
@@ -121,11 +123,19 @@ func (c *cells) number(name string, otherwise float64) float64 {
 	if !c.given(name) {
 		return otherwise
 	}
+	return c.numberIn(name, c.text(name), otherwise)
+}
+
+// numberIn is like number, for a part of the cell.
+func (c *cells) numberIn(name, text string, otherwise float64) float64 {
 	col := c.columns[name]
-	digits, unit, ok := splitNumber(c.text(name))
+	digits, unit, ok := splitNumber(text)
 	size, known := unitOf(col.kind, unit)
-	if unit == "" {
+	switch {
+	case unit == "":
 		size = col.unit
+	case unit == "k" && col.kind == numberKind && c.sacct: // sacct prints 1024 nodes as 1K
+		size, known = 1024, true
 	}
 	if c.decimal == ',' {
 		digits = swapMarks(digits)
@@ -165,11 +175,17 @@ func (c *cells) yes(name string) bool {
 
 var clockTime = regexp.MustCompile(`^(?:([0-9]{1,5})-)?([0-9]{1,7}):([0-5][0-9]):([0-5][0-9](?:\.[0-9]+)?)$`)
 
+// minutesAndSeconds is a time of sacct. In other files it could also mean hours and minutes.
+var minutesAndSeconds = regexp.MustCompile(`^[0-5][0-9]:[0-5][0-9](?:\.[0-9]+)?$`)
+
 // seconds returns a length of time, or -1 if it is unknown.
 func (c *cells) seconds(name string) float64 {
 	text := c.text(name)
 	if _, _, isNumber := splitNumber(text); isNumber || !c.given(name) {
 		return c.number(name, -1)
+	}
+	if c.sacct && minutesAndSeconds.MatchString(text) {
+		text = "0:" + text
 	}
 	if m := clockTime.FindStringSubmatch(text); m != nil {
 		sum := 0.0

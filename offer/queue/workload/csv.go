@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/proffer-go/proffer/offer"
@@ -14,7 +15,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Details has the fields of a job that only CSV has.
+// Details has the fields of a job that only CSV and sacct have.
 type Details struct {
 	Name      string
 	Needs     resource.Resources // of each member
@@ -63,7 +64,7 @@ var machineColumns = append([]columnSpec{
 const modelAttribute = "model"
 
 func readJobs(r io.Reader) (*Trace, error) {
-	table, err := readTable(r, jobColumns)
+	table, err := readTable(r, jobColumns, true)
 	if err != nil {
 		return nil, err
 	}
@@ -73,17 +74,22 @@ func readJobs(r io.Reader) (*Trace, error) {
 	for _, name := range []string{"role", "user", "group", "queue"} {
 		table.noteSimilarNames(name)
 	}
-	t := &Trace{Notes: table.notes, Endless: !table.has("ran") && !table.has("end")}
+	t := &Trace{Endless: !table.has("ran") && !table.has("end")}
 	if !table.has("ran") && table.has("end") && !table.has("start") {
 		return nil, errorf("the column %q gives no run time without a column start; add that, or a column ran", table.columns["end"].title)
 	}
-	var times []float64 // of submission
-	var skipped []int   // lines
+	var times []float64             // of submission
+	var skipped, neverStarted []int // lines
 	dates := 0
 	for i, row := range table.rows {
 		c := &cells{table: table, row: row}
 		at, dated := c.submitted()
-		j := c.job()
+		ran := c.runTime()
+		if table.sacct && c.err == nil && c.neverStarted(ran) {
+			neverStarted = append(neverStarted, row.line)
+			continue
+		}
+		j := c.job(ran)
 		if j.Number = int64(i + 1); dated {
 			dates++
 		}
@@ -99,12 +105,18 @@ func readJobs(r io.Reader) (*Trace, error) {
 			t.Jobs, times = append(t.Jobs, j), append(times, at)
 		}
 	}
+	if len(t.Jobs) == 0 && len(neverStarted) > 0 {
+		return nil, errorf("the file has no job that ran; the start, allocation or run time is missing in %s", linesText(neverStarted))
+	}
 	if len(t.Jobs) == 0 {
 		return nil, errorf("the file has no job that needs something and ran")
 	}
-	if t.Skipped = len(skipped); t.Skipped > 0 {
-		t.Notes = append(t.Notes, "skipped "+linesText(skipped)+": a job needs resources and times")
+	table.noteLines(skipped, "skipped %s: a job needs resources and times")
+	table.noteLines(neverStarted, "skipped %s: the job never started")
+	if table.sacct {
+		table.noteSacctDoubts()
 	}
+	t.Skipped, t.Notes = len(skipped)+len(neverStarted), table.notes
 	first := slices.Min(times)
 	for i, at := range times {
 		if at-first > longest {
@@ -125,56 +137,81 @@ func (c *cells) submitted() (seconds float64, dated bool) {
 	return 0, false
 }
 
-func (c *cells) job() Job {
+// maxPriority is the largest priority that both an int and a float64 hold. Those of Slurm go up to 2^32 - 1.
+const maxPriority = min(math.MaxInt, 1<<53-1)
+
+func (c *cells) job(ran time.Duration) Job {
 	d := &Details{
-		Name: c.text("name"), Priority: c.whole("priority", 0, math.MinInt32, math.MaxInt32), Protected: c.yes("protected"),
+		Name: c.text("name"), Priority: c.whole("priority", 0, -maxPriority-1, maxPriority), Protected: c.yes("protected"),
 		Role: c.role("role"), User: c.role("user"), Group: c.role("group"), Queue: c.role("queue"),
 	}
-	d.Needs, d.GPUShare = c.amounts(true)
+	amounts, members := c.amounts()
+	d.Needs, d.GPUShare = c.resources(amounts, true)
 	if c.given("models") {
 		for _, m := range strings.FieldsFunc(c.text("models"), func(c rune) bool { return c == '|' || c == ',' || c == ';' }) {
 			d.Models = append(d.Models, modelName(m))
 		}
 	}
-	j := Job{Details: d, Count: c.whole("count", 1, 0, maxCount), User: -1, Group: -1, Queue: -1}
-	j.Asked = c.duration("asked", max(c.seconds("asked"), 0))
+	return Job{Details: d, Ran: ran, Asked: c.duration("asked", max(c.seconds("asked"), 0)), Count: c.whole("count", members, 0, maxCount),
+		User: -1, Group: -1, Queue: -1}
+}
+
+// runTime returns a negative time if it is unknown.
+func (c *cells) runTime() time.Duration {
 	if c.has("ran") {
-		j.Ran = c.duration("ran", max(c.seconds("ran"), -1))
-		return j
+		return c.duration("ran", max(c.seconds("ran"), -1))
 	}
 	start, _ := c.moment("start")
 	end, _ := c.moment("end")
-	switch j.Ran = -1; {
+	switch {
 	case start < 0 || end < 0:
 	case end < start:
 		c.fail("end", "it is before the start")
 	default:
-		j.Ran = c.duration("end", end-start)
+		return c.duration("end", end-start)
 	}
-	return j
+	return -1
 }
 
 func modelName(text string) string { return strings.ToUpper(trim(text)) }
 
-// amounts returns the resources of a row. If shares are allowed, gpus below 1 are returned apart.
-func (c *cells) amounts(shares bool) (r resource.Resources, gpuShare float64) {
+// amount is a number of a row, and the column that it comes from.
+type amount struct {
+	value  float64
+	column string
+}
+
+// amounts returns the amounts of one member by their amountNames, and the number of members unless the column count gives it.
+func (c *cells) amounts() (each map[string]amount, members int) {
+	if c.sacct {
+		return c.sacctAmounts()
+	}
+	each = map[string]amount{}
+	for _, name := range amountNames {
+		each[name] = amount{c.number(name, 0), name}
+	}
+	return each, 1
+}
+
+// resources converts the amounts of a row. If shares are allowed, gpus below 1 are returned apart.
+func (c *cells) resources(amounts map[string]amount, shares bool) (r resource.Resources, gpuShare float64) {
 	var list []resource.Resource
 	for _, name := range amountNames {
-		x := c.number(name, 0)
-		amount, err := resource.ScalarFromFloat(x)
+		x, column := amounts[name].value, amounts[name].column
+		scalar, err := resource.ScalarFromFloat(x)
 		switch {
 		case err != nil:
-			c.fail(name, "%v", err)
-		case x > 0 && amount == 0:
-			c.fail(name, "the least amount is 0.001")
-		case name != "gpus" || amount%resource.Whole(1) == 0:
-			list = append(list, resource.Resource{Name: name, Scalar: amount})
-		case shares && amount < resource.Whole(1):
-			gpuShare = amount.Float()
+			c.fail(column, "%v", err)
+		case x > 0 && scalar == 0:
+			c.fail(column, "the least amount is 0.001")
+		case name != "gpus" || scalar%resource.Whole(1) == 0:
+			list = append(list, resource.Resource{Name: name, Scalar: scalar})
+		case shares && scalar < resource.Whole(1):
+			gpuShare = scalar.Float()
 		case shares:
-			c.fail(name, "write whole devices, or a share below 1")
+			c.fail(column, "write whole devices, or a share below 1")
 		default:
-			c.fail(name, "write whole devices")
+			c.fail(column, "write whole devices")
 		}
 	}
 	r, err := resource.New(list...)
@@ -208,7 +245,7 @@ func ReadMachines(r io.Reader) (machines []offer.AgentSpec, notes []string, err 
 	if err != nil {
 		return nil, nil, csvError{err}
 	}
-	table, err := readTable(in, machineColumns)
+	table, err := readTable(in, machineColumns, false)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -243,7 +280,8 @@ func (c *cells) machine() offer.AgentSpec {
 	if m.ID == "" {
 		m.ID = offer.AgentID(fmt.Sprintf("line-%07d", c.line))
 	}
-	m.Total, _ = c.amounts(false)
+	amounts, _ := c.amounts()
+	m.Total, _ = c.resources(amounts, false)
 	if c.given("model") {
 		var err error
 		m.Attributes, err = resource.NewAttributes(resource.Attribute{Name: modelAttribute, Kind: resource.KindText, Text: modelName(c.text("model"))})

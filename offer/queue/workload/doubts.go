@@ -23,6 +23,13 @@ func (t *table) noteEmptyAmounts() {
 	}
 }
 
+// noteLines adds a note about lines, if there are any. The format has a %s for them.
+func (t *table) noteLines(lines []int, format string) {
+	if len(lines) > 0 {
+		t.notes = append(t.notes, fmt.Sprintf(format, linesText(lines)))
+	}
+}
+
 func linesText(lines []int) string {
 	if len(lines) == 1 {
 		return fmt.Sprint("line ", lines[0])

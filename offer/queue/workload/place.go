@@ -26,10 +26,10 @@ func (r *replay) place(ctx context.Context) error {
 				return err
 			}
 		}
-		if full := r.res.GPUs - tolerance; asked < full && asked+j.gpus() >= full {
+		if full := r.res.GPUs - tolerance; asked < full && asked+j.GPUs() >= full {
 			r.res.GPUsAtFullLoad = r.usedGPUs / r.res.GPUs
 		}
-		asked += j.gpus()
+		asked += j.GPUs()
 		if err := r.progress(ctx, i); err != nil {
 			return err
 		}

@@ -231,7 +231,8 @@ func (j Job) CPUs() float64 {
 	return float64(j.Count) * j.Details.Needs.Quantity("cpus").Float()
 }
 
-func (j Job) gpus() float64 {
+// GPUs returns the gpus of all members, including shares of devices.
+func (j Job) GPUs() float64 {
 	if j.Details == nil {
 		return 0
 	}
@@ -269,7 +270,7 @@ func (r *replay) start(now time.Duration, id queue.JobID) error {
 		j.Runs = min(j.Runs, j.Job.Asked)
 	}
 	if r.t.Endless {
-		r.usedGPUs += j.Job.gpus()
+		r.usedGPUs += j.Job.GPUs()
 		return nil
 	}
 	if now > math.MaxInt64/2 {
@@ -292,13 +293,13 @@ func (r *replay) stop(now time.Duration, id queue.JobID) error {
 	j.seq = 0
 	r.res.Stops++
 	if r.t.Endless {
-		r.usedGPUs -= j.Job.gpus()
+		r.usedGPUs -= j.Job.GPUs()
 		return r.drop(now, id)
 	}
 	lost := j.Start
 	lost.Runs, lost.Stopped = now-j.At, true
 	r.res.LostCPUSeconds += float64(lost.Runs.Seconds() * j.Job.CPUs())
-	r.res.LostGPUSeconds += float64(lost.Runs.Seconds() * j.Job.gpus())
+	r.res.LostGPUSeconds += float64(lost.Runs.Seconds() * j.Job.GPUs())
 	if r.o.Started != nil {
 		r.o.Started(lost)
 	}
@@ -330,7 +331,7 @@ func (r *replay) count(j *job) {
 	r.res.LongestWait = max(r.res.LongestWait, wait.Seconds())
 	r.slowdown += max(1, float64(wait+j.Runs)/float64(max(j.Runs, short)))
 	r.used[j.Role] += float64(j.Runs.Seconds() * j.Job.CPUs())
-	r.usedGPUs += float64(j.Runs.Seconds() * j.Job.gpus())
+	r.usedGPUs += float64(j.Runs.Seconds() * j.Job.GPUs())
 	r.last = max(r.last, j.At+j.Runs)
 	if r.o.Started != nil {
 		r.o.Started(j.Start)

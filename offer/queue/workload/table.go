@@ -1,10 +1,9 @@
 package workload
 
 import (
-	"encoding/csv"
-	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -18,6 +17,10 @@ type table struct {
 	rows    []row
 	notes   []string
 	decimal byte // '.' or ','; 0: the file does not show it
+
+	sacct      bool     // Slurm's sacct has printed the file
+	unevenGPUs []int    // lines whose gpus were rounded up
+	otherGRES  []string // generic resources of Slurm that were ignored
 }
 
 // column is a known column of a table.
@@ -109,77 +112,105 @@ func recognise(title string, specs []columnSpec) (name string, c column) {
 	return "", column{}
 }
 
-func newReader(text string, separator rune) *csv.Reader {
-	r := csv.NewReader(strings.NewReader(text))
-	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = separator, -1, separator != '\t'
-	return r
+// header is the line of a table that has the titles.
+type header struct {
+	line      int // counted from 0
+	titles    []string
+	separator rune // ' ': the columns are aligned
+	sacct     bool
 }
 
-// findHeader returns the first line that names an amount, counted from 0, and the separator that fits it best.
-func findHeader(text string, specs []columnSpec) (line int, separator rune, found bool) {
-	for s := range strings.Lines(text) {
+// clockOrDate matches a cell that only a row can have. Such a row may look like a header, because partitions have names such as cpu.
+var clockOrDate = regexp.MustCompile(`^[0-9T-]+:[0-9]{2}:[0-9]{2}$`)
+
+// findHeader returns the first line that names an amount, with the separator that fits it best.
+func findHeader(text string, specs []columnSpec, maybeSacct bool) (h header, found bool) {
+	lines := strings.SplitN(text, "\n", headerLines+2)
+	for line, s := range lines[:min(len(lines), headerLines)] {
+		if titles := strings.Fields(s); maybeSacct && line+1 < len(lines) && ruler.MatchString(lines[line+1]) && isSacct(titles) {
+			return header{line, titles, ' ', true}, true
+		}
 		most := 0
 		for _, sep := range ",;\t|" {
 			titles, _ := newReader(s, sep).Read()
-			known, amounts := 0, false
+			sacct := maybeSacct && isSacct(titles)
+			known, amounts := 0, sacct
 			for _, title := range titles {
-				if name, _ := recognise(title, specs); name != "" {
+				name, _ := recognise(title, specs)
+				if name != "" || sacct {
 					known, amounts = known+1, amounts || slices.Contains(amountNames, name)
 				}
 			}
-			if amounts && known > most {
-				most, separator = known, sep
+			if amounts && known > most && !slices.ContainsFunc(titles, clockOrDate.MatchString) {
+				most, h = known, header{line, titles, sep, sacct}
 			}
 		}
 		if most > 0 {
-			return line, separator, true
-		}
-		if line++; line == headerLines {
-			break
+			return h, true
 		}
 	}
-	return 0, 0, false
+	return header{}, false
 }
 
-func readTable(r io.Reader, specs []columnSpec) (*table, error) {
+// splitter returns the function that splits text, which begins with the header.
+func (h header) splitter(text string, specs []columnSpec) splitter {
+	line, _, _ := strings.Cut(text, "\n")
+	switch {
+	case h.separator == ' ':
+		return splitAligned
+	case h.sacct && h.separator == '|' && !strings.Contains(line, `"`):
+		return splitParsable
+	}
+	first, _ := recognise(h.titles[0], specs)
+	return splitCSV(h.separator, first != "name") // a name may begin with #, so addRow decides
+}
+
+// readTable reads a table with some of the columns in specs. With maybeSacct, it also reads the output of sacct.
+func readTable(r io.Reader, specs []columnSpec, maybeSacct bool) (*table, error) {
 	text, err := readText(r)
 	if err != nil {
 		return nil, csvError{err}
 	}
 	text = plainLines(text)
-	before, separator, found := findHeader(text, specs)
+	h, found := findHeader(text, specs, maybeSacct)
 	if !found {
-		return nil, errorf("the file has no header with a column cpus, mem or gpus; begin it with a line such as name,cpus,mem,gpus")
+		cure := "begin it with a line such as name,cpus,mem,gpus"
+		if maybeSacct && strings.Contains(text, "|") {
+			cure += ", or run sacct with the column AllocTRES and without --noheader"
+		}
+		return nil, errorf("the file has no header with a column cpus, mem or gpus; %s", cure)
 	}
-	for range before {
+	for range h.line {
 		_, text, _ = strings.Cut(text, "\n")
 	}
-	in := newReader(text, separator)
-	header, _ := in.Read()
-	t := &table{columns: map[string]column{}}
-	if err := t.readHeader(header, specs); err != nil {
-		return nil, errorf("line %d: %w", before+1, err)
+	split := h.splitter(text, specs)
+	if h.sacct {
+		specs = sacctColumns
 	}
-	in.Comment = '#'
-	if first, isName := t.columns["name"]; isName && first.at == 0 {
-		in.Comment = 0 // a name may begin with #, so addRow decides
-	}
-	for {
-		cells, err := in.Read()
-		var bad *csv.ParseError
-		switch {
-		case errors.As(err, &bad):
-			return nil, errorf(`line %d: %w; put the cell in quotes, and write "" for a quote in it`, before+bad.StartLine, bad.Err)
-		case err != nil:
-			t.dropTotal()
-			t.noteEmptyAmounts()
-			return t, t.findDecimal(separator)
+	t := &table{columns: map[string]column{}, sacct: h.sacct}
+	var titles []string
+	err = split(text, h.line+1, func(r row) (err error) {
+		if titles == nil {
+			titles, err = r.cells, t.readHeader(r.cells, specs)
+		} else if err = t.addRow(r.line, r.cells, titles); err == nil && h.separator == ' ' {
+			err = t.checkNotCut(r)
 		}
-		line, _ := in.FieldPos(0)
-		if err := t.addRow(before+line, cells, header); err != nil {
-			return nil, errorf("line %d: %w", before+line, err)
+		if err != nil {
+			return errorf("line %d: %w", r.line, err)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	t.dropTotal()
+	if t.sacct {
+		if err := t.keepSacctJobs(); err != nil {
+			return nil, err
 		}
 	}
+	t.noteEmptyAmounts()
+	return t, t.findDecimal(h.separator)
 }
 
 func (t *table) readHeader(titles []string, specs []columnSpec) error {
@@ -200,6 +231,9 @@ func (t *table) readHeader(titles []string, specs []columnSpec) error {
 	if len(ignored) > 0 {
 		t.notes = append(t.notes, "ignored columns: "+strings.Join(ignored, ", "))
 	}
+	if t.sacct {
+		t.adoptSacctColumns()
+	}
 	return nil
 }
 
@@ -214,8 +248,12 @@ func (t *table) addRow(line int, cells, header []string) error {
 	switch {
 	case filled == 0, slices.EqualFunc(cells, header, func(a, b string) bool { return fold(a) == fold(b) }):
 		return nil
-	case strings.HasPrefix(cells[0], "#") && (filled == 1 || len(cells) != len(header) || strings.HasPrefix(cells[0], "# ")):
+	case strings.HasPrefix(cells[0], "#") && (filled == 1 || len(cells) != len(header)):
 		return nil
+	case strings.HasPrefix(cells[0], "# ") && !(t.sacct && slices.Contains(freeText, fold(header[0]))):
+		return nil
+	case filled > len(header) && t.sacct:
+		return fmt.Errorf("it has %d cells, but the header has %d; run sacct with --parsable2 and without --delimiter, or put cells that contain the separator in quotes", filled, len(header))
 	case filled > len(header):
 		return fmt.Errorf("it has %d cells, but the header has %d; put cells that contain the separator in quotes", filled, len(header))
 	}

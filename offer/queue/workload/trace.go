@@ -1,5 +1,10 @@
-// Package workload replays recorded jobs of real machines on a queue. It shows how long the jobs would have waited with
-// package queue. It reads the Standard Workload Format, which the Parallel Workloads Archive uses, and CSV.
+// Package workload replays recorded jobs of real machines on a [queue.Queue], and shows how long they would have waited.
+//
+// [Read] reads a [Trace]: the output of Slurm's sacct, CSV, or the Standard Workload Format of the Parallel Workloads Archive.
+// [Replay] runs it on the machines of [Options], which [ReadMachines] can read from CSV. The command proffer jobs does the same;
+// [Replay a history] says how to export jobs, and what a replay leaves out.
+//
+// [Replay a history]: https://github.com/proffer-go/proffer/blob/main/docs/replay.md
 package workload
 
 import (
@@ -78,7 +83,10 @@ const (
 	cancelled       = 5
 )
 
-// Read reads a trace in the Standard Workload Format or as CSV. It may be compressed with gzip.
+// Read reads a trace in the Standard Workload Format, as CSV, or as Slurm's sacct prints it. It may be compressed with gzip.
+//
+// A job of sacct has one member for each node, and the members share its resources equally. Its account is [Details.Group], and its
+// partition is [Details.Queue]. Steps are ignored, and jobs that never started count in [Trace.Skipped].
 //
 // CSV has a header with some of these columns, and at least one of the amounts:
 //
@@ -141,7 +149,7 @@ func looksLikeCSV(head string) bool {
 		if strings.Trim(line, "0123456789+-.eE \t") == "" {
 			return false
 		}
-		_, _, found := findHeader(plainLines(head), jobColumns)
+		_, found := findHeader(plainLines(head), jobColumns, true)
 		return found || len(strings.Fields(line)) < fields && strings.ContainsAny(line, ",;|")
 	}
 	return false

@@ -1,0 +1,267 @@
+package workload_test
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	_ "github.com/proffer-go/proffer/internal/long" // sets the number of cases
+	"github.com/proffer-go/proffer/offer/queue/workload"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+func Example() {
+	trace, err := workload.Read(strings.NewReader(`JobID|Account|Submit|Elapsed|Timelimit|AllocTRES
+1|physics|2026-03-01T10:00:00|01:00:00|02:00:00|cpu=16,mem=64G,node=2
+1.batch|physics|2026-03-01T10:00:00|01:00:00||cpu=8,mem=32G,node=1
+2|biology|2026-03-01T10:20:00|00:30:00|01:00:00|cpu=4,gres/gpu=1,mem=16G,node=1
+`))
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	for _, machines := range []int{2, 3} {
+		result, err := workload.Replay(context.Background(), trace, workload.Options{Agents: machines, Resources: resource.MustParse("cpus:8;mem:65536;gpus:1")})
+		if err != nil {
+			fmt.Println(err)
+			return
+		}
+		fmt.Printf("on %d machines, %d jobs wait at most %.0f s\n", machines, result.Jobs, result.LongestWait)
+	}
+	// Output:
+	// on 2 machines, 2 jobs wait at most 2400 s
+	// on 3 machines, 2 jobs wait at most 0 s
+}
+
+// Slurm 22.05 printed both files for the same jobs: the first with the line of the manual, the second with steps and many columns.
+func TestRealSacct(t *testing.T) {
+	for _, file := range []string{"testdata/sacct.txt", "testdata/sacct-steps.txt"} {
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		var got []string
+		for _, j := range read(t, string(text)).Jobs {
+			d := j.Details
+			got = append(got, fmt.Sprintf("%s %s %s: %d x %v, at %v for %v of %v", d.Name, d.Group, d.Queue, j.Count, d.Needs, j.Submitted, j.Ran, j.Asked))
+		}
+		require.Equal(t, []string{
+			"1 physics cpu: 1 x cpus:4; mem:16000, at 0s for 9s of 30m0s",
+			"2 physics cpu: 3 x cpus:6.666; mem:6666.666, at 0s for 7s of 36h0m0s",
+			"3 biology gpu: 1 x cpus:4; gpus:2; mem:16384, at 0s for 9s of 2h0m0s",
+			"4 biology gpu: 1 x cpus:2; gpus:3; mem:1500, at 0s for 4s of 8760h0m0s",
+			"7+0 physics cpu: 1 x cpus:2; mem:2000, at 0s for 2s of 10m0s",
+			"7+1 physics gpu: 1 x cpus:1; gpus:1; mem:1000, at 0s for 2s of 10m0s",
+			"5_1 biology cpu: 1 x cpus:2; mem:2000, at 0s for 3s of 5m0s",
+			"5_2 biology cpu: 1 x cpus:2; mem:2000, at 0s for 3s of 5m0s",
+			"5_3 biology cpu: 1 x cpus:2; mem:2000, at 0s for 3s of 5m0s",
+			"10 biology cpu: 1 x cpus:8; mem:32000, at 1s for 2s of 10m0s",
+			"11 physics cpu: 1 x cpus:1; mem:1000, at 1s for 0s of 1m0s",
+			"15 biology cpu: 1 x cpus:2; mem:2000, at 31s for 6s of 10m0s",
+			"16 physics cpu: 1 x cpus:1; mem:1000, at 31s for 17s of 1h0m0s",
+		}, got, file)
+	}
+}
+
+// slurmJob is a job of a random history. Its amounts are those of one node.
+type slurmJob struct {
+	id                           string
+	submitted, ran, limit        int // seconds; limit 0: there is no limit
+	nodes, cpus, memPerCPU, gpus int
+	priority                     int
+	started                      bool
+}
+
+// cells returns each column that sacct has for the job, in one of the forms that it can have.
+func (j slurmJob) cells(t *rapid.T) map[string]string {
+	oneOf := func(forms ...string) string { return rapid.SampledFrom(forms).Draw(t, "form") }
+	date := func(s int) string { return time.Unix(1_772_000_000+int64(s), 0).UTC().Format("2006-01-02T15:04:05") }
+	span := func(s int) string {
+		clock := fmt.Sprintf("%02d:%02d:%02d", s/3600%24, s/60%60, s%60)
+		if s >= 86400 {
+			return fmt.Sprint(s/86400, "-", clock)
+		}
+		return oneOf(clock, strings.TrimPrefix(clock, "00:"))
+	}
+	size := func(mib int) string {
+		if mib%512 == 0 {
+			return oneOf(fmt.Sprint(mib, "M"), fmt.Sprintf("%.2fG", float64(mib)/1024))
+		}
+		return fmt.Sprint(mib, "M")
+	}
+	cpus, gpus := j.nodes*j.cpus, j.nodes*j.gpus
+	tres := fmt.Sprintf("billing=99,cpu=%d,mem=%s,node=%d", cpus, size(cpus*j.memPerCPU), j.nodes)
+	if gpus > 0 {
+		all, models := fmt.Sprint(",gres/gpu=", gpus), fmt.Sprintf(",gres/gpu:a100=%d,gres/gpu:1g.5gb=1", gpus-1)
+		tres += oneOf(all, models, models+all) + ",gres/gpumem=40G"
+	}
+	nodes := strings.Replace(fmt.Sprint(j.nodes), "1024", "1K", 1)
+	c := map[string]string{
+		"JobID": j.id, "JobName": oneOf("a", "a|b", `"a`, "# a", "batch"), "User": "ann", "Group": "staff", "Account": "physics", "Priority": fmt.Sprint(j.priority),
+		"Submit": date(j.submitted), "Start": date(j.submitted + 5), "End": date(j.submitted + 5 + j.ran), "Elapsed": span(j.ran), "ElapsedRaw": fmt.Sprint(j.ran),
+		"Timelimit": span(j.limit), "TimelimitRaw": fmt.Sprint(j.limit / 60), "State": oneOf("COMPLETED", "FAILED"),
+		"AllocTRES": tres, "ReqTRES": tres, "NCPUS": fmt.Sprint(cpus), "AllocCPUS": fmt.Sprint(cpus), "ReqCPUS": fmt.Sprint(cpus), "NNodes": nodes, "AllocNodes": nodes,
+		"ReqMem": oneOf(size(j.memPerCPU)+"c", size(j.cpus*j.memPerCPU)+"n", size(cpus*j.memPerCPU)),
+	}
+	if j.limit == 0 {
+		c["Timelimit"], c["TimelimitRaw"] = oneOf("UNLIMITED", "Partition_Limit", "INVALID"), "Partition_Limit"
+	}
+	if !j.started {
+		c["State"], c["Start"], c["End"] = oneOf("PENDING", "CANCELLED by 1000"), oneOf("None", "Unknown", c["Submit"]), c["Submit"]
+		c["Elapsed"], c["ElapsedRaw"], c["AllocTRES"] = "00:00:00", "0", ""
+	}
+	return c
+}
+
+// printSacct prints rows with --parsable2, with --parsable, or in aligned columns.
+func printSacct(t *rapid.T, columns []string, rows [][]string) string {
+	lines := append([][]string{columns}, rows...)
+	separator, end, format := "|", "", "%s"
+	switch rapid.IntRange(0, 2).Draw(t, "layout") {
+	case 1:
+		end = "|"
+	case 2:
+		separator, end, format = " ", " ", rapid.SampledFrom([]string{"%130s", "%-130s"}).Draw(t, "side")
+		lines = slices.Insert(lines, 1, slices.Repeat([]string{strings.Repeat("-", 130)}, len(columns)))
+	}
+	var text strings.Builder
+	for _, cells := range lines {
+		for i := range cells {
+			cells[i] = fmt.Sprintf(format, cells[i])
+		}
+		text.WriteString(strings.Join(cells, separator) + end + "\n")
+	}
+	return text.String()
+}
+
+// Every choice of columns and forms gives the jobs that ran, each once.
+func TestPropertySacctGivesTheJobsThatRan(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		columns := []string{"JobID", "Submit", "State", "Account", "Priority"}
+		for _, choices := range [][]string{
+			{"Elapsed", "ElapsedRaw", "Start End", "Start End Elapsed ElapsedRaw"}, {"Timelimit", "TimelimitRaw", "Timelimit TimelimitRaw"}, {"", "JobName User Group"},
+			{"AllocTRES", "ReqTRES", "NCPUS NNodes ReqMem", "ReqCPUS NNodes ReqMem", "AllocCPUS AllocNodes ReqMem", "NCPUS AllocCPUS ReqCPUS NNodes ReqMem ReqTRES AllocTRES"},
+		} {
+			columns = append(columns, strings.Fields(rapid.SampledFrom(choices).Draw(t, "columns"))...)
+		}
+		columns = rapid.Permutation(columns).Draw(t, "order")
+		var rows [][]string
+		add := func(cells map[string]string) {
+			var row []string
+			for _, c := range columns {
+				row = append(row, cells[c])
+			}
+			rows = append(rows, row)
+		}
+		var want []workload.Job
+		skipped := 0
+		for i := range rapid.IntRange(1, 6).Draw(t, "jobs") {
+			pick := func(values ...int) int { return rapid.SampledFrom(values).Draw(t, "value") }
+			j := slurmJob{id: fmt.Sprint(100+i, []string{"", "_7", "+1"}[pick(0, 1, 2)]), submitted: 10 * i, ran: pick(0, 59, 1800, 200_000), limit: pick(0, 1800, 3*86400),
+				nodes: pick(1, 3, 1024), cpus: pick(1, 48), memPerCPU: pick(512, 4000), gpus: pick(0, 1, 4), priority: pick(0, min(math.MaxInt, math.MaxUint32)),
+				started: i == 0 || pick(0, 1, 2) > 0}
+			cells := j.cells(t)
+			add(cells)
+			if pick(0, 1) == 1 { // a second export
+				add(cells)
+			}
+			if !j.started {
+				skipped++
+				continue
+			}
+			for _, step := range []string{".batch", ".extern", ".0", ".interactive"}[:pick(0, 3, 4)] {
+				cells["JobID"], cells["User"], cells["Timelimit"], cells["ReqMem"] = j.id+step, "", "", ""
+				add(cells)
+			}
+			if !strings.Contains(fmt.Sprint(columns), "TRES") {
+				j.gpus = 0
+			}
+			want = append(want, workload.Job{Submitted: time.Duration(j.submitted) * time.Second, Ran: time.Duration(j.ran) * time.Second,
+				Asked: time.Duration(j.limit) * time.Second, Count: j.nodes, User: -1, Group: -1, Queue: -1, Details: &workload.Details{Group: "physics", Priority: j.priority,
+					Needs: resource.MustParse(fmt.Sprintf("cpus:%d;mem:%d;gpus:%d", j.cpus, j.cpus*j.memPerCPU, j.gpus))}})
+		}
+		text := printSacct(t, columns, rows)
+		got, err := workload.Read(strings.NewReader(text))
+		require.NoError(t, err, text)
+		for i := range got.Jobs {
+			j := &got.Jobs[i]
+			j.Number, j.Details.Name, j.Details.User = 0, "", ""
+		}
+		require.Equal(t, want, got.Jobs, text)
+		require.Equal(t, skipped, got.Skipped, text)
+	})
+}
+
+func TestSacctSaysWhatItChanged(t *testing.T) {
+	trace := read(t, `JobID|Group|Account|Submit|Elapsed|ReqTRES|AllocTRES|State
+1|staff|physics|2026-03-01T10:00:00|10:00|cpu=1,node=1|cpu=8,gres/gpu=3,gres/shard=1,node=2|RUNNING
+1.0||physics|2026-03-01T10:00:00|10:00||cpu=8,node=2|RUNNING
+2_[1-9%2]|staff|physics|2026-03-01T10:00:00|00:00|cpu=1,node=1||PENDING
+1|staff|physics|2026-03-01T10:00:00|20:00|cpu=1,node=1|cpu=8,gres/gpu=3,gres/shard=1,node=2|RUNNING
+`)
+	require.Equal(t, []string{
+		`ignored the column "Group": the group of a job is its account`,
+		"ignored line 3: the steps of a job are part of it",
+		"ignored line 5: an earlier line has the same job",
+		"skipped line 4: the job never started",
+		"line 5: the job had not ended, so its run time so far counts",
+		"line 5: the gpus cannot be divided equally among the nodes, so they are rounded up",
+		`ignored resources: ["gres/shard"]`,
+	}, trace.Notes)
+	require.Len(t, trace.Jobs, 1)
+	require.Equal(t, "2 x cpus:4; gpus:2 for 20m0s", fmt.Sprintf("%d x %v for %v", trace.Jobs[0].Count, trace.Jobs[0].Details.Needs, trace.Jobs[0].Ran))
+}
+
+// Users add columns of CSV to the output of sacct, and other files have some of its titles.
+func TestSacctMixedWithCSV(t *testing.T) {
+	j := read(t, "JobID,AllocCPUS,gpus,count,team,Elapsed\n1,4,0.5,2,ml,01:00:00\n").Jobs[0]
+	require.Equal(t, []any{2, "cpus:4", 0.5, role.Name("ml")}, []any{j.Count, j.Details.Needs.String(), j.Details.GPUShare, j.Details.Role})
+	require.Len(t, read(t, "name,cpus,reqmem,ran\nbatch,1,1G,0\n1.0,1,1G,0\n").Jobs, 2)
+	require.Len(t, read(t, "job_id,ncpus,ran\n1.server,1,5\n2.server,1,5\n").Jobs, 2)
+	require.Len(t, read(t, "JobID|Submit|Elapsed|NCPUS\n1|0|10|1\n1|20|10|1\n").Jobs, 2, "the runs of a job that was requeued")
+}
+
+func TestUnclearSacctIsRefused(t *testing.T) {
+	for text, say := range map[string]string{
+		"JobID|AllocTRES\n1|\n":                                  "missing in line 2",
+		"JobID|Partition|Elapsed\n1|gpu|01:00:00\n":              "run sacct with the column AllocTRES",
+		"1|cpu|01:00:00|cpu=1\n":                                 "without --noheader",
+		"JobID|AllocTRES\n1.0|cpu=1\n":                           "only steps",
+		"JobName|AllocTRES\na|cpu=1\nbatch|cpu=1\n":              "line 3: it is a step",
+		"JobID|AllocTRES\n1|cpu=many\n":                          `line 2: AllocTRES is "cpu=many": cannot read`,
+		"JobID|AllocTRES\n1|cpu=1,node=1.5\n":                    "whole number",
+		"JobID|AllocCPUS\n1|-1\n":                                "negative",
+		"JobID|ReqMem\n1|4000Mc\n":                               "the line has no cpus",
+		"JobID|AllocCPUS|Elapsed\n1|1|1:30\n":                    "1:30:00",
+		"JobID,AllocTRES\n1,cpu=1,node=1\n":                      "without --delimiter",
+		"JobID|AllocTRES|State\n1|cpu=1\n":                       "line 2: it has 2 cells",
+		"JobID|JobName|Comment|AllocCPUS|\n1|a|b|2|1|\n":         "free text",
+		"JobID  AllocTRES\n----- ----------\n1     billing=4+\n": `line 3: AllocTRES is "billing=4+": sacct has cut`,
+		"JobID  AllocTRES\n----- ----------\n1 cpu=4,mem=1G\n":   "not below the dashes",
+	} {
+		_, err := workload.Read(strings.NewReader(text))
+		require.ErrorIs(t, err, workload.ErrTrace, text)
+		require.ErrorContains(t, err, say, text)
+	}
+}
+
+func FuzzRead(f *testing.F) {
+	f.Add(tidy)
+	f.Add("JobID|JobName|Elapsed|ReqMem|NNodes|AllocTRES\n1|a|b|30:00|4Gn|2|cpu=3,gres/gpu=1\n1.0|a|30:00||2|cpu=3\n")
+	f.Add("JobID  AllocTRES\n----- ----------\n1          cpu=4\n")
+	f.Fuzz(func(t *testing.T, text string) {
+		trace, err := workload.Read(strings.NewReader(text))
+		if err != nil {
+			require.ErrorIs(t, err, workload.ErrTrace)
+			return
+		}
+		require.NotEmpty(t, trace.Jobs)
+	})
+}

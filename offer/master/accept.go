@@ -35,7 +35,7 @@ func (m *Machine) accept(f *framework, b msg.Accept) error {
 		do()
 	}
 	if len(p.ops) > 0 {
-		m.emit(AgentUpdated{a.report()})
+		m.agentChanged(a)
 	}
 	return nil
 }

@@ -34,6 +34,7 @@ type agent struct {
 	missed     int   // consecutive pings without an answer
 	ping       alarm // for the next ping; set as long as the agent is registered
 	reregister alarm // set while disconnected
+	counted    countedAgent
 	recount    agentRecount
 	trouble    trouble
 }

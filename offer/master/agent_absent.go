@@ -3,6 +3,7 @@ package master
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/proffer-go/proffer/offer"
@@ -169,14 +170,27 @@ func (m *Machine) absentAgent(id offer.AgentID) unreachableAgent {
 
 // absentAgents lists the agents that are known but not registered. Each list is sorted by id.
 func (m *Machine) absentAgents() (recovered []RecoveredRow, unreachable []UnreachableRow, gone []GoneRow) {
-	recovered = mapped(m.sortedRecovered(), func(a registry.Agent) RecoveredRow { return RecoveredRow(a) })
+	r := m.unsortedAbsent()
+	r.sortAbsent()
+	return r.Recovered, r.Unreachable, r.Gone
+}
+
+func (m *Machine) unsortedAbsent() (r AgentsResult) {
+	r.Recovered = slices.Grow(r.Recovered, len(m.recovered))
+	for a := range maps.Values(m.recovered) {
+		r.Recovered = append(r.Recovered, RecoveredRow(a))
+	}
 	for _, l := range m.unreachable.all {
-		unreachable = append(unreachable, l.row())
+		r.Unreachable = append(r.Unreachable, l.row())
 	}
 	for _, g := range m.gone.all {
-		gone = append(gone, g)
+		r.Gone = append(r.Gone, g)
 	}
-	slices.SortFunc(unreachable, compareUnreachable)
-	slices.SortFunc(gone, compareGone)
-	return recovered, unreachable, gone
+	return r
+}
+
+func (r *AgentsResult) sortAbsent() {
+	slices.SortFunc(r.Recovered, compareRecovered)
+	slices.SortFunc(r.Unreachable, compareUnreachable)
+	slices.SortFunc(r.Gone, compareGone)
 }

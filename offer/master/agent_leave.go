@@ -24,7 +24,7 @@ func (m *Machine) disconnectAgent(a *agent) {
 	a.link = nil
 	m.noteFault(m.alloc.SetAgentActive(m.now, a.info.ID, false))
 	m.ringAfter(&a.reregister, m.cfg.ReregisterTimeout)
-	m.emit(AgentUpdated{a.report()})
+	m.agentChanged(a)
 	for _, p := range a.pending {
 		m.answerWaiting(p, "its connection ended first, so it may have stored the change or not; read the agent's resources when it is back")
 	}
@@ -92,6 +92,7 @@ func (m *Machine) dropAgent(a *agent, why string) {
 	m.alloc.GiveUp(m.now, 1) // the hold after a failover does not wait for it any more
 	m.alarms.stop(&a.ping)
 	m.alarms.stop(&a.reregister)
+	m.uncountAgent(a)
 	delete(m.agents, a.info.ID)
 	delete(m.nodes, a.node)
 	m.losses++

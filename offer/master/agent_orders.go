@@ -128,7 +128,7 @@ func (m *Machine) applyOrders(a *agent, o orders) {
 	m.tellDrain(a, was)
 	m.noteMaybeDrained(a)
 	m.setActive(a)
-	m.emit(AgentUpdated{a.report()})
+	m.agentChanged(a)
 }
 
 // isOffered reports whether an agent may be offered: it is connected, and no operator has stopped offers of it.
@@ -138,6 +138,7 @@ func (m *Machine) isOffered(a *agent) bool {
 
 func (m *Machine) setActive(a *agent) {
 	m.noteFault(m.alloc.SetAgentActive(m.now, a.info.ID, m.isOffered(a)))
+	m.countAgent(a)
 }
 
 // tellDrain tells a registered agent to drain, or to stop draining, if this has changed.

@@ -103,6 +103,7 @@ func (m *Machine) addAgent(l *link, a *agent) {
 	if m.machineOf(a.info) != nil {
 		m.setWindow(a)
 	}
+	m.countAgent(a)
 	m.emit(AgentAdded{a.report()})
 }
 

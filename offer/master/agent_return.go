@@ -182,6 +182,7 @@ func (m *Machine) adoptTask(a *agent, t *task, news bool) {
 		row := t.edit()
 		row.Launched, row.Killing, t.policy = parked.Launched, parked.Killing, parked.policy
 		f.unreachable.remove(t.ID)
+		m.uncountTask(parked)
 		news = true
 		m.emit(TaskRemoved{parked.show()})
 	} else if f.idTaken(t.ID) {
@@ -268,7 +269,7 @@ func (m *Machine) resumeAgent(l *link, a *agent, r *agentReport) error {
 	}
 	a.capabilities, a.returned = r.capabilities, m.now
 	m.reregistrations++
-	m.emit(AgentUpdated{a.report()})
+	m.agentChanged(a)
 
 	missing, ops := m.unlistedTasks(a, r), m.matchOperations(a, r)
 	for _, yes := range (msg.AgentReregistered{Agent: a.info.ID, PingTimeout: m.pingPatience(), Reconcile: missing, Operations: ops}).Parts() {

@@ -147,3 +147,58 @@ func benchmarkTaskLife(b *testing.B, agents int) {
 		life(n, true)
 	}
 }
+
+// BenchmarkReads measures how long a read holds up a master with 10,000 agents and 50,000 tasks. Finishing the draft does not count.
+func BenchmarkReads(b *testing.B) {
+	m, f := largeCluster(b, 10_000, 5)
+	var rd master.Ready
+	unit := resource.MustParse("cpus:1").Quantities()
+	for _, c := range []struct {
+		name string
+		call msg.OperatorCall
+	}{
+		{"metrics", msg.GetMetrics{}}, {"state", msg.GetState{}}, {"name", msg.GetState{Only: &msg.TaskFilter{Name: "7"}}},
+		{"agent", msg.GetState{Only: &msg.TaskFilter{Agent: m.Agents()[0].Info.ID}}},
+		{"frameworks", msg.GetFrameworks{}}, {"roles", msg.GetRoles{}}, {"waiting", msg.GetWaiting{Framework: f, Unit: &unit}},
+	} {
+		b.Run(c.name, func(b *testing.B) {
+			b.ReportAllocs()
+			for b.Loop() {
+				require.NoError(b, m.Step(0, msg.Operate{Call: c.call, Draft: true}))
+				m.Ready(&rd)
+				require.NoError(b, rd.Answers[0].Err)
+			}
+		})
+	}
+}
+
+// largeCluster returns a master whose agents are full of the tasks of one framework.
+func largeCluster(b *testing.B, agents, tasksEach int) (*master.Machine, offer.FrameworkID) {
+	m, err := master.New(master.Config{Entropy: [16]byte{1}})
+	require.NoError(b, err)
+	var rd master.Ready
+	step := func(in msg.Input) {
+		require.NoError(b, m.Step(0, in))
+		for m.Ready(&rd) {
+			for _, c := range rd.Commits {
+				require.NoError(b, m.Step(0, c.Answer(c.At+1, nil)))
+			}
+		}
+	}
+	step(msg.Loaded{})
+	step(msg.LinkUp{Link: 1, Peer: "s"})
+	step(msg.Envelope{Link: 1, Body: msg.Subscribe{Framework: info("web")}})
+	f, total := m.Frameworks()[0].Info, resource.MustParse(fmt.Sprintf("cpus:%d;mem:%d", tasksEach, 128*tasksEach))
+	for i := range agents {
+		l, id := msg.Link(i+2), offer.AgentID(fmt.Sprint("S", i))
+		report := msg.ReregisterAgent{Info: msg.AgentInfo{ID: id, Hostname: string(id), Resources: total}, Total: total, Frameworks: []msg.FrameworkInfo{f}}
+		for n := range tasksEach {
+			t := task(msg.TaskID(fmt.Sprint(i*tasksEach+n)), id, "cpus:1;mem:128")
+			report.Tasks = append(report.Tasks, msg.TaskReport{Framework: f.ID, Role: "web", Info: t, State: msg.TaskRunning})
+		}
+		step(msg.LinkUp{Link: l, Peer: msg.Node(id)})
+		step(msg.Envelope{Link: l, Body: report})
+	}
+	require.Len(b, m.Tasks(), agents*tasksEach)
+	return m, f.ID
+}

@@ -68,6 +68,7 @@ type checker struct {
 	set        int // alarms that are set
 	subscribed map[role.Name]int
 	orphaned   map[offer.FrameworkID]int
+	recount    counters
 }
 
 // agentRecount holds the sums of a Check for one agent.
@@ -83,11 +84,12 @@ type frameworkRecount struct {
 var checks = [...]func(*checker) error{
 	(*checker).checkOffers, (*checker).checkAgents, (*checker).checkFrameworks, (*checker).checkSums, (*checker).checkLedger,
 	(*checker).checkLinks, (*checker).checkStreams, (*checker).checkAlarms, (*checker).checkAbsent, (*checker).checkSchedule,
+	(*checker).checkCounters,
 }
 
 func (c *checker) run(ordered bool) error {
 	c.ordered = ordered
-	c.places, c.asked = 0, 0
+	c.places, c.asked, c.recount = 0, 0, counters{}
 	c.set = countIf(c.ledger.alarm.isSet()) + countIf(c.sweep.isSet()) + countIf(c.gc.isSet()) + countIf(c.removals.alarm.isSet())
 	clear(c.subscribed)
 	clear(c.orphaned)

@@ -124,6 +124,7 @@ func (c *checker) checkAllocator(id offer.AgentID, a *agent) error {
 	if !known {
 		return c.strangers()
 	}
+	c.recountAgent(a, books)
 	used, offered := c.used.View(), a.recount.offered
 	switch {
 	case !books.Total.Equal(a.total):

@@ -106,5 +106,5 @@ func (c *checker) checkOwnTasks(id offer.FrameworkID, f *framework) error {
 	if err := boundOf("unreachable tasks of", string(id), f.unreachable.len(), c.cfg.Bounds.UnreachableTasks); err != nil {
 		return err
 	}
-	return boundOf("completed tasks of", string(id), f.history.len(), c.cfg.Bounds.CompletedTasks)
+	return boundOf("completed tasks of", string(id), len(f.history), c.cfg.Bounds.CompletedTasks)
 }

@@ -145,7 +145,7 @@ func TestCheckNamesWhatIsCorrupt(t *testing.T) {
 			m.completed.add("x", &completedFramework{}, 9)
 			m.cfg.Bounds.CompletedFrameworks, m.lastTasks = 0, 0
 		}, "completed frameworks: 1"},
-		{"bound on completed tasks", func(m *Machine) { f(m).history.add(1, &TaskReport{}, 9); m.cfg.Bounds.CompletedTasks = 0 }, "completed tasks of"},
+		{"bound on completed tasks", func(m *Machine) { f(m).history = []*TaskReport{{}}; m.cfg.Bounds.CompletedTasks = 0 }, "completed tasks of"},
 		{"bound on parked tasks", func(m *Machine) {
 			f(m).unreachable.add("u", &task{TaskReport: &TaskReport{ID: "u"}}, 9)
 			m.cfg.Bounds.UnreachableTasks = 0

@@ -17,11 +17,8 @@ type completedFramework struct {
 // addCompleted remembers a removed framework, and forgets old ones. Many frameworks run only one task, so an old framework stays
 // while one of its tasks is among the last that ended.
 func (m *Machine) addCompleted(f *framework) {
-	c := &completedFramework{report: f.report(), lastEnd: f.lastEnd, unconfirmed: f.unconfirmed, farewell: f.farewell}
+	c := &completedFramework{report: f.report(), tasks: f.history, lastEnd: f.lastEnd, unconfirmed: f.unconfirmed, farewell: f.farewell}
 	c.report.State, c.report.Removed = FrameworkCompleted, m.now
-	for _, t := range f.history.all {
-		c.tasks = append(c.tasks, t)
-	}
 	m.completed.add(f.info.ID, c, m.completed.len()+1)
 	old := m.completed.len() - m.cfg.Bounds.CompletedFrameworks
 	var forgotten []offer.FrameworkID

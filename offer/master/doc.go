@@ -63,13 +63,15 @@ package master
 //	validate.go            whether frameworks, agents and statuses are valid; validate_tasks.go does this for tasks
 //
 //	reads.go results.go    what operators can read
+//	moment.go draft.go     the books at one step, from which results are made outside the machine
+//	filtered_state.go      the part of the state that concerns some tasks
 //	waiting.go             why a framework cannot start a task
 //	rows.go                the rows of these results, of snapshots and of events
 //	snapshot.go events.go  the books as rows, and each change of them
 //	event_streams.go       who follows the events
-//	metrics.go             metrics of the master
+//	metrics.go             metrics of the master; counters.go keeps their sums up to date
 //
-//	check.go               Check: recomputes everything; check_agents.go, check_frameworks.go
+//	check.go               Check: recomputes everything; check_agents.go, check_frameworks.go, check_counters.go
 //
 // To add a message, add a case in messages.go. To add a call of operators, add a case in operator_calls.go. To add an event, add a
 // type in events.go with its methods String and apply.

@@ -30,8 +30,12 @@ func (m *Machine) openStream(seq uint64) (Result, error) {
 	}
 	m.streams[seq] = s
 	m.ringAfter(&s.beat, m.cfg.HeartbeatInterval)
-	return EventsResult{Stream: seq, Snapshot: m.Snapshot(), After: m.emitted, HeartbeatInterval: m.cfg.HeartbeatInterval,
-		State: m.readState()}, nil
+	r := EventsResult{Stream: seq, After: m.emitted, HeartbeatInterval: m.cfg.HeartbeatInterval}
+	b, begun := m.capture(withAll), m.beginSnapshot()
+	return &Draft{Partial: r, finish: func() Result {
+		r.Snapshot, r.State = b.sorted().fill(begun), b.state()
+		return r
+	}}, nil
 }
 
 func (m *Machine) closeOldestStream() {

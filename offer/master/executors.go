@@ -9,7 +9,8 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// executor is an executor in the books of an agent. Executors of command tasks are not in the books.
+// executor is an executor in the books of an agent. Executors of command tasks are not in the books. It never changes, so reads
+// share it.
 type executor struct{ ExecutorReport }
 
 type executorKey struct {
@@ -42,6 +43,7 @@ func (a *agent) sortedExecutorIDs(f offer.FrameworkID) []msg.ExecutorID {
 
 func (m *Machine) addExecutor(a *agent, e *executor) {
 	a.executors[e.key()] = e
+	m.counters.used.add(e.Agent, e.Info.Resources, 1)
 	m.frameworks[e.Info.Framework].place(a.info.ID, 1)
 	m.emit(ExecutorAdded{e.ExecutorReport})
 }
@@ -49,6 +51,7 @@ func (m *Machine) addExecutor(a *agent, e *executor) {
 // dropExecutor removes an executor from the books and frees its resources.
 func (m *Machine) dropExecutor(a *agent, e *executor) {
 	delete(a.executors, e.key())
+	m.counters.used.add(e.Agent, e.Info.Resources, -1)
 	m.frameworks[e.Info.Framework].place(a.info.ID, -1)
 	m.release(e.allocation(), e.Info.Resources)
 	m.emit(ExecutorRemoved{e.Ref()})

@@ -23,8 +23,7 @@ type framework struct {
 
 	tasks       map[msg.TaskID]*task               // live ones, and terminal ones whose last update is not acknowledged
 	unreachable fifo[msg.TaskID, *task]            // parked until their agent returns
-	history     fifo[uint64, *TaskReport]          // completed ones, by number
-	ended       uint64                             // number of the latest completed task
+	history     []*TaskReport                      // completed ones, oldest first; reads share it, so no element is ever overwritten
 	deferred    fifo[deferredKey, deferredKill]    // kills that wait for an agent's return
 	ops         map[msg.OperationID]*operation     // those with an id
 	offers      map[offer.OfferID]msg.Offer        // outstanding, as the framework got them
@@ -220,6 +219,7 @@ func (m *Machine) dropFrameworkFrom(a *agent, f *framework) {
 	for _, e := range a.sortedExecutors() {
 		if e.Info.Framework == f.info.ID {
 			delete(a.executors, e.key())
+			m.counters.used.add(e.Agent, e.Info.Resources, -1)
 			m.emit(ExecutorRemoved{e.Ref()})
 		}
 	}

@@ -83,7 +83,7 @@ func (m *Machine) answerInverse(f *framework, ids []msg.OfferID, accept bool, fi
 		}
 		m.endAsk(f, id, how)
 		a.answers = put(a.answers, InverseAnswer{f.info.ID, said, m.now}, compareAnswers)
-		m.emit(AgentUpdated{a.report()})
+		m.agentChanged(a)
 	}
 	return nil
 }
@@ -93,7 +93,7 @@ func (m *Machine) forgetAnswers(a *agent, f offer.FrameworkID) {
 	row := InverseAnswer{Framework: f}
 	if _, said := slices.BinarySearchFunc(a.answers, row, compareAnswers); said {
 		a.answers = drop(a.answers, row, compareAnswers)
-		m.emit(AgentUpdated{a.report()})
+		m.agentChanged(a)
 	}
 }
 

@@ -71,6 +71,7 @@ type Machine struct {
 	emitted    uint64 // number of events so far
 
 	// Counts for metrics.
+	counters                               counters
 	messages                               map[reflect.Type]messageCount
 	dropped                                uint64                  // messages that were refused
 	registrations, reregistrations, losses uint64                  // of agents

@@ -121,7 +121,7 @@ func (m *Machine) changeSchedule(windows []msg.MaintenanceWindow, next map[strin
 			if touched(a) {
 				m.setWindow(a)
 				m.setActive(a)
-				m.emit(AgentUpdated{a.report()})
+				m.agentChanged(a)
 			}
 		}
 	}))

@@ -6,7 +6,6 @@ import (
 
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry"
-	"github.com/proffer-go/proffer/resource"
 )
 
 // Metric is one metric of a master. The names are those of Mesos, for existing tools (docs/http.md §1); "slave" means agent:
@@ -41,7 +40,7 @@ type Metric struct {
 // AllocationRuns returns how often the allocator ran.
 func (m *Machine) AllocationRuns() uint64 { return m.alloc.Stats().Runs }
 
-// metrics returns all metrics. The cost grows with the books.
+// metrics returns all metrics. The cost does not grow with the number of agents and tasks.
 func (m *Machine) metrics() []Metric {
 	var out figures
 	m.masterMetrics(&out)
@@ -77,26 +76,17 @@ func (m *Machine) masterMetrics(out *figures) {
 }
 
 func (m *Machine) agentMetrics(out *figures) {
-	var total, used, offered resources
-	var active, connected, draining, pending int
-	for _, a := range m.sortedAgents() {
-		books, _ := m.alloc.Agent(a.info.ID)
-		total, used = total.Add(books.Total), used.Add(books.Allocated)
-		offered = offered.Add(books.Offered)
-		active += countIf(books.Active)
-		connected += countIf(a.link != nil)
-		draining += countIf(a.drain != nil)
-		pending += len(a.pending)
-	}
+	c := &m.counters
+	active, connected := c.agents.active, c.agents.connected
 	out.count("master/slaves_active", active)
 	out.count("master/slaves_inactive", len(m.agents)-active)
 	out.count("master/slaves_connected", connected)
 	out.count("master/slaves_disconnected", len(m.agents)-connected)
-	out.count("master/slaves_draining", draining)
+	out.count("master/slaves_draining", c.agents.draining)
 	out.count("master/slaves_recovered", len(m.recovered))
 	out.count("master/slaves_unreachable", m.unreachable.len())
 	out.count("master/slaves_gone", m.gone.len())
-	out.count("master/operations_pending", pending)
+	out.count("master/operations_pending", c.agents.pending)
 	out.add("master/slave_registrations", float64(m.registrations))
 	out.add("master/slave_reregistrations", float64(m.reregistrations))
 	out.add("master/slave_removals", float64(m.losses))
@@ -107,12 +97,13 @@ func (m *Machine) agentMetrics(out *figures) {
 		out.add(name+"canceled", float64(r.scheduled-r.completed)-float64(len(r.queue)))
 	}
 	out.add("master/recovery_slave_removals", float64(r.inherited))
-	for _, name := range []string{"cpus", "mem", "disk", "gpus"} {
-		out.use("master/"+name, amount(total, name), amount(used, name))
-		out.use("master/"+name+"_revocable", amount(total.Revocable(), name), amount(used.Revocable(), name))
+	for i, name := range measured {
+		total, used := c.total.all[i].Float(), c.used.all[i].Float()
+		out.use("master/"+name, total, used)
+		out.use("master/"+name+"_revocable", c.total.revocable[i].Float(), c.used.revocable[i].Float())
 		if name != "gpus" {
-			out.add("allocator/mesos/resources/"+name+"/total", amount(total, name))
-			out.add("allocator/mesos/resources/"+name+"/offered_or_allocated", amount(used, name)+amount(offered, name))
+			out.add("allocator/mesos/resources/"+name+"/total", total)
+			out.add("allocator/mesos/resources/"+name+"/offered_or_allocated", used+c.offered.all[i].Float())
 		}
 	}
 }
@@ -135,17 +126,6 @@ func countIf(is bool) int {
 	return 0
 }
 
-// amount returns the sum of the resources with a name, in units.
-func amount(r resources, name string) float64 {
-	var sum resource.Scalar
-	for e := range r.All() {
-		if e.Name == name {
-			sum += e.Scalar
-		}
-	}
-	return float64(sum) / 1000
-}
-
 // countEnd counts a task that has got the state s, if that is terminal.
 func (m *Machine) countEnd(s msg.TaskState) {
 	if s.Terminal() {
@@ -154,13 +134,7 @@ func (m *Machine) countEnd(s msg.TaskState) {
 }
 
 func (m *Machine) taskMetrics(out *figures) {
-	in := make([]int, int(msg.TaskUnknown))
-	for _, t := range m.Tasks() {
-		if int(t.State) < len(in) {
-			in[t.State]++
-		}
-	}
-	for s, n := range in {
+	for s, n := range m.counters.tasks[:msg.TaskUnknown] {
 		if msg.TaskState(s).Terminal() && !m.uncorrected() {
 			n = int(m.taskEnds[s])
 		}

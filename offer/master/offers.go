@@ -42,6 +42,7 @@ func (m *Machine) sendOffers(list []offer.Offer) {
 		shown := m.shownOffer(o)
 		byFramework[o.Framework] = append(byFramework[o.Framework], shown)
 		m.frameworks[o.Framework].offers[o.ID] = shown
+		m.counters.offered.add(shown.Agent, shown.Resources, 1)
 	}
 	for _, id := range order {
 		for list := byFramework[id]; len(list) > 0; {
@@ -108,6 +109,8 @@ func (f *framework) holds(id offer.OfferID) bool { _, ok := f.offers[id]; return
 // endOffer removes an offer from the books.
 func (m *Machine) endOffer(f *framework, id offer.OfferID, how OfferEnd, why offer.RescindReason) {
 	m.emit(OfferEnded{Offer: m.wireOffer(id), Framework: f.info.ID, How: how, Why: why})
+	o := f.offers[id]
+	m.counters.offered.add(o.Agent, o.Resources, -1)
 	delete(f.offers, id)
 }
 

@@ -11,7 +11,7 @@ import (
 // operatorCall says how a master handles an operator's call (docs/design.md §8). Either read or write is set.
 type operatorCall struct {
 	allow  func() error                   // asks whether the caller is allowed to do this; nil: always allowed
-	read   func() (Result, error)         // answers at once
+	read   func(*viewer) (Result, error)  // answers at once; a Draft hides by itself what the viewer may not see
 	always bool                           // read answers even if this master does not lead
 	write  func() (waits bool, err error) // if waits is true, the registry stores the change first, and then inTurn answers
 }
@@ -23,46 +23,51 @@ func (m *Machine) operatorCall(in msg.Operate) (c operatorCall) {
 	switch b := in.Call.(type) {
 	case msg.GetHealth:
 		c.allow, c.always = nil, true
-		c.read = func() (Result, error) { return HealthResult{Healthy: m.phase != phaseResigned}, nil }
+		c.read = func(*viewer) (Result, error) { return HealthResult{Healthy: m.phase != phaseResigned}, nil }
 	case msg.GetFlags:
 		c.always = true
-		c.read = func() (Result, error) { return FlagsResult{m.settings()}, nil }
+		c.read = func(*viewer) (Result, error) { return FlagsResult{m.settings()}, nil }
 	case msg.GetVersion:
 		c.always = true
-		c.read = func() (Result, error) { return VersionResult{m.cfg.Version}, nil }
+		c.read = func(*viewer) (Result, error) { return VersionResult{m.cfg.Version}, nil }
 	case msg.GetMetrics:
 		c.always = true
-		c.read = func() (Result, error) { return MetricsResult{m.metrics()}, nil }
+		c.read = func(*viewer) (Result, error) { return MetricsResult{m.metrics()}, nil }
 	case msg.GetMaster:
-		c.read = func() (Result, error) { return MasterResult{m.Info(), m.started, m.elected}, nil }
+		c.read = func(*viewer) (Result, error) { return MasterResult{m.Info(), m.started, m.elected}, nil }
 	case msg.GetState:
-		c.read = func() (Result, error) { return m.readState(), nil }
+		ask.Call = msg.GetState{} // a rule that compares the call with this must also cover a part of the state
+		c.read = func(v *viewer) (Result, error) { return m.readState(b, v), nil }
 	case msg.GetAgents:
-		c.read = func() (Result, error) { return m.readAgents(), nil }
+		c.read = func(v *viewer) (Result, error) {
+			return draft(v, m.capture(withAgents|withUse), (*moment).agentRows), nil
+		}
 	case msg.GetFrameworks:
-		c.read = func() (Result, error) { return m.readFrameworks(), nil }
+		c.read = func(v *viewer) (Result, error) {
+			return draft(v, m.capture(withTasks|withExecutors|withOffers), (*moment).frameworkRows), nil
+		}
 	case msg.GetExecutors:
-		c.read = func() (Result, error) { return m.readExecutors(), nil }
+		c.read = func(v *viewer) (Result, error) { return draft(v, m.capture(withExecutors), (*moment).executors), nil }
 	case msg.GetTasks:
-		c.read = func() (Result, error) { return m.readTasks(), nil }
+		c.read = func(v *viewer) (Result, error) { return draft(v, m.capture(withTasks), (*moment).tasks), nil }
 	case msg.GetOperations:
-		c.read = func() (Result, error) { return OperationsResult{m.operations()}, nil }
+		c.read = func(*viewer) (Result, error) { return OperationsResult{m.operations()}, nil }
 	case msg.GetRoles:
-		c.read = func() (Result, error) { return m.readRoles(), nil }
+		c.read = func(*viewer) (Result, error) { return m.readRoles(), nil }
 	case msg.GetMaintenanceStatus:
-		c.read = func() (Result, error) { return m.maintenanceStatus(), nil }
+		c.read = func(*viewer) (Result, error) { return m.maintenanceStatus(), nil }
 	case msg.GetMaintenanceSchedule:
-		c.read = func() (Result, error) { return MaintenanceScheduleResult{m.schedule}, nil }
+		c.read = func(*viewer) (Result, error) { return MaintenanceScheduleResult{m.schedule}, nil }
 	case msg.GetWaiting:
-		c.read = func() (Result, error) { return m.readWaiting(b) }
+		c.read = func(v *viewer) (Result, error) { return m.readWaiting(b, v, in.Draft) }
 	case msg.SubscribeEvents:
-		c.read = func() (Result, error) { return m.openStream(in.Seq) }
+		c.read = func(*viewer) (Result, error) { return m.openStream(in.Seq) }
 	case msg.UnsubscribeEvents:
 		c.allow = nil
-		c.read = func() (Result, error) { m.closeStream(b); return nil, nil }
+		c.read = func(*viewer) (Result, error) { m.closeStream(b); return nil, nil }
 
 	case msg.GetWeights:
-		c.read = func() (Result, error) {
+		c.read = func(*viewer) (Result, error) {
 			ws, _ := m.weightsAndQuota()
 			return WeightsResult{ws}, nil
 		}
@@ -73,7 +78,7 @@ func (m *Machine) operatorCall(in msg.Operate) (c operatorCall) {
 		}
 		c.write = func() (bool, error) { return true, m.updateWeights(b) }
 	case msg.GetQuota:
-		c.read = func() (Result, error) {
+		c.read = func(*viewer) (Result, error) {
 			_, qs := m.weightsAndQuota()
 			return QuotaResult{qs}, nil
 		}
@@ -144,8 +149,14 @@ func (m *Machine) call(in msg.Operate) {
 	case m.phase != phaseLeading && !c.always:
 		m.answer(in.Seq, nil, fmt.Errorf("%w: try again soon", ErrNotLeading))
 	case c.read != nil:
-		r, err := c.read()
-		m.answer(in.Seq, m.visible(r, in.Principal), err)
+		v := m.viewer(in.Principal)
+		r, err := c.read(v)
+		if d, ok := r.(*Draft); !ok {
+			r = v.visible(r)
+		} else if !in.Draft {
+			r = d.Finish()
+		}
+		m.answer(in.Seq, r, err)
 	case len(m.calls) >= m.cfg.Bounds.OperatorCalls:
 		m.answer(in.Seq, nil, fmt.Errorf("%w: %d calls wait; try again, or raise Bounds.OperatorCalls", ErrFull, len(m.calls)))
 	default:

@@ -118,7 +118,7 @@ func (m *Machine) changeAgent(in msg.Operate, c msg.ChangeAgent) error {
 	if c.Wait {
 		m.waiting[a.pending[len(a.pending)-1].uuid] = in.Seq
 	}
-	m.emit(AgentUpdated{a.report()})
+	m.agentChanged(a)
 	return nil
 }
 

@@ -25,6 +25,7 @@ func (p pendingOp) row(a *agent) OperationReport {
 func (m *Machine) applyAt(a *agent, f offer.FrameworkID, op reservation.Op, id msg.OperationID) {
 	p := pendingOp{m.newUUID(), op, f}
 	a.pending = append(a.pending, p)
+	m.countAgent(a)
 	if id != "" {
 		m.addOperation(a, msg.OperationReport{UUID: p.uuid, Framework: f, Op: op,
 			Status: msg.OperationStatus{Operation: id, State: msg.OperationPending}})
@@ -68,6 +69,7 @@ func (m *Machine) operationUpdate(a *agent, b msg.OperationUpdate) error {
 	} else if err := m.rebase(a, base, slices.Delete(slices.Clone(a.pending), i, i+1)); err != nil {
 		return err
 	}
+	m.countAgent(a)
 	if a.ops[p.uuid] == nil {
 		m.endPending(a, p, outcome(b.Error), b.Error)
 	}
@@ -99,7 +101,7 @@ func (m *Machine) rebase(a *agent, base resources, pending []pendingOp) error {
 	changed := !total.Equal(a.total)
 	a.base, a.total, a.pending = base, total, pending
 	if changed {
-		m.emit(AgentUpdated{a.report()})
+		m.agentChanged(a)
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package master
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/proffer-go/proffer/offer"
@@ -40,6 +41,24 @@ func (m *Machine) Books(id offer.AgentID) (offer.AgentReport, bool) { return m.a
 // Allocator returns a copy of the allocator. Use it to read everything and to try changes (offer.Allocator.WhatIf).
 func (m *Machine) Allocator() *offer.Allocator { return m.alloc.Fork() }
 
+// Totals returns the sums of the scalar resources of all registered agents.
+func (m *Machine) Totals() resource.Quantities {
+	var all []resource.Quantity
+	for a := range maps.Values(m.agents) {
+		for e := range a.total.Items() {
+			if e.Kind() != resource.KindScalar {
+				continue
+			}
+			i := slices.IndexFunc(all, func(q resource.Quantity) bool { return q.Name == e.Name() })
+			if i < 0 {
+				i, all = len(all), append(all, resource.Quantity{Name: e.Name()})
+			}
+			all[i].Amount += e.Quantity()
+		}
+	}
+	return resource.SumQuantities(all...)
+}
+
 // Client returns the allocator's metrics of a framework in a role. It returns false if the framework is not in the role.
 func (m *Machine) Client(f offer.FrameworkID, r role.Name) (offer.ClientMetrics, bool) {
 	return m.alloc.ClientMetrics(f, r)
@@ -61,42 +80,17 @@ func (m *Machine) CompletedFrameworks() []FrameworkReport {
 
 // Tasks lists the tasks of all frameworks that are not completed, sorted by framework, id and agent. It includes terminal tasks
 // whose last update is not acknowledged, and tasks on unreachable agents.
-func (m *Machine) Tasks() []TaskReport {
-	var out []TaskReport
-	for _, a := range m.sortedAgents() {
-		for _, t := range a.sortedTasks() {
-			out = append(out, *t.TaskReport)
-		}
-	}
-	for _, f := range m.sortedFrameworks() {
-		for _, t := range f.unreachable.all {
-			out = append(out, *t.TaskReport)
-		}
-	}
-	slices.SortFunc(out, compareTasks)
-	return out
-}
+func (m *Machine) Tasks() []TaskReport { return rows(m.capture(withTasks).liveTasks()) }
 
 // CompletedTasks lists the latest completed tasks of a framework, oldest first. The framework itself may be completed too.
 func (m *Machine) CompletedTasks(id offer.FrameworkID) []TaskReport {
 	if c, ok := m.completed.get(id); ok {
 		return rows(c.tasks)
 	}
-	var out []TaskReport
 	if f := m.frameworks[id]; f != nil {
-		for _, t := range f.history.all {
-			out = append(out, *t)
-		}
+		return rows(f.history)
 	}
-	return out
-}
-
-func rows(shown []*TaskReport) []TaskReport {
-	out := make([]TaskReport, len(shown))
-	for i, row := range shown {
-		out[i] = *row
-	}
-	return out
+	return nil
 }
 
 // operations lists unanswered operations, and operations whose end is not acknowledged. An agent has an unanswered operation with
@@ -119,56 +113,13 @@ func (m *Machine) operations() (out []OperationReport) {
 // Roles lists all known roles with their quota, weight and use.
 func (m *Machine) Roles() []offer.RoleReport { return m.alloc.Roles() }
 
-func (m *Machine) readState() StateResult {
-	return StateResult{m.readTasks(), m.readExecutors(), m.readFrameworks(), m.readAgents()}
-}
-
-func (m *Machine) readAgents() (r AgentsResult) {
-	for _, a := range m.sortedAgents() {
-		books, _ := m.alloc.Agent(a.info.ID)
-		r.Agents = append(r.Agents, AgentRow{a.report(), books.Allocated.Unallocate(), books.Offered.Unallocate(), a.trouble.cause})
+// readState answers GetState.
+func (m *Machine) readState(c msg.GetState, v *viewer) *Draft {
+	if c.Only == nil {
+		return draft(v, m.capture(withAll), (*moment).state)
 	}
-	r.Recovered, r.Unreachable, r.Gone = m.absentAgents()
-	return r
-}
-
-func (m *Machine) readFrameworks() (r FrameworksResult) {
-	used := m.usedByFramework()
-	for _, f := range m.sortedFrameworks() {
-		row := FrameworkRow{FrameworkReport: f.report(), Offers: sortedValues(f.offers, cmp.Compare[offer.OfferID]),
-			InverseOffers: sortedValues(f.asks, cmp.Compare[offer.OfferID]), Allocated: used[f.info.ID]}
-		for _, o := range row.Offers {
-			row.Offered = row.Offered.Add(o.Resources)
-		}
-		r.Frameworks = append(r.Frameworks, row)
-	}
-	r.Completed = m.CompletedFrameworks()
-	return r
-}
-
-// usedByFramework adds up the resources of tasks and executors.
-func (m *Machine) usedByFramework() map[offer.FrameworkID]resources {
-	used := map[offer.FrameworkID]resources{}
-	for _, a := range m.sortedAgents() {
-		for _, t := range a.sortedTasks() {
-			if t.holds() {
-				used[t.Framework] = used[t.Framework].Add(t.Resources)
-			}
-		}
-		for _, e := range a.sortedExecutors() {
-			used[e.Info.Framework] = used[e.Info.Framework].Add(e.Info.Resources)
-		}
-	}
-	return used
-}
-
-func (m *Machine) readExecutors() (r ExecutorsResult) {
-	for _, a := range m.sortedAgents() {
-		for _, e := range a.sortedExecutors() {
-			r.Executors = append(r.Executors, e.ExecutorReport)
-		}
-	}
-	return r
+	only := *c.Only
+	return draft(v, m.captureFor(only), func(b *moment) StateResult { return b.filteredState(only, v) })
 }
 
 func (m *Machine) readRoles() RolesResult {
@@ -180,23 +131,6 @@ func (m *Machine) readRoles() RolesResult {
 			sum = sum.Add(resource.SumQuantities(resource.Quantity{Name: name, Amount: row.Consumed}))
 		}
 		r.Consumed[x.Role] = sum
-	}
-	return r
-}
-
-func (m *Machine) readTasks() (r TasksResult) {
-	for _, t := range m.Tasks() {
-		if t.Unreachable != 0 {
-			r.Unreachable = append(r.Unreachable, t)
-		} else {
-			r.Tasks = append(r.Tasks, t)
-		}
-	}
-	for _, c := range m.completed.all {
-		r.Completed = append(r.Completed, rows(c.tasks)...)
-	}
-	for _, f := range m.sortedFrameworks() {
-		r.Completed = append(r.Completed, m.CompletedTasks(f.info.ID)...)
 	}
 	return r
 }
@@ -240,8 +174,12 @@ func (m *Machine) saidOf(a *agent) []InverseAnswer {
 // Explain returns the first reason why a framework gets no offer of an agent for a role. If there is none, it returns the resources
 // that the framework would get.
 func (m *Machine) Explain(f offer.FrameworkID, r role.Name, a offer.AgentID) offer.Verdict {
-	v := m.alloc.Explain(f, r, a)
-	if why := m.whyNotOffered(a); why != "" && v.Gate == offer.GateNothingFree {
+	return withAgentReason(m.alloc.Explain(f, r, a), a, m.whyNotOffered(a))
+}
+
+// withAgentReason adds the result of whyNotOffered to the allocator's verdict.
+func withAgentReason(v offer.Verdict, a offer.AgentID, why string) offer.Verdict {
+	if why != "" && v.Gate == offer.GateNothingFree {
 		v.Reason = fmt.Sprintf("agent %q %s", a, why)
 	}
 	return v
@@ -259,7 +197,11 @@ func (m *Machine) whyNotOffered(id offer.AgentID) string {
 	case agentUnknown:
 		return ""
 	}
-	switch a := m.agents[id]; {
+	return m.whyAgentIsNotOffered(m.agents[id])
+}
+
+func (m *Machine) whyAgentIsNotOffered(a *agent) string {
+	switch {
 	case a.link == nil:
 		return "is disconnected"
 	case m.isDown(a.info):

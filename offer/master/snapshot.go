@@ -35,21 +35,17 @@ type Snapshot struct {
 
 // Snapshot returns the books as rows.
 func (m *Machine) Snapshot() Snapshot {
-	s := Snapshot{
-		Master: m.Info(), Agents: m.Agents(), Frameworks: m.Frameworks(), Executors: m.readExecutors().Executors, Tasks: m.Tasks(),
-	}
-	for _, f := range m.sortedFrameworks() {
-		s.Offers = append(s.Offers, sortedValues(f.offers, cmp.Compare[offer.OfferID])...)
-		s.InverseOffers = append(s.InverseOffers, sortedValues(f.asks, cmp.Compare[offer.OfferID])...)
-	}
-	slices.SortFunc(s.Offers, compareOffers)
-	slices.SortFunc(s.InverseOffers, compareAsks)
+	return m.capture(withAll &^ withUse).sorted().fill(m.beginSnapshot())
+}
+
+// beginSnapshot returns the parts of a snapshot that a moment does not have.
+func (m *Machine) beginSnapshot() Snapshot {
+	s := Snapshot{Master: m.Info()}
 	for _, x := range sortedPairs(m.machines) {
 		s.Machines = append(s.Machines, MachineReport(x))
 	}
 	s.Operations, s.Schedule = m.operations(), m.schedule
 	s.Weights, s.Quota = m.weightsAndQuota()
-	s.Recovered, s.Unreachable, s.Gone = m.absentAgents()
 	return s
 }
 
@@ -99,9 +95,7 @@ func compareExecutors(a, b ExecutorReport) int {
 	return cmp.Or(cmp.Compare(a.Agent, b.Agent), cmp.Compare(a.Info.Framework, b.Info.Framework), cmp.Compare(a.Info.ID, b.Info.ID))
 }
 
-func compareTasks(a, b TaskReport) int {
-	return cmp.Or(cmp.Compare(a.Framework, b.Framework), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Agent, b.Agent))
-}
+func compareTasks(a, b TaskReport) int { return compareTaskRows(&a, &b) }
 
 func compareOffers(a, b msg.Offer) int { return compareOfferIDs(a.ID, b.ID) }
 

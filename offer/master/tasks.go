@@ -11,9 +11,10 @@ import (
 // parked there.
 type task struct {
 	*TaskReport                // read-only after show; see edit
-	shown       bool           // an event or the history uses this row
+	shown       bool           // an event, a read or the history uses this row
 	policy      msg.KillPolicy // of the latest kill, if Killing is set
 	stray       bool           // its framework has another task with this id, so only its agent has this one, and it is being killed
+	counted     countedTask
 }
 
 // edit returns the row of t for changes. If an event uses the present row, it makes a copy first.
@@ -25,7 +26,7 @@ func (t *task) edit() *TaskReport {
 	return t.TaskReport
 }
 
-// show returns the row of t for an event or the history. This row does not change any more.
+// show returns the row of t for an event, a read or the history. This row does not change any more.
 func (t *task) show() *TaskReport {
 	t.shown = true
 	return t.TaskReport
@@ -38,7 +39,7 @@ func (t *task) allocation() offer.Allocation {
 }
 
 // holds reports whether the allocator counts the task's resources as used.
-func (t *task) holds() bool { return !t.State.Terminal() && t.Unreachable == 0 }
+func (t *TaskReport) holds() bool { return !t.State.Terminal() && t.Unreachable == 0 }
 
 // addTask adds a task to the books. The allocator counts its resources already.
 func (m *Machine) addTask(f *framework, a *agent, t *task) {
@@ -47,6 +48,7 @@ func (m *Machine) addTask(f *framework, a *agent, t *task) {
 	if !t.stray {
 		f.tasks[t.ID] = t
 	}
+	m.countTask(t)
 	m.emit(TaskAdded{t.show()})
 }
 
@@ -123,6 +125,7 @@ func (m *Machine) setState(t *task, s msg.TaskState) {
 		return
 	}
 	t.edit().State = s
+	m.countTask(t)
 	if s.Terminal() {
 		m.countEnd(s)
 		m.release(t.allocation(), t.Resources)
@@ -168,10 +171,10 @@ func (m *Machine) removeTask(f *framework, t *task) {
 
 // addToHistory adds a task that has left the books to the history of its framework.
 func (m *Machine) addToHistory(f *framework, t *task) {
-	f.ended++
+	m.uncountTask(t)
 	m.ended++
 	f.lastEnd = m.ended
-	f.history.add(f.ended, t.show(), m.cfg.Bounds.CompletedTasks)
+	f.history = append(f.history[max(len(f.history)+1-m.cfg.Bounds.CompletedTasks, 0):], t.show())
 	m.emit(TaskRemoved{t.show()})
 }
 
@@ -190,6 +193,7 @@ func (m *Machine) parkTask(t *task, since offer.Time) {
 		row.State, row.Unreachable = msg.TaskUnreachable.For(f.info.Capabilities), since
 		row.Forwarded = m.masterStatus(t, t.State, msg.ReasonAgentRemoved, "its agent is out of contact")
 		m.countEnd(t.State)
+		m.countTask(t)
 		m.toFramework(f, msg.Update{Status: t.Forwarded})
 	}
 	m.emit(TaskUpdated{Task: t.show(), NewStatus: lost})

@@ -29,9 +29,17 @@ func (a *agent) noteTrouble(t *task, s msg.TaskStatus) {
 }
 
 // trouble returns the AgentRow.Trouble that the caller may see. The cause may quote a command.
-func (v *viewer) trouble(row AgentRow) string {
-	if a := v.m.agents[row.Info.ID]; row.Trouble != "" && (a == nil || !v.seesPart(a.trouble.framework, a.trouble.user, msg.GetTasks{}) ||
-		!v.sees(Request{Action: AccessSandbox, Framework: a.trouble.framework, User: a.trouble.user})) {
+func (v *viewer) trouble(row *AgentRow) string {
+	if row.Trouble == "" {
+		return ""
+	}
+	t := v.m.agents[row.Info.ID].trouble
+	if f := v.m.frameworks[t.framework]; f != nil { // a filter may have left it out
+		v.users[t.framework] = f.info.User
+	} else if c, ok := v.m.completed.get(t.framework); ok {
+		v.users[t.framework] = c.report.Info.User
+	}
+	if !v.seesPart(t.framework, t.user, msg.GetTasks{}) || !v.sees(Request{Action: AccessSandbox, Framework: t.framework, User: t.user}) {
 		return unknownTrouble
 	}
 	return row.Trouble

@@ -12,12 +12,94 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// visible returns the part of a read's answer that its caller may see (docs/http.md §2).
-func (m *Machine) visible(r Result, principal string) Result {
+// viewer is the caller of a read. It asks each question once, however many rows there are. A nil viewer may see everything.
+type viewer struct {
+	m         *Machine // nil after askAhead: then only the known answers count
+	principal string
+	answers   map[Request]bool
+	users     map[offer.FrameworkID]string // of the frameworks of a moment
+	oldUsers  bool                         // see Machine.uncorrected
+}
+
+func (m *Machine) viewer(principal string) *viewer {
 	if m.cfg.Authorize == nil {
+		return nil
+	}
+	return &viewer{m: m, principal: principal, answers: map[Request]bool{}, users: map[offer.FrameworkID]string{}, oldUsers: m.uncorrected()}
+}
+
+// askAhead asks all questions about the rows of b, because only Step may call Config.Authorize.
+func (v *viewer) askAhead(b *moment) {
+	if v == nil {
+		return
+	}
+	for _, f := range b.frameworkInfos() {
+		v.users[f.ID] = f.User
+		v.seesFramework(f)
+	}
+	type owner struct {
+		framework offer.FrameworkID
+		user      string
+		kind      int // 0: a task, 1: a task with a command, 2: an executor
+	}
+	asked := map[owner]bool{} // much cheaper than answers
+	isNew := func(o owner) bool {
+		if asked[o] {
+			return false
+		}
+		asked[o] = true
+		return true
+	}
+	tasks := func(list []*TaskReport) {
+		for _, t := range list {
+			if !isNew(owner{t.Framework, v.userOf(t), countIf(t.Command != "")}) {
+				continue
+			}
+			if _, wanted := v.users[t.Framework]; wanted { // a filter may leave its framework out
+				v.taskRows([]TaskReport{*t})
+			}
+		}
+	}
+	for _, c := range b.completed {
+		tasks(c.tasks)
+	}
+	for _, f := range b.frameworks {
+		tasks(f.parked)
+		tasks(f.history)
+	}
+	for _, a := range b.agents {
+		tasks(a.tasks)
+		for _, e := range a.executors {
+			if isNew(owner{e.Info.Framework, e.user(), 2}) {
+				v.seesExecutor(*e)
+			}
+		}
+		if a.row != nil {
+			a.row.Trouble = v.trouble(a.row)
+			v.askReservations(a.row.Info.Resources, a.row.Total, a.row.Allocated, a.row.Offered)
+		}
+	}
+	for _, a := range b.absent.Recovered {
+		v.askReservations(a.Info.Resources)
+	}
+	v.m = nil
+}
+
+func (v *viewer) askReservations(all ...resource.Resources) {
+	for _, r := range all {
+		for e := range r.Items() {
+			for _, reserved := range e.Reservations() {
+				v.seesRole(reserved.Role)
+			}
+		}
+	}
+}
+
+// visible returns the part of a read's answer that its caller may see (docs/http.md §2).
+func (v *viewer) visible(r Result) Result {
+	if v == nil {
 		return r
 	}
-	v := viewer{m, principal, map[Request]bool{}}
 	switch r := r.(type) {
 	case StateResult:
 		return StateResult{v.tasks(r.Tasks), v.executors(r.Executors), v.frameworks(r.Frameworks), v.agents(r.Agents)}
@@ -35,8 +117,6 @@ func (m *Machine) visible(r Result, principal string) Result {
 		r.Roles = filtered(r.Roles, func(x offer.RoleReport) bool { return v.seesRole(x.Role) })
 		maps.DeleteFunc(r.Consumed, func(x role.Name, _ resource.Quantities) bool { return !v.seesRole(x) })
 		return r
-	case WaitingResult:
-		return WaitingResult{filtered(r.Frameworks, func(w WaitingRow) bool { return v.seesFramework(m.frameworks[w.Framework].info) })}
 	case WeightsResult:
 		return WeightsResult{filtered(r.Weights, func(w role.Weight) bool { return v.seesRole(w.Role) })}
 	case QuotaResult:
@@ -45,17 +125,10 @@ func (m *Machine) visible(r Result, principal string) Result {
 	return r
 }
 
-// viewer is the caller of a read. It asks each question once, however many rows there are.
-type viewer struct {
-	m         *Machine
-	principal string
-	answers   map[Request]bool
-}
-
 func (v *viewer) sees(r Request) bool {
 	r.Action, r.Principal = cmp.Or(r.Action, View), v.principal
 	allowed, known := v.answers[r]
-	if !known {
+	if !known && v.m != nil {
 		allowed = v.m.allow(r) == nil
 		v.answers[r] = allowed
 	}
@@ -71,29 +144,31 @@ func (v *viewer) seesFramework(f msg.FrameworkInfo) bool {
 // seesPart reports whether the caller may see a row of call that belongs to a framework. user is the row's user; "" means the
 // framework's.
 func (v *viewer) seesPart(id offer.FrameworkID, user string, call msg.OperatorCall) bool {
-	info := msg.FrameworkInfo{ID: id}
-	if f := v.m.frameworks[id]; f != nil {
-		info = f.info
-	} else if c, ok := v.m.completed.get(id); ok {
-		info = c.report.Info
-	}
+	info := msg.FrameworkInfo{ID: id, User: v.users[id]}
 	return v.seesFramework(info) && v.sees(Request{Framework: id, User: cmp.Or(user, info.User), Call: call})
 }
 
 func (v *viewer) seesTask(t TaskReport) bool {
-	user := t.User
-	if v.m.uncorrected() {
-		user = cmp.Or(t.Details, &TaskDetails{}).User
+	return v.seesPart(t.Framework, v.userOf(&t), msg.GetTasks{})
+}
+
+func (v *viewer) userOf(t *TaskReport) string {
+	if v.oldUsers {
+		return cmp.Or(t.Details, &TaskDetails{}).User
 	}
-	return v.seesPart(t.Framework, user, msg.GetTasks{})
+	return t.User
 }
 
 func (v *viewer) seesExecutor(e ExecutorReport) bool {
-	user := ""
-	if e.Info.Command != nil {
-		user = e.Info.Command.User
+	return v.seesPart(e.Info.Framework, e.user(), msg.GetExecutors{})
+}
+
+// user returns the user of an executor's command; "" means the framework's.
+func (e *ExecutorReport) user() string {
+	if e.Info.Command == nil {
+		return ""
 	}
-	return v.seesPart(e.Info.Framework, user, msg.GetExecutors{})
+	return e.Info.Command.User
 }
 
 func (v *viewer) seesOperation(o OperationReport) bool {
@@ -137,7 +212,6 @@ func (v *viewer) agents(r AgentsResult) AgentsResult {
 	r.Agents = mapped(r.Agents, func(a AgentRow) AgentRow {
 		a.Info.Resources, a.Total = v.resources(a.Info.Resources), v.resources(a.Total)
 		a.Allocated, a.Offered = v.resources(a.Allocated), v.resources(a.Offered)
-		a.Trouble = v.trouble(a)
 		return a
 	})
 	r.Recovered = mapped(r.Recovered, func(a RecoveredRow) RecoveredRow {

@@ -3,6 +3,7 @@ package master
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/proffer-go/proffer/offer"
@@ -11,8 +12,8 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// readWaiting says why frameworks cannot start tasks.
-func (m *Machine) readWaiting(c msg.GetWaiting) (Result, error) {
+// readWaiting says why frameworks cannot start tasks. If later is true, the draft is finished on another goroutine.
+func (m *Machine) readWaiting(c msg.GetWaiting, v *viewer, later bool) (Result, error) {
 	if c.Framework == "" && c.Unit != nil {
 		return nil, fmt.Errorf("%w: a unit without a framework; name the framework that needs it", ErrInvalid)
 	}
@@ -32,39 +33,105 @@ func (m *Machine) readWaiting(c msg.GetWaiting) (Result, error) {
 			}
 		}
 	}
-	e := explainer{m: m, rooms: map[role.Name][]room{}, roles: map[role.Name]offer.RoleReport{}, questions: max(maxQuestions/max(len(rows), 1), 10)}
-	for _, r := range m.alloc.Roles() {
-		e.roles[r.Role] = r
-	}
+	e := &explainer{questions: max(maxQuestions/max(len(rows), 1), 10)}
+	rows = filtered(rows, func(w WaitingRow) bool { return v == nil || v.seesFramework(m.frameworks[w.Framework].info) })
+	constraints := make([][]offer.ConstraintGroup, len(rows))
 	for i, w := range rows {
-		if w.Reason == "" {
-			rows[i].Reason, rows[i].Never = e.explain(m.frameworks[w.Framework], w)
+		f := m.frameworks[w.Framework]
+		if constraints[i] = f.info.Constraints[w.Role]; w.Reason == "" {
+			rows[i].Reason = m.ownReason(f, w)
+		}
+		if rows[i].Reason == "" && e.alloc == nil {
+			e.capture(m, later)
 		}
 	}
-	return WaitingResult{rows}, nil
+	finish := func() Result {
+		for i, w := range rows {
+			if w.Reason == "" {
+				rows[i].Reason, rows[i].Never = e.explain(w, constraints[i])
+			}
+		}
+		return WaitingResult{rows}
+	}
+	if e.alloc == m.alloc {
+		return finish(), nil
+	}
+	return &Draft{finish: finish}, nil
 }
 
-// maxQuestions limits how often one read asks the allocator about an agent, because the master does nothing else meanwhile.
+// ownReason returns the reason for a row if it does not depend on single agents, and else "".
+func (m *Machine) ownReason(f *framework, w WaitingRow) string {
+	switch client, _ := m.alloc.ClientMetrics(w.Framework, w.Role); {
+	case f.state != FrameworkConnected:
+		return "its scheduler is not connected"
+	case client.Suppressed || f.hints[w.Role] != nil && w.Count == 0:
+		return "it asks for no offers at the moment"
+	case len(m.agents) == 0:
+		return "no agent has joined the master"
+	}
+	for _, id := range keysInOrder(f.offers, cmp.Compare[offer.OfferID]) {
+		if o := f.offers[id]; o.Role == w.Role && o.Resources.ContainsQuantities(w.Unit) {
+			return fmt.Sprintf("it has an offer of %s, and has not answered yet", o.Hostname)
+		}
+	}
+	return ""
+}
+
+// maxQuestions limits how often one read asks the allocator about an agent.
 const maxQuestions = 20_000
 
 // explainer turns the allocator's reasons for single agents into one reason for the cluster.
 type explainer struct {
-	m         *Machine
-	roles     map[role.Name]offer.RoleReport
-	rooms     map[role.Name][]room
-	questions int // for each row
+	alloc     *offer.Allocator
+	agents    []candidate
+	allHere   bool // no agent is recovered or unreachable
+	questions int  // for each row
+
+	roles map[role.Name]offer.RoleReport // nil until the first row
+	rooms map[role.Name][]room
+}
+
+// candidate is an agent that a task might run on.
+type candidate struct {
+	id       offer.AgentID
+	hostname string
+	whole    resources
+	offered  bool
+	whyNot   string // see whyNotOffered
+}
+
+// capture takes what e needs of m. For later use it copies the allocator, unless that would call functions of the user, which only
+// Step may call.
+func (e *explainer) capture(m *Machine, later bool) {
+	e.alloc, e.allHere = m.alloc, len(m.recovered)+m.unreachable.len() == 0
+	if c := m.cfg.Allocator; later && c.Policy == nil && c.Share == nil && c.NewOrderer == nil {
+		e.alloc = m.alloc.Fork()
+	}
+	e.agents = make([]candidate, 0, len(m.agents))
+	for a := range maps.Values(m.agents) {
+		e.agents = append(e.agents, candidate{a.info.ID, a.info.Hostname, a.total, m.isOffered(a), m.whyAgentIsNotOffered(a)})
+	}
+}
+
+func (e *explainer) prepare() {
+	slices.SortFunc(e.agents, func(a, b candidate) int { return cmp.Compare(a.id, b.id) })
+	e.roles, e.rooms = map[role.Name]offer.RoleReport{}, map[role.Name][]room{}
+	for _, r := range e.alloc.Roles() {
+		e.roles[r.Role] = r
+	}
 }
 
 // room is what a role may have of an agent.
 type room struct {
-	*agent
+	*candidate
 	total, unused, reserved resource.Quantities // reserved is the part of unused that is reserved
 }
 
 func (e *explainer) roomsOf(r role.Name) []room {
 	if e.rooms[r] == nil {
-		for _, a := range e.m.sortedAgents() {
-			books, _ := e.m.alloc.Agent(a.info.ID)
+		for i := range e.agents {
+			a := &e.agents[i]
+			books, _ := e.alloc.Agent(a.id)
 			unused := books.Free.Add(books.Offered.Unallocate()).AllocatableTo(r)
 			e.rooms[r] = append(e.rooms[r], room{a, books.Total.AllocatableTo(r).Quantities(), unused.Quantities(), unused.Reserved().Quantities()})
 		}
@@ -73,25 +140,14 @@ func (e *explainer) roomsOf(r role.Name) []room {
 }
 
 // explain returns the reason for one row. Lasting reasons come before passing ones.
-func (e *explainer) explain(f *framework, w WaitingRow) (reason string, never bool) {
-	switch client, _ := e.m.alloc.ClientMetrics(w.Framework, w.Role); {
-	case f.state != FrameworkConnected:
-		return "its scheduler is not connected", false
-	case client.Suppressed || f.hints[w.Role] != nil && w.Count == 0:
-		return "it asks for no offers at the moment", false
-	case len(e.m.agents) == 0:
-		return "no agent has joined the master", false
-	}
-	for _, o := range sortedValues(f.offers, cmp.Compare[offer.OfferID]) {
-		if o.Role == w.Role && o.Resources.Quantities().Contains(w.Unit) {
-			return fmt.Sprintf("it has an offer of %s, and has not answered yet", o.Hostname), false
-		}
+func (e *explainer) explain(w WaitingRow, constraints []offer.ConstraintGroup) (reason string, never bool) {
+	if e.roles == nil {
+		e.prepare()
 	}
 	rooms := e.roomsOf(w.Role)
 	large := filtered(rooms, func(r room) bool { return r.total.Contains(w.Unit) })
-	allHere := len(e.m.recovered)+e.m.unreachable.len() == 0
 	if len(large) == 0 {
-		return tooSmall(rooms, w), allHere
+		return tooSmall(rooms, w), e.allHere
 	}
 	limit, never := e.atLimit(large, w)
 	if never {
@@ -101,17 +157,20 @@ func (e *explainer) explain(f *framework, w WaitingRow) (reason string, never bo
 	slices.SortStableFunc(large, func(a, b room) int { return countIf(b.unused.Contains(w.Unit)) - countIf(a.unused.Contains(w.Unit)) })
 	var withheld, busy, away, unfit string
 	for _, r := range large[:min(len(large), e.questions)] {
-		switch v := e.m.Explain(w.Framework, w.Role, r.info.ID); {
+		if cmp.Or(withheld, busy) != "" && !r.unused.Contains(w.Unit) {
+			break // the other agents have no room either
+		}
+		switch v := withAgentReason(e.alloc.Explain(w.Framework, w.Role, r.id), r.id, r.whyNot); {
 		case v.Gate == 0 && v.Offer.Quantities().Contains(w.Unit):
-			return fmt.Sprintf("%s has room for it, and nothing prevents an offer", r.info.Hostname), false
-		case !e.m.isOffered(r.agent):
-			away = cmp.Or(away, fmt.Sprintf("%s is large enough, but %s", r.info.Hostname, e.m.whyNotOffered(r.info.ID)))
+			return fmt.Sprintf("%s has room for it, and nothing prevents an offer", r.hostname), false
+		case !r.offered:
+			away = cmp.Or(away, fmt.Sprintf("%s is large enough, but %s", r.hostname, r.whyNot))
 		case v.Gate == offer.GateConstraints:
 			unfit = cmp.Or(unfit, "no agent that is large enough meets its constraints")
 		case v.Gate == offer.GateScarce || v.Gate == offer.GateRegion:
-			unfit = fmt.Sprintf("on %s: %s", r.info.Hostname, v.Reason)
+			unfit = fmt.Sprintf("on %s: %s", r.hostname, v.Reason)
 		case !r.unused.Contains(w.Unit):
-			busy = cmp.Or(busy, fmt.Sprintf("other tasks use the resources: it needs %s, and %s has only %s free", w.Unit, r.info.Hostname, lack(r.unused, w.Unit)))
+			busy = cmp.Or(busy, fmt.Sprintf("other tasks use the resources: it needs %s, and %s has only %s free", w.Unit, r.hostname, lack(r.unused, w.Unit)))
 		case withheld == "":
 			withheld = e.withheld(r, w, v)
 		}
@@ -119,22 +178,22 @@ func (e *explainer) explain(f *framework, w WaitingRow) (reason string, never bo
 	if passing := cmp.Or(withheld, busy); passing != "" {
 		return cmp.Or(limit, passing), false
 	}
-	byAmount := slices.ContainsFunc(f.info.Constraints[w.Role], func(g offer.ConstraintGroup) bool { return !g.AtLeast.IsEmpty() || g.ReservedOnly })
-	return cmp.Or(away, unfit), away == "" && allHere && !byAmount && len(large) <= e.questions
+	byAmount := slices.ContainsFunc(constraints, func(g offer.ConstraintGroup) bool { return !g.AtLeast.IsEmpty() || g.ReservedOnly })
+	return cmp.Or(away, unfit), away == "" && e.allHere && !byAmount && len(large) <= e.questions
 }
 
 // withheld says why the framework does not get an agent that has room for it.
 func (e *explainer) withheld(r room, w WaitingRow, v offer.Verdict) string {
-	books, _ := e.m.alloc.Agent(r.info.ID)
+	books, _ := e.alloc.Agent(r.id)
 	switch {
 	case !books.Free.AllocatableTo(w.Role).Quantities().Contains(w.Unit):
-		return fmt.Sprintf("the free resources of %s are offered to a framework that has not answered yet", r.info.Hostname)
+		return fmt.Sprintf("the free resources of %s are offered to a framework that has not answered yet", r.hostname)
 	case v.Gate == offer.GateKept: // the allocator's sentence names a framework that the reader may not be allowed to see
-		return fmt.Sprintf("%s has room, but it is kept for a larger task that waits, too", r.info.Hostname)
-	case (v.Gate == 0 || v.Gate == offer.GateHint || v.Gate == offer.GateHeadroom) && e.m.alloc.Metrics().Unmet > 0:
-		return fmt.Sprintf("the free resources of %s are held back for the guarantees of other roles", r.info.Hostname)
+		return fmt.Sprintf("%s has room, but it is kept for a larger task that waits, too", r.hostname)
+	case (v.Gate == 0 || v.Gate == offer.GateHint || v.Gate == offer.GateHeadroom) && e.alloc.Metrics().Unmet > 0:
+		return fmt.Sprintf("the free resources of %s are held back for the guarantees of other roles", r.hostname)
 	}
-	return fmt.Sprintf("on %s: %s", r.info.Hostname, v.Reason)
+	return fmt.Sprintf("on %s: %s", r.hostname, v.Reason)
 }
 
 // atLimit names the limit, of the role or of a role above it, that leaves no room for one task; "" if there is none.
@@ -148,7 +207,7 @@ func (e *explainer) atLimit(large []room, w WaitingRow) (reason string, never bo
 			for _, a := range large { // reservations count for the limit already
 				reserved = max(reserved, a.reserved.Get(name))
 			}
-			books, _ := e.m.alloc.QuotaMetrics(r, name)
+			books, _ := e.alloc.QuotaMetrics(r, name)
 			if reason == "" && (need > max(limit-books.Consumed, 0)+reserved || w.Unit.IsEmpty() && books.Consumed >= limit && reserved == 0) {
 				reason = fmt.Sprintf("role %q is at its limit of %s:%v, and uses %s:%v", r, name, limit, name, books.Consumed)
 			}
@@ -161,14 +220,14 @@ func (e *explainer) atLimit(large []room, w WaitingRow) (reason string, never bo
 func tooSmall(rooms []room, w WaitingRow) string {
 	best, missing := rooms[0], w.Unit.Len()+1
 	for _, r := range rooms {
-		if r.agent.total.Quantities().Contains(w.Unit) {
-			return fmt.Sprintf("it needs %s, and reservations for other roles leave only %s of %s", w.Unit, lack(r.total, w.Unit), r.info.Hostname)
+		if r.whole.Quantities().Contains(w.Unit) {
+			return fmt.Sprintf("it needs %s, and reservations for other roles leave only %s of %s", w.Unit, lack(r.total, w.Unit), r.hostname)
 		}
 		if n := w.Unit.Sub(r.total).Len(); n < missing || n == missing && w.Unit.Sub(best.total).Contains(w.Unit.Sub(r.total)) {
 			best, missing = r, n
 		}
 	}
-	return fmt.Sprintf("no agent is large enough: it needs %s, and %s has only %s", w.Unit, best.info.Hostname, lack(best.total, w.Unit))
+	return fmt.Sprintf("no agent is large enough: it needs %s, and %s has only %s", w.Unit, best.hostname, lack(best.total, w.Unit))
 }
 
 // lack lists the amounts of has that are below those of need.

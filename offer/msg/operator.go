@@ -16,6 +16,8 @@ type Operate struct {
 	Seq       uint64
 	Principal string // "": not authenticated
 	Call      OperatorCall
+	// Draft allows the master to answer a read with a *master.Draft, which the caller finishes on another goroutine.
+	Draft bool
 }
 
 func (Operate) isInput() {}
@@ -76,7 +78,9 @@ type (
 	// GetMetrics asks for the master's metrics.
 	GetMetrics struct{}
 	// GetState asks for tasks, executors, frameworks and agents, all at the same moment.
-	GetState struct{}
+	GetState struct {
+		Only *TaskFilter // nil: everything. Older masters ignore it, and answer with everything
+	}
 	// GetAgents asks for all agents, including those that are recovering, unreachable or gone.
 	GetAgents struct{}
 	// GetFrameworks asks for the frameworks, including completed ones.
@@ -110,6 +114,21 @@ type (
 	// UnsubscribeEvents ends a stream of events.
 	UnsubscribeEvents struct{ Stream uint64 }
 )
+
+// TaskFilter limits [GetState] to the tasks that meet all its conditions. An empty field is no condition.
+//
+// The answer has no executors. It has all frameworks, or only Framework, without their offers and resources. Of the agents it has
+// only Agent, or else the registered agents of the tasks, without their resources.
+type TaskFilter struct {
+	Framework offer.FrameworkID
+	Agent     offer.AgentID
+	Role      role.Name // the task's role, or a role above it
+	User      string    // the user that the task runs as
+	// Name is the id or the name of the task or of its framework. It may also be the end of one of these, after a hyphen or a space.
+	Name string
+	// Current leaves out completed tasks, except the latest one of each framework that is not completed.
+	Current bool
+}
 
 // MachineID identifies a machine by host name (case does not matter), by address, or by both.
 type MachineID struct {

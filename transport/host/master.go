@@ -111,12 +111,16 @@ func (n *MasterNode) Operate(ctx context.Context, principal string, call msg.Ope
 }
 
 // Ask is like Operate, for a call that reads. The type of the result is named after the call: msg.GetAgents gives a
-// master.AgentsResult. The result of a write is nil.
+// master.AgentsResult. The result of a write is nil. Long lists are copied and sorted on the caller's goroutine, so that the master
+// can go on meanwhile.
 func (n *MasterNode) Ask(ctx context.Context, principal string, call msg.OperatorCall) (master.Result, error) {
 	answer := make(chan master.Answer, 1)
-	n.SubmitAsk(principal, call, func(a master.Answer) { answer <- a })
+	n.submit(msg.Operate{Principal: principal, Call: call, Draft: true}, func(a master.Answer) { answer <- a })
 	select {
 	case a := <-answer:
+		if d, ok := a.Result.(*master.Draft); ok {
+			return d.Finish(), nil
+		}
 		return a.Result, a.Err
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
@@ -130,13 +134,18 @@ func (n *MasterNode) Submit(principal string, call msg.OperatorCall, answered fu
 
 // SubmitAsk is like Submit, for a call that reads: answered gets the whole answer.
 func (n *MasterNode) SubmitAsk(principal string, call msg.OperatorCall, answered func(master.Answer)) {
+	n.submit(msg.Operate{Principal: principal, Call: call}, answered)
+}
+
+// submit numbers a call and queues it.
+func (n *MasterNode) submit(in msg.Operate, answered func(master.Answer)) {
 	n.mu.Lock()
 	n.last++
-	seq := n.last
-	n.calls[seq] = answered
+	in.Seq = n.last
+	n.calls[in.Seq] = answered
 	n.mu.Unlock()
-	if !n.push(item{in: msg.Operate{Seq: seq, Principal: principal, Call: call}}) {
-		n.answer(master.Answer{Seq: seq, Err: ErrEnded})
+	if !n.push(item{in: in}) {
+		n.answer(master.Answer{Seq: in.Seq, Err: ErrEnded})
 	}
 }
 

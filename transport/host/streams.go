@@ -54,21 +54,28 @@ type EventStream struct {
 // (for example master.ErrNotLeading), ErrEnded or the context's.
 func (n *MasterNode) Subscribe(ctx context.Context, principal string, queue int) (*EventStream, error) {
 	type result struct {
-		s   *EventStream
-		err error
+		s     *EventStream
+		draft *master.Draft
+		err   error
 	}
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
 	opened := make(chan result, 1)
-	n.SubmitSubscribe(principal, queue, func(s *EventStream, err error) {
-		if s != nil {
-			s.watch(ctx)
+	n.submit(msg.Operate{Principal: principal, Call: msg.SubscribeEvents{}, Draft: true}, func(a master.Answer) {
+		r := result{err: a.Err}
+		if r.draft, _ = a.Result.(*master.Draft); r.draft != nil {
+			r.s = n.newStream(r.draft.Partial.(master.EventsResult), queue)
+			r.s.watch(ctx)
 		}
-		opened <- result{s, err}
+		opened <- r
 	})
 	select {
 	case r := <-opened:
+		if r.err == nil {
+			whole := r.draft.Finish().(master.EventsResult)
+			r.s.Snapshot, r.s.State = whole.Snapshot, whole.State // the node reads the other fields
+		}
 		return r.s, r.err
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
@@ -83,7 +90,9 @@ func (n *MasterNode) Follow(ctx context.Context, principal string, queue int, fi
 		return err
 	}
 	defer s.Close()
-	for err = first(s.EventsResult); err == nil; {
+	err = first(s.EventsResult)
+	s.Snapshot, s.State = master.Snapshot{}, master.StateResult{} // they are large, and the stream may last long
+	for err == nil {
 		var x StreamItem
 		if x, err = s.Next(ctx); err == nil {
 			err = next(x.Event)
@@ -95,19 +104,24 @@ func (n *MasterNode) Follow(ctx context.Context, principal string, queue int, fi
 // SubmitSubscribe queues the opening of a stream. opened gets the stream or an error, on the node's goroutine. It is for nodes that
 // are run by hand, whose reader uses Poll.
 func (n *MasterNode) SubmitSubscribe(principal string, queue int, opened func(*EventStream, error)) {
-	if queue <= 0 {
-		queue = DefaultStreamQueue
-	}
 	n.SubmitAsk(principal, msg.SubscribeEvents{}, func(a master.Answer) {
 		r, ok := a.Result.(master.EventsResult)
 		if a.Err != nil || !ok {
 			opened(nil, a.Err)
 			return
 		}
-		s := &EventStream{EventsResult: r, node: n, bound: queue, wake: make(chan struct{}, 1)}
-		n.follows(s)
-		opened(s, nil)
+		opened(n.newStream(r, queue), nil)
 	})
+}
+
+// newStream returns an open stream that continues r.
+func (n *MasterNode) newStream(r master.EventsResult, queue int) *EventStream {
+	if queue <= 0 {
+		queue = DefaultStreamQueue
+	}
+	s := &EventStream{EventsResult: r, node: n, bound: queue, wake: make(chan struct{}, 1)}
+	n.follows(s)
+	return s
 }
 
 // Next waits for the next item. The error is the reason why the stream ended, or the context's.

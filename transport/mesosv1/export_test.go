@@ -17,3 +17,10 @@ var TypeNamed = wire.TypeNamed
 func WorkedPayloads(t *testing.T, section string, begins ...string) []string {
 	return sessiontest.Payloads(t, "testdata/sessions.md", section, begins...)
 }
+
+// LimitUnsent replaces maxUnsent.
+func (s *Server) LimitUnsent(bytes int) {
+	s.answers.mu.Lock()
+	defer s.answers.mu.Unlock()
+	s.answers.limit = bytes
+}

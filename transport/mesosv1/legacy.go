@@ -65,16 +65,26 @@ type legacyRequest struct {
 	rest   string // of the path
 	body   []byte // of a request that changes something
 	err    error  // of the master, the first one
+	inTurn func() // ends the turn in which the answer is made; nil: it has none
 }
 
 // fetch makes a call, unless an earlier call has failed.
 func fetch[R master.Result](l *legacyRequest, call msg.OperatorCall) (r R) {
+	if l.err == nil && l.inTurn == nil && l.server.answers.turnsFor(call) != nil {
+		l.inTurn, l.err = l.server.answers.turn(l.http.Context(), call)
+	}
 	if l.err == nil {
 		var x master.Result
 		x, l.err = l.server.o.Ask(l.http.Context(), Principal(l.http.Context()), call)
 		r, _ = x.(R)
 	}
 	return r
+}
+
+func (l *legacyRequest) endTurn() {
+	if l.inTurn != nil {
+		l.inTurn()
+	}
 }
 
 // document writes an object.
@@ -91,6 +101,7 @@ func (s *Server) legacy(w http.ResponseWriter, r *http.Request, e legacyEndpoint
 		return
 	}
 	l := &legacyRequest{server: s, http: r, form: s.operatorForm(r), rest: rest}
+	defer l.endTurn()
 	switch write := e.write[r.Method]; {
 	case write != nil:
 		s.legacyWrite(w, l, write)
@@ -100,7 +111,7 @@ func (s *Server) legacy(w http.ResponseWriter, r *http.Request, e legacyEndpoint
 			s.answerOperatorError(w, r, "", l.err)
 			return
 		}
-		answerWith(w, r, wire.JSON, document, err)
+		s.answers.sendDocument(w, r, wire.JSON, document, err, l.endTurn)
 	default:
 		allow := slices.Sorted(maps.Keys(e.write))
 		if e.read != nil {

@@ -130,6 +130,7 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	l := &legacyRequest{server: s, http: r}
+	defer l.endTurn()
 	own := fetch[master.MetricsResult](l, msg.GetMetrics{})
 	var roles master.RolesResult
 	var frameworks master.FrameworksResult
@@ -143,7 +144,7 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
 	}
 	var text bytes.Buffer
 	prometheus.WriteMaster(&text, own, roles, frameworks)
-	writeDocument(w, r, prometheus.ContentType, text.Bytes())
+	s.answers.sendDocument(w, r, prometheus.ContentType, text.Bytes(), nil, l.endTurn)
 }
 
 func legacyWeights(l *legacyRequest) ([]byte, error) {

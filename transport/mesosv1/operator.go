@@ -30,8 +30,13 @@ func (s *Server) operator(w http.ResponseWriter, r *http.Request) {
 		answerError(w, err)
 		return
 	}
+	endTurn, err := s.answers.turn(r.Context(), c.Call)
+	if err != nil {
+		return // the client has gone
+	}
+	defer endTurn()
 	if _, ok := c.Call.(msg.SubscribeEvents); ok {
-		s.follow(w, r, how)
+		s.follow(w, r, how, endTurn)
 		return
 	}
 	result, err := s.o.Ask(r.Context(), Principal(r.Context()), c.Call)
@@ -44,7 +49,7 @@ func (s *Server) operator(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	answer, err := c.EncodeAnswer(how, result)
-	answerWith(w, r, how.Content, answer, err)
+	s.answers.sendDocument(w, r, how.Content, answer, err, endTurn)
 }
 
 // success returns the HTTP status for a successful call. For operations on an agent it is 202, because the agent carries them out

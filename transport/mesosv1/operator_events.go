@@ -11,7 +11,7 @@ import (
 )
 
 // follow serves an operator's subscription until it ends (docs/http.md §4). It ends if the operator reads too slowly.
-func (s *Server) follow(w http.ResponseWriter, r *http.Request, how wire.Form) {
+func (s *Server) follow(w http.ResponseWriter, r *http.Request, how wire.Form, endTurn func()) {
 	if s.o.Follow == nil {
 		answerError(w, refuse(http.StatusNotImplemented, "This master does not serve the call SUBSCRIBE"))
 		return
@@ -22,7 +22,12 @@ func (s *Server) follow(w http.ResponseWriter, r *http.Request, how wire.Form) {
 		if err := beginRecords(w, r, how.Content); err != nil {
 			return err
 		}
-		if err := stream.write("SUBSCRIBED", func(o *wire.Object) { wire.FirstEvent(o, &e.State, &e.HeartbeatInterval) }); err != nil {
+		state, err := stream.encode("SUBSCRIBED", func(o *wire.Object) { wire.FirstEvent(o, &e.State, &e.HeartbeatInterval) })
+		if err != nil {
+			return err
+		}
+		state = record(state)
+		if err := s.answers.send(w, state, len(state), endTurn); err != nil {
 			return err
 		}
 		return stream.event(nil) // some clients handle a record only when the next one begins
@@ -57,14 +62,18 @@ func (s *eventStream) event(e master.Event) error {
 	return nil
 }
 
-// write writes an event. Its field has the type's name in lower case. A heartbeat has no field.
-func (s *eventStream) write(kind string, fields func(*wire.Object)) error {
-	body, err := wire.EncodeAs("master.Event", nil, s.form, func(o *wire.Object) {
+// encode encodes an event. Its field has the type's name in lower case. A heartbeat has no field.
+func (s *eventStream) encode(kind string, fields func(*wire.Object)) ([]byte, error) {
+	return wire.EncodeAs("master.Event", nil, s.form, func(o *wire.Object) {
 		wire.Text(o, "type", &kind, wire.Must)
 		if fields != nil {
 			wire.Message(o, strings.ToLower(kind), wire.Must, fields)
 		}
 	})
+}
+
+func (s *eventStream) write(kind string, fields func(*wire.Object)) error {
+	body, err := s.encode(kind, fields)
 	if err != nil {
 		return err
 	}

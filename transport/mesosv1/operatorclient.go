@@ -71,7 +71,7 @@ func (c *Client) Follow(ctx context.Context, first func(master.StateResult) erro
 		if heartbeat > 0 {
 			alarm = time.AfterFunc(max(msg.Times(heartbeat, silence), time.Second), func() { cancel(ErrSilent) })
 		}
-		b, err := readRecord(records)
+		b, err := readRecordUpTo(records, maxAnswer) // the first one has the whole state
 		if alarm != nil {
 			alarm.Stop()
 		}

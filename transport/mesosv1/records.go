@@ -15,7 +15,9 @@ import (
 const maxRecord = 64 << 20
 
 // readRecord reads one record: its length in decimal digits, a newline, and the data. It skips empty records.
-func readRecord(r *bufio.Reader) ([]byte, error) {
+func readRecord(r *bufio.Reader) ([]byte, error) { return readRecordUpTo(r, maxRecord) }
+
+func readRecordUpTo(r *bufio.Reader, limit uint64) ([]byte, error) {
 	for {
 		line, err := r.ReadSlice('\n')
 		if err != nil {
@@ -26,8 +28,8 @@ func readRecord(r *bufio.Reader) ([]byte, error) {
 		}
 		digits := strings.TrimSuffix(string(line), "\n")
 		n, err := strconv.ParseUint(digits, 10, 64)
-		if err != nil || n > maxRecord {
-			return nil, fmt.Errorf("%w: a record begins with %.40q; a length of at most %d is expected", wire.ErrMalformed, digits, maxRecord)
+		if err != nil || n > limit {
+			return nil, fmt.Errorf("%w: a record begins with %.40q; a length of at most %d is expected", wire.ErrMalformed, digits, limit)
 		}
 		if n == 0 {
 			continue
@@ -53,9 +55,14 @@ func beginRecords(w http.ResponseWriter, r *http.Request, content string) error 
 
 // writeRecord writes a record as one HTTP chunk, because some clients expect one record in each chunk.
 func writeRecord(w http.ResponseWriter, body []byte) error {
-	record := append(strconv.AppendInt(make([]byte, 0, len(body)+12), int64(len(body)), 10), '\n')
-	if _, err := w.Write(append(record, body...)); err != nil {
+	if _, err := w.Write(record(body)); err != nil {
 		return err
 	}
 	return http.NewResponseController(w).Flush()
+}
+
+// record returns body with its length before it.
+func record(body []byte) []byte {
+	length := append(strconv.AppendInt(make([]byte, 0, len(body)+12), int64(len(body)), 10), '\n')
+	return append(length, body...)
 }

@@ -194,6 +194,11 @@ const minZipped = 1024
 
 // writeDocument writes a whole answer. It is compressed if the client accepts that. Streams are never compressed.
 func writeDocument(w http.ResponseWriter, r *http.Request, content string, document []byte) {
+	_, _ = w.Write(packDocument(w, r, content, document)) // an error: the client has left
+}
+
+// packDocument sets the headers for a document, and returns the body of the answer.
+func packDocument(w http.ResponseWriter, r *http.Request, content string, document []byte) []byte {
 	encodings := strings.Join(r.Header.Values("Accept-Encoding"), ",")
 	if len(document) >= minZipped && slices.Contains(slices.Collect(accepted(encodings)), "gzip") {
 		var b bytes.Buffer
@@ -206,5 +211,5 @@ func writeDocument(w http.ResponseWriter, r *http.Request, content string, docum
 	w.Header().Set("Vary", "Accept-Encoding")
 	w.Header().Set("Content-Type", content)
 	w.Header().Set("Content-Length", strconv.Itoa(len(document)))
-	_, _ = w.Write(document) // an error: the client has left
+	return document
 }

@@ -42,14 +42,15 @@ type Options struct {
 	Body         int64         // largest request in bytes, after decompression; 0: 16 MiB
 	Streams      int           // largest number of concurrent subscriptions; 0: 1,000
 	ReadTimeout  time.Duration // for a whole request; 0: 30 s
-	WriteTimeout time.Duration // for a subscriber to read an event; 0: 1 min
+	WriteTimeout time.Duration // for a subscriber to read an event, and for an operator to read 64 KiB of an answer; 0: 1 min
 }
 
 // Server is a transport.Transport for one master, and the http.Handler for its schedulers and operators.
 type Server struct {
-	inner transport.Transport
-	o     Options
-	port  atomic.Pointer[port] // the master's, nil while it has none
+	inner   transport.Transport
+	o       Options
+	answers *answerer
+	port    atomic.Pointer[port] // the master's, nil while it has none
 }
 
 var (
@@ -65,7 +66,7 @@ func Wrap(inner transport.Transport, o Options) *Server {
 	o.Streams = cmp.Or(max(o.Streams, 0), 1000)
 	o.ReadTimeout = cmp.Or(max(o.ReadTimeout, 0), 30*time.Second)
 	o.WriteTimeout = cmp.Or(max(o.WriteTimeout, 0), time.Minute)
-	return &Server{inner: inner, o: o}
+	return &Server{inner: inner, o: o, answers: newAnswerer(o.WriteTimeout)}
 }
 
 // Open opens the master's port. Subscriptions over HTTP are links of this port. If several ports are open, schedulers reach the latest.

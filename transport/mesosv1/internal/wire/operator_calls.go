@@ -75,7 +75,7 @@ var operatorCalls = map[string]operatorKind{
 	"GET_VERSION":              reads(msg.GetVersion{}, VersionResult),
 	"GET_METRICS":              getMetrics(),
 	"GET_MASTER":               reads(msg.GetMaster{}, masterResult),
-	"GET_STATE":                reads(msg.GetState{}, stateResult),
+	"GET_STATE":                getState(),
 	"GET_AGENTS":               reads(msg.GetAgents{}, agentsResult),
 	"GET_FRAMEWORKS":           reads(msg.GetFrameworks{}, frameworksResult),
 	"GET_EXECUTORS":            reads(msg.GetExecutors{}, executorsResult),
@@ -193,6 +193,24 @@ func getMetrics() operatorKind {
 	k.call = func(o *Object, field string, _ msg.OperatorCall) msg.OperatorCall {
 		Message(o, field, Must, func(o *Object) { span(o, "timeout", new(time.Duration)) })
 		return msg.GetMetrics{}
+	}
+	return k
+}
+
+// getState is the kind of GET_STATE. Only Proffer has its filter.
+func getState() operatorKind {
+	k := reads(msg.GetState{}, stateResult)
+	k.call = func(o *Object, _ string, call msg.OperatorCall) msg.OperatorCall {
+		c, _ := call.(msg.GetState)
+		Pointer(o, "only", &c.Only, func(o *Object, f *msg.TaskFilter) {
+			ID(o, "framework_id", &f.Framework, May)
+			ID(o, "agent_id", &f.Agent, May)
+			Text(o, "role", &f.Role, May)
+			Text(o, "user", &f.User, May)
+			Text(o, "name", &f.Name, May)
+			Flag(o, "current", &f.Current)
+		})
+		return c
 	}
 	return k
 }

@@ -40,6 +40,7 @@ type Console struct {
 	pages *http.ServeMux
 
 	history *history
+	turn    turn
 
 	mu     sync.Mutex
 	feeds  map[string]*feed // by principal
@@ -48,7 +49,8 @@ type Console struct {
 
 // New returns the page for the master that runs on node. Requests that are not for the page go to api.
 func New(node *host.MasterNode, api *mesosv1.Server, o Options) *Console {
-	c := &Console{node: node, api: api, o: o, pages: http.NewServeMux(), feeds: map[string]*feed{}, history: newHistory(node)}
+	c := &Console{node: node, api: api, o: o, pages: http.NewServeMux(), feeds: map[string]*feed{}, history: newHistory(node),
+		turn: make(turn, 1)}
 	static, err := fs.Sub(files, "static")
 	if err != nil {
 		panic(err) // cannot happen: the directory is embedded
@@ -93,6 +95,19 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("Cache-Control", "no-cache")
 	c.pages.ServeHTTP(w, r)
+}
+
+// turn lets one goroutine at a time copy the cluster's state or its allocator, so that many viewers cost bounded memory.
+type turn chan struct{}
+
+// take waits for the turn. done ends it, and may be called again. The error is the context's.
+func (t turn) take(ctx context.Context) (done func(), err error) {
+	select {
+	case t <- struct{}{}:
+		return sync.OnceFunc(func() { <-t }), nil
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
 }
 
 func cmpText[T ~string](a, b T) int { return cmp.Compare(a, b) }

@@ -29,6 +29,7 @@ const (
 type feed struct {
 	node      *host.MasterNode
 	principal string
+	turn      turn          // of the Console
 	watchers  int           // guarded by Console.mu
 	linger    *time.Timer   // ends the feed some time after its last viewer has left; guarded by Console.mu
 	end       func()        // ends it
@@ -59,9 +60,9 @@ type clientKey struct {
 	role      role.Name
 }
 
-func newFeed(node *host.MasterNode, principal string) *feed {
+func newFeed(node *host.MasterNode, principal string, t turn) *feed {
 	ctx, end := context.WithCancel(context.Background())
-	f := &feed{node: node, principal: principal, end: end, ended: make(chan struct{})}
+	f := &feed{node: node, principal: principal, turn: t, end: end, ended: make(chan struct{})}
 	go func() {
 		defer close(f.ended)
 		f.run(ctx)
@@ -74,8 +75,13 @@ func newFeed(node *host.MasterNode, principal string) *feed {
 func (f *feed) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		wait := again
-		err := f.node.Follow(ctx, f.principal, eventQueue, func(r master.EventsResult) error {
+		endTurn, err := f.turn.take(ctx)
+		if err != nil {
+			return
+		}
+		err = f.node.Follow(ctx, f.principal, eventQueue, func(r master.EventsResult) error {
 			f.load(r.State, true)
+			endTurn()
 			return nil
 		}, f.next)
 		if errors.Is(err, master.ErrUnauthorized) {
@@ -85,7 +91,7 @@ func (f *feed) run(ctx context.Context) {
 				wait = readEvery
 			}
 		}
-		if err != nil {
+		if endTurn(); err != nil {
 			f.fail(err)
 		}
 		select {
@@ -225,7 +231,7 @@ func (c *Console) watch(principal string) (*feed, error) {
 	}
 	f := c.feeds[principal]
 	if f == nil {
-		f = newFeed(c.node, principal)
+		f = newFeed(c.node, principal, c.turn)
 		c.feeds[principal] = f
 	}
 	if f.linger != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/transport/host"
 	"github.com/proffer-go/proffer/transport/mesosv1"
@@ -63,23 +64,18 @@ func (h *history) close() {
 	<-h.done
 }
 
-// take adds a sample. It uses a copy of the allocator, so that it does not block the master.
+// take adds a sample.
 func (h *history) take(ctx context.Context, node *host.MasterNode) {
 	if !node.Leading() {
 		return
 	}
-	var a *offer.Allocator
-	if err := node.Do(ctx, func(m *master.Machine) { a = m.Allocator() }); err != nil {
+	var rows []offer.RoleReport
+	var totals resource.Quantities
+	if err := node.Do(ctx, func(m *master.Machine) { rows, totals = m.Roles(), m.Totals() }); err != nil {
 		return
 	}
 	s := sample{at: time.Now(), use: map[string]float32{}, roles: map[role.Name]float32{}}
-	rows, total, used := a.Roles(), amounts{}, amounts{}
-	for _, id := range a.Agents() {
-		g, _ := a.Agent(id)
-		for name, q := range g.Total.ScalarQuantities().All() {
-			total.add(name, q)
-		}
-	}
+	total, used := amounts(maps.Collect(totals.All())), amounts{}
 	for _, r := range rows {
 		if above(r.Role) != "" {
 			continue

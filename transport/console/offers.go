@@ -26,25 +26,33 @@ type hoardRow struct {
 	Deprived  []string           `json:"deprived"` // frameworks that would otherwise get some of it
 }
 
-// allocator returns a copy of the allocator. It returns an error if the viewer may not see everything.
-func (f *feed) allocator(ctx context.Context) (*offer.Allocator, error) {
+// allocator returns a copy of the allocator. Call done when it is no longer needed. It returns an error if the viewer may not see
+// everything.
+func (f *feed) allocator(ctx context.Context) (a *offer.Allocator, done func(), err error) {
 	f.mu.Lock()
 	whole := f.books == nil || f.whole
 	f.mu.Unlock()
 	if !whole {
-		return nil, errPartly
+		return nil, nil, errPartly
 	}
-	var a *offer.Allocator
-	err := f.node.Do(ctx, func(m *master.Machine) { a = m.Allocator() })
-	return a, err
+	if done, err = f.turn.take(ctx); err != nil {
+		return nil, nil, err
+	}
+	var copied *offer.Allocator // not a: after an error, the master may still set it
+	if err := f.node.Do(ctx, func(m *master.Machine) { copied = m.Allocator() }); err != nil {
+		done()
+		return nil, nil, err
+	}
+	return copied, done, nil
 }
 
 // openOffers returns the frameworks with open offers, the one with the most first.
 func (f *feed) openOffers(ctx context.Context, q query) (any, error) {
-	a, err := f.allocator(ctx)
+	a, done, err := f.allocator(ctx)
 	if err != nil {
 		return nil, err
 	}
+	defer done()
 	hoards := a.Hoarding(offer.Time(time.Now().UnixNano()))
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -56,10 +56,11 @@ func (c *Console) whatIf(w http.ResponseWriter, r *http.Request) {
 }
 
 func (f *feed) whatIf(ctx context.Context, change func(offer.Time, *offer.Allocator) error) (d list[changeRow], err error) {
-	a, err := f.allocator(ctx)
+	a, done, err := f.allocator(ctx)
 	if err != nil {
 		return d, err
 	}
+	defer done()
 	now := offer.Time(time.Now().UnixNano())
 	f.mu.Lock()
 	books := f.books

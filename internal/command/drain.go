@@ -51,7 +51,7 @@ func (o *operator) drainGently(a agentRow) error {
 		return err
 	}
 	told := false
-	return o.watch(func(state master.StateResult) (bool, error) {
+	return o.watch(msg.TaskFilter{Agent: a.ID, Current: true}, func(state master.StateResult) (bool, error) {
 		now := preferred(agentRows(state.Agents), func(x agentRow) bool { return x.ID == a.ID })
 		runs := slices.ContainsFunc(state.Tasks.Tasks, func(t master.TaskReport) bool { return t.Agent == a.ID && !t.State.Terminal() })
 		switch {

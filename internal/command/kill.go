@@ -18,7 +18,7 @@ NAME is a name or an id that proffer ps shows.`,
 	}}.command()
 
 func (o *operator) kill(name string, anyFramework bool) error {
-	rows, err := o.tasks()
+	rows, err := o.tasksNamed(name)
 	if err != nil {
 		return err
 	}
@@ -32,6 +32,12 @@ func (o *operator) kill(name string, anyFramework bool) error {
 		return ambiguous(o, name, taskHeader, frameworksOf(found))
 	}
 	t := found[0]
+	if t.Run != "" && !anyFramework && !namesFramework(name, t) { // the run may have other commands
+		if rows, err = o.tasks(msg.TaskFilter{Framework: t.Framework, Current: true}); err != nil {
+			return err
+		}
+		found = slices.DeleteFunc(findTasks(rows, name), func(other taskRow) bool { return other.Framework != t.Framework })
+	}
 	whole := slices.DeleteFunc(rows, func(other taskRow) bool { return other.Framework != t.Framework || other.Ended })
 	switch {
 	case t.Run == "" && !anyFramework:

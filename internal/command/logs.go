@@ -15,6 +15,7 @@ import (
 	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
@@ -28,7 +29,7 @@ id that proffer ps --all shows. The files come from the task's agent, which keep
 	}}.command()
 
 func (o *operator) logs(name string, follow bool) error {
-	rows, err := o.tasks()
+	rows, err := o.tasksNamed(name)
 	if err != nil {
 		return err
 	}
@@ -60,7 +61,7 @@ const returnPatience = time.Minute
 // awaitTask waits until a framework has a task or has ended, and returns the rows of that moment.
 func (o *operator) awaitTask(id offer.FrameworkID) (rows []taskRow, err error) {
 	var unknownSince time.Time
-	err = o.watch(func(state master.StateResult) (bool, error) {
+	err = o.watch(msg.TaskFilter{Framework: id}, func(state master.StateResult) (bool, error) {
 		rows = slices.DeleteFunc(taskRows(state, master.WaitingResult{}), func(t taskRow) bool { return t.Framework != id })
 		switch _, known := frameworkRows(state.Frameworks)[id]; {
 		case known:
@@ -76,7 +77,7 @@ func (o *operator) awaitTask(id offer.FrameworkID) (rows []taskRow, err error) {
 
 // copyOutput copies the two files of a task. Without follow, it stops at their current ends.
 func (o *operator) copyOutput(t taskRow, follow bool) error {
-	if t.agent.ID == "" {
+	if t.agent == nil {
 		return fmt.Errorf("the output of %s is on agent %s, which is not registered now", t.ID, t.Agent)
 	}
 	agent, err := o.remote.agentClient(t.agent.Hostname, t.agent.IP, t.agent.Port, t.agent.TLS)
@@ -85,7 +86,7 @@ func (o *operator) copyOutput(t taskRow, follow bool) error {
 	}
 	ctx, stop := context.WithCancel(o.Ctx)
 	defer stop()
-	dir, ended := outputDirectory(ctx, agent, t.report), make(chan struct{})
+	dir, ended := outputDirectory(ctx, agent, *t.report), make(chan struct{})
 	var failed [3]error
 	copyFile := func(n int, name string, to io.Writer) {
 		err := agent.Copy(ctx, to, path.Join(dir, name), ended)
@@ -107,7 +108,8 @@ func (o *operator) copyOutput(t taskRow, follow bool) error {
 	var copying sync.WaitGroup
 	copying.Go(func() { copyFile(0, "stdout", o.Stdout) })
 	copying.Go(func() { copyFile(1, "stderr", call.Stderr) })
-	failed[2] = watcher.watch(func(state master.StateResult) (bool, error) { return hasEnded(state, t.report), nil })
+	only := msg.TaskFilter{Framework: t.Framework, Agent: t.Agent, Name: string(t.ID), Current: true}
+	failed[2] = watcher.watch(only, func(state master.StateResult) (bool, error) { return hasEnded(state, *t.report), nil })
 	close(ended)
 	copying.Wait()
 	return cmp.Or(failed[:]...)

@@ -146,10 +146,10 @@ func (o *operator) sleep(d time.Duration) error {
 	}
 }
 
-// watch reads the cluster's state until done returns true or an error. It outlasts a failover of the master.
-func (o *operator) watch(done func(master.StateResult) (bool, error)) error {
+// watch reads a part of the cluster's state until done returns true or an error. It outlasts a failover of the master.
+func (o *operator) watch(only msg.TaskFilter, done func(master.StateResult) (bool, error)) error {
 	for wait, failed := 50*time.Millisecond, false; ; wait = min(2*wait, time.Second) {
-		state, err := askMaster[master.StateResult](o, msg.GetState{})
+		state, err := askMaster[master.StateResult](o, msg.GetState{Only: &only})
 		switch status := statusOf(err); {
 		case err == nil:
 			if is, err := done(state); is || err != nil {

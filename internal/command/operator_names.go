@@ -94,13 +94,18 @@ func isAddress(host string) bool { return strings.Trim(host, "0123456789.") == "
 func findTasks(rows []taskRow, name string) []taskRow {
 	byID := func(t taskRow) bool { return string(t.ID) == name || string(t.Framework) == name }
 	fits := func(t taskRow) bool {
-		return t.Name == name || t.Run == name || t.FrameworkName == name || isShortFor(name, t.Framework) || isShortFor(name, t.ID)
+		return t.Name == name || namesFramework(name, t) || isShortFor(name, t.ID)
 	}
 	if name == "" {
 		return nil
 	}
 	found := preferred(rows, byID, fits)
 	return preferred(found, func(t taskRow) bool { return !t.Ended }, func(taskRow) bool { return true })
+}
+
+// namesFramework reports whether name stands for the framework of a row.
+func namesFramework(name string, t taskRow) bool {
+	return name == t.Run || name == t.FrameworkName || name == string(t.Framework) || isShortFor(name, t.Framework)
 }
 
 // frameworksOf returns the last row of each framework among rows.

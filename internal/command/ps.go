@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/offer"
@@ -19,12 +20,20 @@ var psCommand = operatorCommand{name: "ps", summary: "list the tasks that run or
 output. proffer logs, why and kill take the ID, the NAME or the FRAMEWORK of a row.`,
 	flags: func(f *cli.Flags) func(*operator) error {
 		all := f.Bool("all", false, "also list the tasks that have ended: at least the last 1,000 since the master started")
-		return func(o *operator) error {
-			rows, err := o.tasks()
+		ofRole := f.String("role", "", "list only what belongs to this `ROLE`, or to a role below it")
+		user := f.String("user", "", "list only what runs as this `USER`")
+		return func(o *operator) (err error) {
+			only := msg.TaskFilter{User: *user, Current: !*all}
+			if f.Has("role") {
+				if only.Role, err = roleArgument(*ofRole); err != nil {
+					return err
+				}
+			}
+			rows, err := o.tasks(only)
 			if err != nil {
 				return err
 			}
-			return printRows(o, taskHeader, slices.DeleteFunc(rows, func(t taskRow) bool { return t.State == stateIdle || t.Ended && !*all }))
+			return printRows(o, taskHeader, slices.DeleteFunc(rows, func(t taskRow) bool { return !t.isListed(only) }))
 		}
 	}}.command()
 
@@ -46,9 +55,10 @@ type taskRow struct {
 	Run           string            `json:"run,omitempty"` // the name, if proffer run started it
 	Command       string            `json:"command,omitempty"`
 
-	short  string // of Framework
-	report master.TaskReport
-	agent  msg.AgentInfo // zero: it is not registered
+	short  string      // of Framework
+	roles  []role.Name // of Framework
+	report *master.TaskReport
+	agent  *msg.AgentInfo // nil: it is not registered
 }
 
 // The states of rows without an ID.
@@ -70,34 +80,77 @@ func (t taskRow) cells() []string {
 	return []string{string(t.ID), t.Name, t.State, t.User, string(t.Role), cmp.Or(t.Host, string(t.Agent)), t.Resources.String(), since, t.short, command}
 }
 
-// tasks reads the rows of all tasks and frameworks.
-func (o *operator) tasks() ([]taskRow, error) {
-	state, err := askMaster[master.StateResult](o, msg.GetState{})
+// isListed reports whether ps prints a row. An older master ignores the filter, and no master applies it to frameworks.
+func (t taskRow) isListed(only msg.TaskFilter) bool {
+	within := func(r role.Name) bool { return r.IsWithin(only.Role) }
+	return t.State != stateIdle && !(t.Ended && only.Current) && (only.User == "" || t.User == only.User) &&
+		(only.Role == "" || within(t.Role) || t.Role == "" && slices.ContainsFunc(t.roles, within))
+}
+
+// tasks reads the rows of frameworks, and of the tasks that pass a filter. An older master sends all tasks.
+func (o *operator) tasks(only msg.TaskFilter) ([]taskRow, error) {
+	state, err := askMaster[master.StateResult](o, msg.GetState{Only: &only})
 	if err != nil {
 		return nil, err
 	}
-	waiting, err := askMaster[master.WaitingResult](o, msg.GetWaiting{})
-	if err != nil && statusOf(err) != http.StatusBadRequest { // an older master does not know the call
+	var concerned []offer.FrameworkID
+	rows := frameworkRows(state.Frameworks)
+	for _, f := range state.Frameworks.Frameworks {
+		row := rows[f.Info.ID]
+		if row.isListed(only) && (only.Name == "" || namesFramework(only.Name, row)) && (only.Framework == "" || only.Framework == row.Framework) {
+			concerned = append(concerned, f.Info.ID)
+		}
+	}
+	waiting, err := o.waiting(concerned)
+	if err != nil {
 		return nil, err
 	}
 	return taskRows(state, waiting), nil
 }
 
+// tasksNamed reads at least the rows that [findTasks] finds for a name.
+func (o *operator) tasksNamed(name string) ([]taskRow, error) {
+	if name == "" || !utf8.ValidString(name) {
+		return nil, nil
+	}
+	return o.tasks(msg.TaskFilter{Name: name})
+}
+
+// waiting asks which tasks of frameworks wait, and why. The answer may have other frameworks, too.
+func (o *operator) waiting(frameworks []offer.FrameworkID) (r master.WaitingResult, err error) {
+	var call msg.GetWaiting
+	switch len(frameworks) {
+	case 0:
+		return r, nil
+	case 1:
+		call.Framework = frameworks[0]
+	}
+	if r, err = askMaster[master.WaitingResult](o, call); statusOf(err) == http.StatusBadRequest { // an older master does not know the call
+		return r, nil
+	}
+	r.Frameworks = slices.DeleteFunc(r.Frameworks, func(w master.WaitingRow) bool { return w.Count == 0 })
+	return r, err
+}
+
 // taskRows returns the rows, oldest first. Every framework that has not ended has a row that has not ended.
 func taskRows(state master.StateResult, waiting master.WaitingResult) (rows []taskRow) {
-	agents := map[offer.AgentID]msg.AgentInfo{}
-	for _, a := range state.Agents.Agents {
-		agents[a.Info.ID] = a.Info
+	agents := map[offer.AgentID]*msg.AgentInfo{}
+	for i, a := range state.Agents.Agents {
+		agents[a.Info.ID] = &state.Agents.Agents[i].Info
 	}
+	rows = make([]taskRow, 0, len(state.Tasks.Completed)+len(state.Tasks.Tasks)+len(state.Frameworks.Frameworks))
 	frameworks := frameworkRows(state.Frameworks)
 	launched, busy := map[offer.FrameworkID]bool{}, map[offer.FrameworkID]bool{}
 	for i, list := range [][]master.TaskReport{state.Tasks.Completed, state.Tasks.Tasks, state.Tasks.Unreachable} {
-		for _, t := range list {
+		for j := range list {
+			t := &list[j]
 			row := frameworks[t.Framework]
 			row.ID, row.Name, row.Role, row.Command, row.Message = t.ID, t.Name, t.Role, t.Command, t.Forwarded.Message
 			row.State, row.Ended = strings.ToLower(strings.TrimPrefix(t.State.String(), "TASK_")), i == 0 || i == 1 && t.State.Terminal()
 			row.User, row.Resources, row.Since = cmp.Or(t.User, row.User), amountsIn(t.Resources.Quantities().All()), timeOf(t.Launched)
-			row.Agent, row.Host, row.agent, row.report = t.Agent, agents[t.Agent].Hostname, agents[t.Agent], t
+			if row.Agent, row.agent, row.report = t.Agent, agents[t.Agent], t; row.agent != nil {
+				row.Host = row.agent.Hostname
+			}
 			launched[t.Framework], busy[t.Framework] = true, busy[t.Framework] || !row.Ended
 			rows = append(rows, row)
 		}
@@ -135,7 +188,7 @@ func frameworkRows(r master.FrameworksResult) map[offer.FrameworkID]taskRow {
 	for _, f := range all {
 		run := runName(f.Info)
 		rows[f.Info.ID] = taskRow{Name: cmp.Or(run, f.Info.Name), User: f.Info.User, Resources: amountsByName{}, Since: timeOf(f.Registered),
-			Framework: f.Info.ID, FrameworkName: f.Info.Name, Run: run, short: short[f.Info.ID]}
+			Framework: f.Info.ID, FrameworkName: f.Info.Name, Run: run, short: short[f.Info.ID], roles: f.Info.Roles}
 	}
 	return rows
 }

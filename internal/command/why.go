@@ -16,7 +16,7 @@ and how the task ended. NAME is a name or an id that proffer ps --all shows.`,
 	flags: noFlags((*operator).why)}.command()
 
 func (o *operator) why() error {
-	rows, err := o.tasks()
+	rows, err := o.tasksNamed(o.Args[0])
 	if err != nil {
 		return err
 	}

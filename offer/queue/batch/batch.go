@@ -10,6 +10,8 @@
 // The scheduler stores nothing. Store the framework's id and the jobs that have not ended. After a restart, subscribe
 // with that id and submit these jobs again within two minutes. The scheduler adopts their tasks, and kills all others.
 // It cannot see tasks on agents that are unreachable then, or members that ended before the restart. Such jobs run again.
+//
+// A program that must never run a job twice stores its launches, too. See [Config.StoredLaunches] and [Scheduler.Resume].
 package batch
 
 import (
@@ -46,6 +48,10 @@ type Config struct {
 	AtMostOnce bool
 	// AwaitUnreachable is how long a task on an unreachable agent may take to come back. Then its job counts as lost.
 	AwaitUnreachable time.Duration
+	// StoredLaunches says that the program stores each launch before the master gets it, and each end before it is
+	// acknowledged, and that it never uses a job's id again. After a restart it calls [Scheduler.Resume] for the launches
+	// without an end. Then the scheduler starts jobs at once, without waiting for all agents, and kills all other tasks.
+	StoredLaunches bool
 	// Launch, if set, is called before each member is launched on an offer. It may change the task, except for its id,
 	// agent, resources and executor. Members share the values behind pointers and slices: replace them, and do not edit
 	// them. Launch must not call the Scheduler.
@@ -110,6 +116,9 @@ func New(cfg Config) (*Scheduler, error) {
 		sweep:   sweep{next: never},
 		found:   found{jobs: map[string]*foundJob{}, waiting: map[string]*job{}, next: never},
 	}
+	if cfg.StoredLaunches {
+		s.found.waiting = nil
+	}
 	cfg.Queue.Share, cfg.Queue.HalfLife = nil, 0
 	if cfg.Queue.Reclaim &= queue.ForPriority; cfg.AtMostOnce {
 		cfg.Queue.Reclaim = 0
@@ -167,6 +176,32 @@ func (s *Scheduler) submit(spec queue.Job, task msg.TaskInfo) error {
 	if s.driver != nil && !s.connected && j.line.members == j.Count && s.hasRole(j.Role) {
 		_ = s.driver.Revive(j.Role) // the driver keeps it for the next subscription
 	}
+	return nil
+}
+
+// Resume adds a job with one member that an earlier scheduler has launched. It needs [Config.StoredLaunches], and must
+// be called before the session starts. last is the latest stored status, and names the task and its agent. Its state is
+// TASK_STAGING if there was none. Then the job waits again if the agent never got the task.
+func (s *Scheduler) Resume(j queue.Job, task msg.TaskInfo, last msg.TaskStatus) error {
+	s.lock()
+	defer s.mu.Unlock()
+	var err error
+	switch {
+	case !s.cfg.StoredLaunches || s.driver != nil:
+		err = fmt.Errorf("%w: set StoredLaunches, and call Resume before the session starts", ErrConfig)
+	case j.Count > 1 || last.Task == "" || last.Agent == "" || s.members[last.Task] != nil:
+		err = fmt.Errorf("it needs one member, and a status with an agent and a task of its own: %w", queue.ErrJob)
+	default:
+		err = s.submit(j, task)
+	}
+	if err != nil {
+		return fmt.Errorf("resume job %q: %w", j.ID, err)
+	}
+	added := s.jobs[j.ID]
+	m := s.begin(added, []*agent{added.line.agent(last.Agent)}, "").members[0]
+	delete(s.members, m.id)
+	m.id, m.heard, s.members[last.Task] = last.Task, last.State != msg.TaskStaging, m
+	added.line.restore(s.now, added)
 	return nil
 }
 

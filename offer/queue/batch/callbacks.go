@@ -29,14 +29,14 @@ func (s *Scheduler) connect(d framework.Driver) {
 	s.disconnect()
 	s.driver, s.connected, s.wakeAt = d, true, never
 	s.host, _ = d.(framework.HostDriver)
-	if first {
+	if first && !s.cfg.StoredLaunches {
 		s.ids.unknownPast = s.host != nil && s.host.Framework().ID != ""
 		s.found.searching = s.ids.unknownPast || s.host == nil
 		if !s.found.searching {
 			s.found.waiting = nil
 		}
 	}
-	if !first || s.found.searching {
+	if !first || s.found.searching || s.cfg.StoredLaunches && (s.host == nil || s.host.Framework().ID != "") {
 		s.beginSweep()
 	}
 }

@@ -26,9 +26,13 @@ const (
 )
 
 // stamp returns the stamp for a start of a job on an offer. It is empty for the first start.
-func (t *taskIDs) stamp(base string, on msg.OfferID) string {
-	switch n := t.count(base); {
-	case t.unknownPast:
+func (s *Scheduler) stamp(j *job, on msg.OfferID) string {
+	n := j.starts + 1
+	if !s.cfg.StoredLaunches {
+		n = s.ids.count(j.base)
+	}
+	switch {
+	case s.ids.unknownPast:
 		return digest(string(on), 6) // no two offers have the same id
 	case n > 1:
 		return strconv.Itoa(n)

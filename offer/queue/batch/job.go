@@ -24,6 +24,7 @@ type job struct {
 	line      *line
 	run       *run // nil: the job waits
 	cancelled bool
+	starts    int
 	relaunch  int // starts that were repeated because an executor had just ended
 }
 
@@ -100,6 +101,7 @@ func (s *Scheduler) begin(j *job, on []*agent, stamp string) *run {
 		g.book(j)
 	}
 	j.run = r
+	j.starts++
 	delete(s.found.waiting, j.base)
 	j.line.leave(s.now, j)
 	return r
@@ -132,7 +134,7 @@ func (s *Scheduler) update(t msg.TaskStatus) {
 	case s.delayed.has(m) && hasResult(m.pending) && !hasResult(t):
 		// The task has ended, whatever happens to its agent now.
 	case mayRun(t):
-		m.heard = true
+		m.heard = m.heard || t.State != msg.TaskStaging // the master says that before the agent has the task
 		delete(s.delayed.members, m.id)
 		if m.run.killed && (reconciled || t.Reason == msg.ReasonAgentReregistered) {
 			_ = s.driver.Kill(m.id, m.agent.spec.ID, msg.KillPolicy{})
@@ -146,6 +148,7 @@ func (s *Scheduler) update(t msg.TaskStatus) {
 		s.delay(m, t, goodbyeWait)
 	case unreachable(t) && s.cfg.AwaitUnreachable > 0 && !m.run.killed:
 		s.delay(m, t, s.cfg.AwaitUnreachable)
+		s.askAgain(m)
 	default:
 		s.endMember(m, t)
 	}
@@ -267,7 +270,7 @@ func (s *Scheduler) kill(r *run) {
 	r.killed = true
 	for _, m := range r.members {
 		switch {
-		case m.ended:
+		case m.ended, s.driver == nil: // a resumed member is killed when the master reports it
 		case !s.delayed.has(m):
 			_ = s.driver.Kill(m.id, m.agent.spec.ID, msg.KillPolicy{})
 		case unreachable(m.pending):

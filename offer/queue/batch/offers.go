@@ -150,7 +150,7 @@ func (s *Scheduler) launch(j *job, start queue.Start) bool {
 		on[i], tasks[i] = g, t
 	}
 	j.line.launched = s.now
-	r := s.begin(j, on, s.ids.stamp(j.base, on[0].offers[0].ID))
+	r := s.begin(j, on, s.stamp(j, on[0].offers[0].ID))
 	for i, m := range r.members {
 		g, t := m.agent, tasks[i]
 		t.ID, g.free = m.id, free[g]

@@ -67,6 +67,17 @@ func (s *Scheduler) askForUnsure() {
 	}
 }
 
+// unreachableWait is the time between two questions about a task on an unreachable agent.
+const unreachableWait = 2 * time.Second
+
+// askAgain asks for an unreachable member soon. If its agent returns without it, the master tells only those who ask.
+func (s *Scheduler) askAgain(m *member) {
+	m.unsure = true
+	if w := &s.sweep; w.next == never || w.wait > 2*unreachableWait {
+		w.next, w.wait = min(w.next, s.now.Add(unreachableWait)), unreachableWait
+	}
+}
+
 func (s *Scheduler) reconcile(refs []msg.TaskRef) {
 	for part := range slices.Chunk(refs, maxRefs) {
 		_ = s.driver.Reconcile(part...)

@@ -28,6 +28,11 @@ func (o *operator) why() error {
 	case len(frameworksOf(found)) > 1:
 		return ambiguous(o, name, taskHeader, frameworksOf(found))
 	}
+	if t := found[0]; t.State == stateIdle && t.Run != "" { // its client is gone, or still prints: only its ended tasks tell something
+		if ended := slices.DeleteFunc(rows, func(x taskRow) bool { return x.Framework != t.Framework || !x.Ended }); len(ended) > 0 {
+			found = ended
+		}
+	}
 	var lines []string
 	for _, t := range found[max(0, len(found)-maxCandidates):] {
 		if t.ID != "" {

@@ -33,6 +33,7 @@ type framework struct {
 	lastEnd     uint64                             // Machine.ended after its latest task ended; 0: none has
 	unconfirmed bool                               // its scheduler brought the id, and no agent has confirmed the owner
 	farewell    string                             // error for its scheduler, if an operator has removed it
+	timedOut    bool                               // its failover timeout has removed it
 
 	asked     []question // questions of reconciliations without an answer yet
 	answering alarm      // set while there are questions
@@ -76,7 +77,10 @@ func (m *Machine) createFramework(info msg.FrameworkInfo, suppressed []role.Name
 		offers: map[offer.OfferID]msg.Offer{}, asks: map[offer.OfferID]msg.InverseOffer{}}
 	f.heartbeat.ring = func() { m.startHeartbeats(f) }
 	f.answering.ring = func() { m.answerReconciliation(f) }
-	f.failover.ring = func() { m.teardown(f, "its scheduler did not come back in time") }
+	f.failover.ring = func() {
+		f.timedOut = !m.uncorrected()
+		m.teardown(f, "its scheduler did not come back in time")
+	}
 	m.frameworks[info.ID] = f
 	m.countRoles(nil, info.Roles)
 	return f, nil
@@ -242,6 +246,9 @@ func (m *Machine) recordKilled(f *framework, t *task) {
 		row.State = msg.TaskKilled
 		row.Forwarded = msg.TaskStatus{Task: t.ID, Agent: t.Agent, Executor: t.Executor, State: msg.TaskKilled, Source: msg.SourceMaster,
 			Reason: msg.ReasonFrameworkRemoved, Message: f.farewell, Time: m.now}
+		if f.timedOut {
+			row.Forwarded.Message = "its scheduler, such as proffer run, died or lost its connection, and did not come back in time"
+		}
 	}
 	m.removeTask(f, t)
 }

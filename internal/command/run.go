@@ -26,8 +26,8 @@ command. No command is started twice. An interrupt kills the command; a second o
 The command runs in an empty directory of its own, unless you give --here. Its standard input is empty. Without --master or
 $PROFFER_MASTER, it runs on a temporary cluster on this machine.
 
-With --array or --each it runs many commands, as many at once as there is room for. Their lines are not mixed. A summary names
-those that failed, and then the status is 1.
+With --array or --each it runs many commands, as many at once as there is room for. Their lines are not mixed; for output that is
+not text, add --in-order. A summary names those that failed, and then the status is 1.
 
   proffer run --gpus 1 --time 2h --here -- python3 train.py
   proffer run --array 1-100 -- sh -c 'echo $PROFFER_INDEX'
@@ -40,17 +40,18 @@ var runCommand = cli.Command{Name: "run", Summary: "run one command or many on a
 func runFlags(f *cli.Flags) (check, run cli.Action) {
 	var to remote
 	var spec runner.Spec
-	checkRemote, checkSpec := to.flags(f, "start a temporary cluster"), specFlags(f, &spec)
+	checkRemote, checkSpec := to.flags(f, "start a temporary cluster"), specFlags(f, "run", &spec)
+	inOrder := f.Bool("in-order", false, "print the output of each command whole and unchanged, in the order of the indexes")
 	return func(c *cli.Call) error {
 		if err := checkSpec(c); err != nil {
 			return err
 		}
 		return checkRemote()
-	}, func(c *cli.Call) error { return runSpec(c, to, spec) }
+	}, func(c *cli.Call) error { return runSpec(c, to, spec, *inOrder) }
 }
 
-func runSpec(c *cli.Call, to remote, spec runner.Spec) (err error) {
-	cfg := runner.Config{Spec: spec, User: userName(), Stdout: c.Stdout, Terminal: isDevice(c.Stderr), Temporary: to.masters == nil,
+func runSpec(c *cli.Call, to remote, spec runner.Spec, inOrder bool) (err error) {
+	cfg := runner.Config{Spec: spec, InOrder: inOrder && spec.Many != nil, User: userName(), Stdout: c.Stdout, Terminal: isDevice(c.Stderr), Temporary: to.masters == nil,
 		Agent: func(o msg.Offer) (*mesosv1.AgentClient, error) {
 			return to.agentClient(o.Hostname, o.IP, o.Port, o.TLS)
 		}}
@@ -67,7 +68,7 @@ func runSpec(c *cli.Call, to remote, spec runner.Spec) (err error) {
 		go func() { abort(own.Wait()) }()
 	}
 	cfg.Master, cfg.Stderr = to.client(), c.Stderr
-	status, err := runner.Run(c.Ctx, atOnce, cfg)
+	status, err := runner.Execute(c.Ctx, atOnce, cfg)
 	if own != nil {
 		if broken := own.Stop(c.AtOnce); broken != nil {
 			status, err = cli.ExitFail, cmp.Or(err, broken)

@@ -93,6 +93,7 @@ func TestRunGivesWhatItsFlagsSay(t *testing.T) {
 	require.NoError(t, err)
 	t.Chdir(dir)
 	t.Setenv("PASSED", "on")
+	defer syscall.Umask(syscall.Umask(0o027))
 	require.NoError(t, os.WriteFile("local.sh", []byte("#!/bin/sh\necho \"$1\"; pwd -P\n"), 0o700))
 	volume, err := volumeNeed("dev", "data")
 	require.NoError(t, err)
@@ -111,6 +112,10 @@ func TestRunGivesWhatItsFlagsSay(t *testing.T) {
 		{"--role dev --volume data", []string{"sh", "-c", "echo made >data/file"}, 0, "", ""},
 		{"--role dev --volume data", []string{"cat", "data/file"}, 0, "made\n", ""},
 		{"--here", []string{"./local.sh", "$HOME; *"}, 0, "$HOME; *\n" + dir + "\n", ""},
+		{"--here", []string{"./missing.sh"}, 127, "", "./missing.sh: not found"},
+		{"--here", []string{"sh", "-c", "umask; echo $PROFFER_HERE"}, 0, "0027\n\n", ""},
+		{"--mem 0.5G --time 1:00:00", []string{"true"}, 0, "", ""},
+		{"--time 2s", []string{"sh", "-c", "trap 'sleep 0.1; echo saved; exit 0' TERM; sleep 300 & wait"}, 1, "saved\n", "its time limit"},
 		{"", []string{"./local.sh"}, cli.ExitFail, "", "Add --here"},
 		{"", []string{"cat", "local.sh"}, 1, "", "Add --here"},
 		{"--time 1ms", []string{"sh", "-c", "trap '' TERM; exec sleep 300"}, -1, "", "its time limit, --time 1ms"},
@@ -127,7 +132,7 @@ func TestRunManyCommands(t *testing.T) {
 	status, out, told := l.run("--array 8-13", "sh", "-c", `printf "$PROFFER_INDEX "; printf {}; test $PROFFER_INDEX -lt 12 -a $PROFFER_INDEX != 9`)
 	require.Equal(t, cli.ExitFail, status)
 	require.ElementsMatch(t, []string{"8 {}", "9 {}", "10 {}", "11 {}", "12 {}", "13 {}", ""}, strings.Split(out, "\n"))
-	require.Regexp(t, `Command 9 on .*: TASK_FAILED: Command exited with status 1\n(.*\n){2}.*: 3 of 6 commands succeeded; 3 failed: 9, 12-13\n$`, told)
+	require.Regexp(t, `Command 9 on .*: TASK_FAILED: Command exited with status 1\n(.*\n){2}.*: 3 of 6 commands succeeded; 3 failed: 9,12-13\n$`, told)
 
 	list := filepath.Join(t.TempDir(), "list")
 	require.NoError(t, os.WriteFile(list, []byte("\ufeffa b\r\n\r\n$(exit 1); {} \r\n"), 0o600))
@@ -139,6 +144,49 @@ func TestRunManyCommands(t *testing.T) {
 	status, _, told = l.start("ready", "--array 1-2000 --cpus 4", "echo ready >&2; exec sleep 300")(true)
 	require.Equal(t, cli.ExitInterrupted, status)
 	require.Contains(t, told, "0 of 2000 commands succeeded; 1 failed: 1; 1999 did not start")
+}
+
+func TestRunInOrder(t *testing.T) {
+	l := startRunLab(t)
+	// Later commands end first, write more than a spool keeps in memory, and end without a newline.
+	line := `sleep 0.$((4 - PROFFER_INDEX)); head -c ${PROFFER_INDEX}00000 /dev/zero; printf $PROFFER_INDEX; test $PROFFER_INDEX != 3`
+	status, out, told := l.run("--in-order --array 1,3-4", "sh", "-c", line)
+	require.Equal(t, cli.ExitFail, status)
+	require.True(t, out == strings.Repeat("\x00", 100_000)+"1"+strings.Repeat("\x00", 300_000)+"3"+strings.Repeat("\x00", 400_000)+"4")
+	require.NotContains(t, told, "warning")
+	_, _, told = l.run("--array 1-4", "head", "-c", "10", "/dev/zero")
+	require.Equal(t, 1, strings.Count(told, "Add --in-order"), told)
+
+	_, out, told = l.run("--in-order --array 1-9 --at-once 1 --max-fails 2", "sh", "-c", "printf $PROFFER_INDEX; test $PROFFER_INDEX -lt 3")
+	require.Equal(t, "1234", out)
+	require.Contains(t, told, "2 of 9 commands succeeded; 2 failed: 3-4; 5 did not start, because of --max-fails 2")
+}
+
+func TestRunWarnsOfAListThatNobodyReads(t *testing.T) {
+	l, list := startRunLab(t), filepath.Join(t.TempDir(), "list")
+	require.NoError(t, os.WriteFile(list, []byte("a\n"), 0o600))
+	for arg, warns := range map[string]bool{"plain": true, "x{}": false, "$PROFFER_ITEM": false} {
+		_, _, told := l.run("--each "+list, "true", arg)
+		require.Equal(t, warns, strings.Contains(told, "has no {}"), arg)
+	}
+}
+
+func TestRunPrintsTheLastWordsAfterAKill(t *testing.T) {
+	l := startRunLab(t)
+	end := l.start("ready", "--name job", `trap 'sleep 0.5; echo saved; exit' TERM; echo ready >&2; sleep 300 & wait`)
+	require.Zero(t, run([]string{"kill", "--master", l.url, "job"}, nil, new(bytes.Buffer), os.Stderr))
+	_, out, _ := end(false)
+	require.Equal(t, "saved\n", out)
+}
+
+func TestTimeLimitsAndAmountsOfMemory(t *testing.T) {
+	for text, want := range map[string]time.Duration{"90s": 90 * time.Second, "1:30:00": 90 * time.Minute, "2-00:00:01": 48*time.Hour + time.Second, "1:30": 0, "1:60:00": 0} {
+		got, err := readTimeLimit(text)
+		require.True(t, got == want && (err != nil) == (want == 0), text)
+	}
+	for text, want := range map[string]string{"2G": "2048", "1.5gb": "1536", "512MiB": "512", "1T": "1048576", "64": "64", "2X": "2X"} {
+		require.Equal(t, want, inMiB(text))
+	}
 }
 
 func TestRunSaysWhoHasKilledIt(t *testing.T) {

@@ -4,8 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
+	"os/exec"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,18 +30,20 @@ func repeated(f *cli.Flags, name, usage string) *[]string {
 	return &values
 }
 
-// specFlags declares the flags that say what proffer run runs. check completes spec.
-func specFlags(f *cli.Flags, spec *runner.Spec) (check cli.Action) {
+// specFlags declares the flags that say what proffer run or submit runs. check completes spec.
+func specFlags(f *cli.Flags, name string, spec *runner.Spec) (check cli.Action) {
 	needs, many := needsFlags(f), manyFlags(f)
 	roleName := f.String("role", string(role.Default), "`ROLE` that gets the resources")
 	f.StringVar(&spec.Name, "name", "", "`NAME` of the run (default: the command's name)")
 	on := repeated(f, "on", "use only agents with the attribute `NAME=VALUE`")
 	env := repeated(f, "env", "set the variable `NAME=VALUE` for the command, or pass on your own variable NAME")
 	here := f.Bool("here", false, "run in your current directory, which the agents must have, too")
-	limit := f.String("time", "", "kill the command after this `DURATION`, such as 90s or 2h30m")
+	limit := f.String("time", "", "end the command after this `DURATION`, such as 90s, 2h30m or 1:30:00: with SIGTERM, and 3 s later with SIGKILL")
+	f.IntVar(&spec.AtOnce, "at-once", 0, "run at most this `NUMBER` of commands at the same time (default: as many as there is room for)")
+	f.IntVar(&spec.MaxFails, "max-fails", 0, "start no more commands after this `NUMBER` of them has failed (default: no limit)")
 	return func(c *cli.Call) (err error) {
 		if spec.Command = c.Args; len(c.Args) == 0 || c.Args[0] == "" {
-			return errors.New("name a command, as in: proffer run -- echo hello")
+			return errors.New("name a command, as in: proffer " + name + " -- echo hello")
 		}
 		if spec.Name == "" {
 			spec.Name = path.Base(c.Args[0])
@@ -55,13 +60,17 @@ func specFlags(f *cli.Flags, spec *runner.Spec) (check cli.Action) {
 		if spec.Env, err = readVariables(*env); err != nil {
 			return err
 		}
-		if spec.Time, err = time.ParseDuration(*limit); f.Has("time") && (err != nil || spec.Time <= 0) {
-			return fmt.Errorf("--time %q: want a duration above 0 with its units, such as 90s or 2h30m", *limit)
+		if spec.Time, err = readTimeLimit(*limit); f.Has("time") && (err != nil || spec.Time <= 0) {
+			return fmt.Errorf("--time %q: want a duration above 0 with its units, such as 90s or 2h30m, or HOURS:MINUTES:SECONDS", *limit)
+		}
+		if f.Has("at-once") && spec.AtOnce < 1 || f.Has("max-fails") && spec.MaxFails < 1 {
+			return errors.New("--at-once and --max-fails want a number above 0; leave the flag out for no limit")
 		}
 		if *here {
 			if spec.Dir, err = os.Getwd(); err != nil {
 				return fmt.Errorf("--here: %w", err)
 			}
+			spec.Umask = umask()
 		}
 		for _, text := range slices.Concat([]string{spec.Name, spec.Dir}, c.Args, *on) {
 			if !utf8.ValidString(text) {
@@ -73,6 +82,42 @@ func specFlags(f *cli.Flags, spec *runner.Spec) (check cli.Action) {
 	}
 }
 
+var clockForm = regexp.MustCompile(`^(?:([0-9]{1,4})-)?([0-9]{1,5}):([0-5][0-9]):([0-5][0-9])$`)
+
+// readTimeLimit reads a duration of Go, or [DAYS-]HOURS:MINUTES:SECONDS. It refuses 1:30, which batch systems read in different ways.
+func readTimeLimit(text string) (d time.Duration, err error) {
+	m := clockForm.FindStringSubmatch(text)
+	if m == nil {
+		return time.ParseDuration(text)
+	}
+	for i, unit := range []time.Duration{24 * time.Hour, time.Hour, time.Minute, time.Second} {
+		n, _ := strconv.Atoi(m[i+1]) // 0 without days
+		d += time.Duration(n) * unit
+	}
+	return d, nil
+}
+
+var memoryForm = regexp.MustCompile(`^(?i)([0-9]+(?:\.[0-9]+)?)([MGT])(?:i?B)?$`)
+
+// inMiB returns an amount such as 2G as a number of MiB. As in other batch systems, 1G is 1024M. Other texts stay as they are.
+func inMiB(text string) string {
+	m := memoryForm.FindStringSubmatch(text)
+	if m == nil {
+		return text
+	}
+	n, _ := strconv.ParseFloat(m[1], 64) // too large: infinity, which is refused later
+	return decimal(math.Ceil(math.Ldexp(n, 10*strings.Index("MGT", strings.ToUpper(m[2])))))
+}
+
+// umask returns the umask of this program, or "" if the system has none. A shell tells it, because the system call also changes it.
+func umask() string {
+	out, _ := exec.Command("/bin/sh", "-c", "umask").Output()
+	if text := strings.TrimSpace(string(out)); runner.IsUmask(text) {
+		return text
+	}
+	return ""
+}
+
 // needsFlags declares the flags for the resources of one command.
 func needsFlags(f *cli.Flags) (read func(role.Name) (resource.Resources, error)) {
 	amounts := []struct {
@@ -80,8 +125,8 @@ func needsFlags(f *cli.Flags) (read func(role.Name) (resource.Resources, error))
 		whole      bool
 		text       *string
 	}{
-		{"cpus", "a number of processors above 0", false, f.String("cpus", "1", "number of `PROCESSORS` for the command")},
-		{"mem", "a number of MiB above 0", false, f.String("mem", "128", "`MIB` of memory for the command")},
+		{"cpus", "a number of processors above 0, without a unit", false, f.String("cpus", "1", "number of `PROCESSORS` for the command")},
+		{"mem", "a number of MiB above 0, or an amount such as 2G", false, f.String("mem", "128", "`MIB` of memory for the command, or an amount such as 2G")},
 		{"gpus", "a whole number of GPUs", true, f.String("gpus", "0", "`NUMBER` of GPUs for the command. It finds them in $CUDA_VISIBLE_DEVICES")},
 		{"ports", "a whole number of ports", true, f.String("ports", "0", "`NUMBER` of ports for the command. It finds them in $PORT0, $PORT1, …")},
 	}
@@ -106,9 +151,13 @@ func needsFlags(f *cli.Flags) (read func(role.Name) (resource.Resources, error))
 				}
 				continue
 			}
-			amount, err := resource.ParseScalar(*a.text)
+			text := *a.text
+			if a.name == "mem" {
+				text = inMiB(text)
+			}
+			amount, err := resource.ParseScalar(text)
 			if _, fraction := strconv.ParseUint(*a.text, 10, 16); err != nil || a.whole && fraction != nil || !a.whole && amount == 0 {
-				return all, fmt.Errorf("--%s %q: want %s, without a unit", a.name, *a.text, a.want)
+				return all, fmt.Errorf("--%s %q: want %s", a.name, *a.text, a.want)
 			}
 			one, err := resource.Build([]resource.Option{resource.ForeignNames()}, resource.Resource{Name: a.name, Kind: resource.KindScalar, Scalar: amount}) // ports as a number
 			if err != nil {
@@ -173,7 +222,7 @@ func readVariables(texts []string) (all []msg.EnvVar, err error) {
 
 // manyFlags declares the flags for many commands. read returns nil for one command.
 func manyFlags(f *cli.Flags) (read func(*cli.Call) (*runner.List, error)) {
-	array := f.String("array", "", "run the command once for each index in `FIRST-LAST`, which it finds in $PROFFER_INDEX")
+	array := f.String("array", "", "run the command once for each of the `INDEXES`, such as 1-100 or 3,7,10-20. It finds its own in $PROFFER_INDEX")
 	each := f.String("each", "", "run the command once for each line of `FILE` (- is standard input). The line replaces {} in the arguments, and is in $PROFFER_ITEM. $PROFFER_INDEX counts from 1")
 	return func(c *cli.Call) (list *runner.List, err error) {
 		switch {
@@ -186,6 +235,9 @@ func manyFlags(f *cli.Flags) (read func(*cli.Call) (*runner.List, error)) {
 		case f.Has("each"):
 			if list, err = readList(c, *each); err != nil {
 				return nil, fmt.Errorf("--each: %w", err)
+			}
+			if !slices.ContainsFunc(c.Args, func(arg string) bool { return strings.Contains(arg, "{}") || strings.Contains(arg, "PROFFER_") }) {
+				c.Tell("warning: the command has no {} for the line of the list. Add it, unless the program reads $PROFFER_ITEM")
 			}
 			if list.Padded > 0 {
 				c.Tell(fmt.Sprintf("warning: line %d of the list ends with a space. Commands get their lines with all spaces", list.Padded))

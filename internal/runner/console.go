@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 	"unicode"
+	"unicode/utf8"
 )
 
 const (
@@ -30,6 +31,7 @@ type console struct {
 	last     []string // messages to print at the end
 	printed  chan struct{}
 	progress atomic.Pointer[string]
+	binary   atomic.Bool // the user was warned of output that is not text
 
 	mu    sync.Mutex // for stderr. With many commands it is for stdout, too, because both may be one pipe
 	shown string     // the line of progress on the terminal
@@ -150,7 +152,7 @@ func (w *commandWriter) Write(p []byte) (int, error) {
 	}
 	end := bytes.LastIndexByte(p, '\n') + 1
 	if end > 0 {
-		w.err = w.console.write(w.file, append(w.line, p[:end]...))
+		w.writeLines(append(w.line, p[:end]...))
 		w.line = nil
 	}
 	if w.line = append(w.line, p[end:]...); len(w.line) >= maxLine {
@@ -159,10 +161,18 @@ func (w *commandWriter) Write(p []byte) (int, error) {
 	return len(p), w.err
 }
 
+func (w *commandWriter) writeLines(lines []byte) {
+	c := w.console
+	if w.file == 0 && !c.binary.Load() && (bytes.IndexByte(lines, 0) >= 0 || !utf8.Valid(lines)) && !c.binary.Swap(true) {
+		c.tell("warning: the output is not text, but it is printed in lines, and those of all commands are mixed. Add --in-order to get it whole and unchanged")
+	}
+	w.err = c.write(w.file, lines)
+}
+
 // finish ends the last line, so that another command does not continue it.
 func (w *commandWriter) finish() error {
 	if len(w.line) > 0 && w.err == nil {
-		w.err = w.console.write(w.file, append(w.line, '\n'))
+		w.writeLines(append(w.line, '\n'))
 	}
 	w.line = nil
 	return w.err

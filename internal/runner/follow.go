@@ -5,29 +5,37 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"path"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
 // follower copies the output of a command.
 type follower struct {
+	command  *Command
 	ran      bool // the command has run, so its files must exist
 	hasEnded bool
 	lost     bool // its output may be out of reach
 
-	cancel context.CancelFunc
-	ended  chan struct{} // closed when the command no longer writes
-	done   chan struct{} // closed when errs is complete
-	errs   [2]error      // of stdout and stderr
+	final    atomic.Bool // its agent may have been stopped for good
+	giveTurn func()      // lets it print, if the output is in order. It may be called again
+	cancel   context.CancelFunc
+	ended    chan struct{} // closed when the command no longer writes
+	done     chan struct{} // closed when errs is complete
+	errs     [2]error      // of stdout and stderr
 }
 
-func outputPath(c *Command, file string) string {
-	return path.Join("/frameworks", string(c.On.Framework), "executors", string(c.Task), "runs/latest", file)
+// OutputPath returns where an agent has the stdout or stderr of a command.
+func OutputPath(framework offer.FrameworkID, task msg.TaskID, file string) string {
+	return path.Join("/frameworks", string(framework), "executors", string(task), "runs/latest", file)
 }
 
 func (s *session) agent(o msg.Offer) (client *mesosv1.AgentClient, err error) {
@@ -41,30 +49,35 @@ func (s *session) agent(o msg.Offer) (client *mesosv1.AgentClient, err error) {
 
 // follow returns the follower of a command, and starts it at the first call.
 func (s *session) follow(c *Command) *follower {
-	if f := s.followers[c]; f != nil {
+	if f := s.followers[c.Position]; f != nil {
 		return f
 	}
 	ctx, cancel := context.WithCancel(s.ctx)
-	f := &follower{cancel: cancel, ended: make(chan struct{}), done: make(chan struct{})}
-	s.followers[c] = f
+	turn := make(chan struct{})
+	f := &follower{command: c, cancel: cancel, giveTurn: sync.OnceFunc(func() { close(turn) }), ended: make(chan struct{}), done: make(chan struct{})}
+	s.followers[c.Position] = f
 	agent, noAgent := s.agent(c.On)
+	patience := s.patience(f, c.On.Hostname)
 	var copying sync.WaitGroup
 	for i, file := range []string{"stdout", "stderr"} {
 		if builtin.IsEmpty(c.Status, file) {
 			continue
 		}
-		name, to := outputPath(c, file), s.console.writer(i)
+		name, to := OutputPath(c.On.Framework, c.Task, file), output(s.console.writer(i))
+		if s.cfg.InOrder {
+			to = newSpool(s.ctx, s.console, i, turn)
+		}
 		copying.Go(func() {
 			err := noAgent
 			if err == nil {
-				err = agent.Copy(ctx, to, name, f.ended)
-				err = cmp.Or(to.finish(), err)
+				err = agent.CopyPatiently(ctx, to, name, f.ended, patience)
 			}
-			if err == nil {
+			failed := to.finish()
+			if err = cmp.Or(failed, err); err == nil {
 				return
 			}
 			f.errs[i] = fmt.Errorf("%s of the command: %w", file, err)
-			if ctx.Err() == nil && (to.err != nil || !isClosed(f.ended)) {
+			if ctx.Err() == nil && (failed != nil || !isClosed(f.ended)) {
 				s.soon(func() { s.outputFailed(f.errs[i]) })
 			}
 		})
@@ -75,6 +88,38 @@ func (s *session) follow(c *Command) *follower {
 		close(f.done)
 	}()
 	return f
+}
+
+// output takes the stdout or stderr of one command.
+type output interface {
+	io.Writer
+	// finish prints the rest, and returns the first error of all writes.
+	finish() error
+}
+
+// patience returns the test whether a follower waits longer for an agent that does not answer, after its command has ended. It waits for
+// an agent that may be in an upgrade.
+func (s *session) patience(f *follower, hostname string) func(error) bool {
+	var waited atomic.Int64
+	return func(err error) bool {
+		if s.impatient.Load() || f.final.Load() || !machineAnswers(err) {
+			return false
+		}
+		if waited.CompareAndSwap(0, time.Now().Unix()) {
+			s.soon(func() {
+				if s.awaited != hostname {
+					s.awaited = hostname
+					s.console.tell(fmt.Sprintf("waits up to %v for the agent on %s, to read the rest of the output; an interrupt ends the wait", agentRestartTime, hostname))
+				}
+			})
+		}
+		return time.Since(time.Unix(waited.Load(), 0)) < agentRestartTime
+	}
+}
+
+// machineAnswers reports whether the result of a request shows that the agent's machine is alive.
+func machineAnswers(err error) bool {
+	return !errors.Is(err, mesosv1.ErrSilent) && !errors.Is(err, syscall.EHOSTUNREACH) && !errors.Is(err, syscall.ENETUNREACH)
 }
 
 func isClosed(c <-chan struct{}) bool {
@@ -90,7 +135,9 @@ func isClosed(c <-chan struct{}) bool {
 func (f *follower) end(last msg.TaskStatus) {
 	f.hasEnded, f.ran = true, f.ran || last.State == msg.TaskFinished
 	switch last.State {
-	case msg.TaskFinished, msg.TaskFailed, msg.TaskKilled:
+	case msg.TaskFinished, msg.TaskFailed:
+	case msg.TaskKilled:
+		f.final.Store(true)
 	case msg.TaskError, msg.TaskDropped:
 		f.lost = true
 		f.cancel()

@@ -1,10 +1,12 @@
 package runner
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -19,38 +21,95 @@ const (
 	maxItemBytes = 100 << 10 // Linux allows 128 KiB in one argument
 )
 
-// List describes many commands. Their indexes begin at First.
+// List describes many commands. A command has a position in the list, which counts from 0, and an index, which users see.
 type List struct {
-	First, Count int
+	First, Count int      // the indexes, if they have no gaps
+	Indexes      []int32  // otherwise all of them, sorted
 	Items        []string // one for each command, or nil
 	Padded       int      // the number of the first line that ends with a space, which is probably a mistake; 0: none
 }
 
-// item returns the item of the command with this index. l may be nil.
-func (l *List) item(index int) (string, bool) {
+// Index returns the index at a position. l may be nil.
+func (l *List) Index(position int) int {
+	switch {
+	case l == nil:
+		return 0
+	case l.Indexes != nil:
+		return int(l.Indexes[position])
+	}
+	return l.First + position
+}
+
+// Position returns the position of an index. l may be nil.
+func (l *List) Position(index int) (position int, exists bool) {
+	switch {
+	case l == nil:
+		return 0, false
+	case l.Indexes != nil:
+		return slices.BinarySearchFunc(l.Indexes, index, func(a int32, b int) int { return cmp.Compare(int(a), b) })
+	}
+	return index - l.First, index >= l.First && index < l.First+l.Count
+}
+
+// item returns the item at a position. l may be nil.
+func (l *List) item(position int) (string, bool) {
 	if l == nil || l.Items == nil {
 		return "", false
 	}
-	return l.Items[index-l.First], true
+	return l.Items[position], true
 }
 
-var arrayForm = regexp.MustCompile(`^([0-9]{1,9})-([0-9]{1,9})$`)
+var arrayPart = regexp.MustCompile(`^\s*([0-9]{1,9})(?:-([0-9]{1,9}))?\s*$`)
 
-// ParseArray reads a range of indexes, such as 1-100.
+// ParseArray reads indexes and ranges of them, such as 3,7,10-20. An index that is named twice counts once.
 func ParseArray(text string) (*List, error) {
-	m := arrayForm.FindStringSubmatch(strings.TrimSpace(text))
-	if m == nil {
-		return nil, errors.New("want the first and the last index, such as 1-100, with at most 9 digits each")
+	var ranges [][2]int
+	for part := range strings.SplitSeq(text, ",") {
+		m := arrayPart.FindStringSubmatch(part)
+		if m == nil {
+			return nil, errors.New("want indexes and ranges, such as 1-100 or 3,7,10-20, with at most 9 digits in a number")
+		}
+		first, _ := strconv.Atoi(m[1])
+		last, _ := strconv.Atoi(cmp.Or(m[2], m[1]))
+		if last < first {
+			return nil, errors.New("the first index of a range must not be above the last one")
+		}
+		ranges = append(ranges, [2]int{first, last})
 	}
-	first, _ := strconv.Atoi(m[1])
-	last, _ := strconv.Atoi(m[2])
-	switch {
-	case last < first:
-		return nil, errors.New("the first index must not be above the last one")
-	case last-first >= maxCommands:
-		return nil, fmt.Errorf("one run can have %d commands; split the range", maxCommands)
+	slices.SortFunc(ranges, func(a, b [2]int) int { return cmp.Compare(a[0], b[0]) })
+	l := &List{First: ranges[0][0]}
+	next := l.First
+	for i, r := range ranges {
+		ranges[i][0], next = max(r[0], next), max(r[1]+1, next)
+		if l.Count += next - ranges[i][0]; l.Count > maxCommands {
+			return nil, fmt.Errorf("one run can have %d commands; split the range", maxCommands)
+		}
 	}
-	return &List{First: first, Count: last - first + 1}, nil
+	if next-l.First > l.Count {
+		for _, r := range ranges {
+			for index := r[0]; index <= r[1]; index++ {
+				l.Indexes = append(l.Indexes, int32(index))
+			}
+		}
+	}
+	return l, nil
+}
+
+// FormatArray writes sorted indexes as ParseArray reads them.
+func FormatArray(indexes []int) string {
+	var parts []string
+	for i := 0; i < len(indexes); i++ {
+		first := indexes[i]
+		for i+1 < len(indexes) && indexes[i+1] == indexes[i]+1 {
+			i++
+		}
+		part := strconv.Itoa(first)
+		if indexes[i] > first {
+			part += "-" + strconv.Itoa(indexes[i])
+		}
+		parts = append(parts, part)
+	}
+	return strings.Join(parts, ",")
 }
 
 var lineEnds = strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n")

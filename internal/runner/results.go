@@ -27,30 +27,36 @@ type results struct {
 	hint      string
 }
 
-// title names a command in a message.
-func (s *session) title(c *Command) string {
-	if item, ok := s.cfg.Many.item(c.Index); ok {
-		return fmt.Sprintf("Command %d (%.200q)", c.Index, item)
+// Title names the command at a position in a message.
+func (s *Spec) Title(position int) string {
+	if item, ok := s.Many.item(position); ok {
+		return fmt.Sprintf("Command %d (%.200q)", s.Many.Index(position), item)
 	}
-	if s.cfg.Many != nil {
-		return fmt.Sprintf("Command %d", c.Index)
+	if s.Many != nil {
+		return fmt.Sprintf("Command %d", s.Many.Index(position))
 	}
 	return "The command"
 }
 
+// Outcome says how a command has ended, and returns the exit status of a run that has only this command.
+func (s *Spec) Outcome(c *Command) (text string, status int) {
+	if status = exitStatus(c.Status); c.Status.State != msg.TaskFinished && !c.Killed {
+		status = cmp.Or(status, exitFail) // a command that was cut short may still exit with 0
+	}
+	return describe(c, s), status
+}
+
 // record notes the outcome of a command whose output was copied.
 func (s *session) record(c *Command, f *follower) {
-	delete(s.followers, c)
+	delete(s.followers, c.Position)
 	r, missing := &s.results, f.missing()
 	if errors.Is(missing, syscall.EPIPE) {
 		s.closedPipe, missing = true, nil
 	}
-	text := describe(c, &s.cfg.Spec, s.stopped)
-	if r.status = exitStatus(c.Status); c.Status.State != msg.TaskFinished && !s.stopped {
-		r.status = cmp.Or(r.status, exitFail) // a command that was cut short may still exit with 0
-	}
+	var text string
+	text, r.status = s.cfg.Outcome(c)
 	if r.status != 0 && r.hint == "" && s.cfg.Dir == "" && c.Status.State == msg.TaskFailed {
-		r.hint = hereHint(s.cfg.commandInfo(c.Index, s.cfg.Needs).Arguments)
+		r.hint = hereHint(s.cfg.commandInfo(c.Position, s.cfg.Needs).Arguments)
 	}
 	if s.cfg.Many == nil {
 		s.console.conclude("%s", text)
@@ -67,7 +73,7 @@ func (s *session) record(c *Command, f *follower) {
 		if r.causes == nil {
 			r.causes = map[int]string{}
 		}
-		r.causes[c.Index] = fmt.Sprintf("%s on %s: %s", s.title(c), c.On.Hostname, text)
+		r.causes[c.Index] = fmt.Sprintf("%s on %s: %s", s.cfg.Title(c.Position), c.On.Hostname, text)
 	}
 }
 
@@ -86,7 +92,7 @@ func (s *session) verdict() int {
 		return r.status
 	case s.err != nil:
 		return exitFail
-	case s.cfg.Many == nil && ended == 1, r.succeeded == s.cfg.count():
+	case s.cfg.Many == nil && ended == 1, r.succeeded == s.cfg.Count():
 		return 0
 	case s.interrupted:
 		return exitInterrupted
@@ -102,45 +108,38 @@ func (s *session) summarize() {
 			s.console.conclude("%s", cause)
 		}
 	}
-	text := fmt.Sprintf("%d of %d commands succeeded", r.succeeded, s.cfg.count())
-	if len(r.failed) > 0 {
-		text += fmt.Sprintf("; %d failed: %s", len(r.failed), indexRanges(r.failed))
-	}
 	var open []int
 	for _, c := range s.tasks {
 		open = append(open, c.Index)
 	}
-	if slices.Sort(open); len(open) > 0 {
-		text += fmt.Sprintf("; %d had not ended: %s", len(open), indexRanges(open))
-	}
-	if left := s.cfg.count() - r.succeeded - len(r.failed) - len(open); left > 0 {
-		text += fmt.Sprintf("; %d did not start", left)
-	}
-	s.console.conclude("%s", text)
+	slices.Sort(open)
+	s.console.conclude("%s", s.cfg.Summary(r.succeeded, r.failed, open))
 }
 
-// indexRanges writes sorted indexes as 1-3, 7.
-func indexRanges(indexes []int) string {
-	var parts []string
-	for i := 0; i < len(indexes); i++ {
-		first := indexes[i]
-		for i+1 < len(indexes) && indexes[i+1] == indexes[i]+1 {
-			i++
-		}
-		part := strconv.Itoa(first)
-		if indexes[i] > first {
-			part += "-" + strconv.Itoa(indexes[i])
-		}
-		parts = append(parts, part)
+// Summary returns the last line about a run of many commands. The indexes must be sorted.
+func (s *Spec) Summary(succeeded int, failed, open []int) string {
+	text := fmt.Sprintf("%d of %d commands succeeded", succeeded, s.Count())
+	if len(failed) > 0 {
+		text += fmt.Sprintf("; %d failed: %s", len(failed), FormatArray(failed))
 	}
-	return strings.Join(parts, ", ")
+	if len(open) > 0 {
+		text += fmt.Sprintf("; %d had not ended: %s", len(open), FormatArray(open))
+	}
+	if left := s.Count() - succeeded - len(failed) - len(open); left > 0 {
+		if text += fmt.Sprintf("; %d did not start", left); s.MaxFails > 0 && len(failed) >= s.MaxFails {
+			text += fmt.Sprintf(", because of --max-fails %d", s.MaxFails)
+		}
+	}
+	return text
 }
 
-// describe says how a command has ended, and who or what has ended it. asked means that the run itself has killed its commands.
-func describe(c *Command, spec *Spec, asked bool) string {
+// describe says how a command has ended, and who or what has ended it.
+func describe(c *Command, spec *Spec) string {
 	last, cause := c.Status, ""
 	switch {
 	case last.State == msg.TaskFinished:
+	case len(c.avoids) > 1 && neverStarted(last) && !c.Killed:
+		cause = fmt.Sprintf("%d agents could not start it", len(c.avoids))
 	case last.Reason == msg.ReasonMaxCompletionTimeReached:
 		cause = fmt.Sprintf("it was killed at its time limit, --time %v", spec.Time)
 	case last.Reason == msg.ReasonContainerLimitationMemory:
@@ -151,7 +150,7 @@ func describe(c *Command, spec *Spec, asked bool) string {
 		cause = "an operator has removed " + c.On.Hostname
 	case last.Reason == msg.ReasonFrameworkRemoved:
 		cause = "an operator has ended the run"
-	case last.State == msg.TaskKilled && !asked:
+	case last.State == msg.TaskKilled && !c.Killed:
 		cause = "it was killed because an operator or a shutdown has stopped the agent on " + c.On.Hostname
 	case last.State == msg.TaskUnreachable:
 		cause = c.On.Hostname + " does not answer. The command may still run there; it is killed if the agent returns"

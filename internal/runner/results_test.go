@@ -95,8 +95,25 @@ func TestLinesStayWhole(t *testing.T) {
 	})
 }
 
-func TestIndexRanges(t *testing.T) {
-	require.Equal(t, "0-2, 4, 7-8", indexRanges([]int{0, 1, 2, 4, 7, 8}))
+// The summary's form of indexes is that of --array.
+func TestArrays(t *testing.T) {
+	for text, want := range map[string]string{"3,7,10-20": "3,7,10-20", " 7, 0-2 ,4,8": "0-2,4,7-8", "5": "5", "1-9,2-3,10": "1-10", "1-4,3-6,9,9": "1-6,9"} {
+		l, err := ParseArray(text)
+		require.NoError(t, err)
+		var indexes []int
+		for position := range l.Count {
+			indexes = append(indexes, l.Index(position))
+			back, exists := l.Position(l.Index(position))
+			require.True(t, exists && back == position)
+		}
+		require.Equal(t, want, FormatArray(indexes))
+		_, exists := l.Position(21)
+		require.False(t, exists)
+	}
+	for _, text := range []string{"", "1,", "3-1", "1-", "-1", "1 2", "0-1000000", "1-600000,700000-1200000"} {
+		_, err := ParseArray(text)
+		require.Error(t, err, text)
+	}
 }
 
 func TestReadList(t *testing.T) {

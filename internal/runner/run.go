@@ -1,268 +1,256 @@
 package runner
 
 import (
-	"cmp"
-	"context"
-	"crypto/rand"
-	"crypto/x509"
-	"errors"
 	"fmt"
-	"io"
-	"net/http"
-	"strings"
-	"syscall"
-	"time"
+	"maps"
+	"slices"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer"
-	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
-	"github.com/proffer-go/proffer/role"
-	"github.com/proffer-go/proffer/transport"
-	"github.com/proffer-go/proffer/transport/host"
-	"github.com/proffer-go/proffer/transport/mesosv1"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/resource"
 )
 
-// The exit statuses that do not come from a command.
 const (
-	exitFail        = 1
-	exitInterrupted = 130
+	// maxWaiting limits the commands of a run in the queue, so that a long list costs no more for each command than a short one.
+	maxWaiting = 1000
+	// fullQueue is the length of the queue from which on each run has only one command in it.
+	fullQueue = 20 * maxWaiting
+	// maxUnreleased is the number of ended commands whose output may be pending before no more commands are queued.
+	maxUnreleased = 100
 )
 
-// leaveTimeout limits the last calls after a second interrupt, and the reading of output that will not be complete anyway.
-const leaveTimeout = 2 * time.Second
+// Run is a Spec in a Scheduler. Set the exported fields, and call Scheduler.Add.
+type Run struct {
+	*Spec
+	Unique   string // a part of the ids of its tasks
+	Listener Listener
 
-// Config connects a run to its surroundings.
-type Config struct {
-	Spec
-	User   string // for FrameworkInfo
-	Master *mesosv1.Client
-	// Agent returns a client for the agent of an offer, or says why its files cannot be read.
-	Agent          func(msg.Offer) (*mesosv1.AgentClient, error)
-	Stdout, Stderr io.Writer
-	Terminal       bool // Stderr is a terminal
-	Temporary      bool // the cluster exists only for this run, so no other agent will join it
+	// These fields continue the work of an earlier scheduler.
+	Past     func(position int) (tries int, waits bool) // asked when a command's turn comes; nil: all wait, and none was tried
+	Resumed  []*Command                                 // launched, and not ended. Add them before the session starts
+	Failures int                                        // commands that have ended without success; the Scheduler counts on
+
+	s          *Scheduler
+	number     int    // in the order of the calls of Add
+	shape      *shape // nil after the end
+	begun      bool   // it may have commands in the queue
+	next       int    // the position of the first command that was never queued
+	open       map[int]*Command
+	waiting    int // of open
+	unreleased int
+	halted     bool                   // no more commands start
+	startedOn  map[offer.AgentID]bool // agents that have started one of its commands
 }
 
-// Run runs the commands, and returns the exit status for the program. When ctx ends, it kills them; when atOnce ends, it returns without
-// waiting for that. The error says why the run itself has failed.
-func Run(ctx, atOnce context.Context, cfg Config) (status int, err error) {
-	all, cancel := context.WithCancel(atOnce)
-	defer cancel()
-	s := &session{cfg: cfg, ctx: all, console: newConsole(cfg), followers: map[*Command]*follower{}, agents: map[offer.AgentID]*mesosv1.AgentClient{}}
-	defer s.console.close(atOnce)
-	start := time.Now()
-	now := func() offer.Time { return offer.Time(start.UnixNano()).Add(time.Since(start)) }
-	if s.Scheduler, err = NewScheduler(&s.cfg.Spec, strings.ToLower(rand.Text()[:10]), now, s); err != nil {
-		return exitFail, err
+// shape stands for the runs whose commands fit into the same offers. None of them can overtake another one, so only the first ones need
+// to be in the queue.
+type shape struct {
+	key     string
+	runs    int    // that have not ended
+	later   []*Run // those that have not begun, in order
+	waiting int    // commands in the queue
+}
+
+// Check returns an error if no Scheduler would accept the commands.
+func (s *Spec) Check() error {
+	r := &Run{Spec: s}
+	return NewScheduler(func() offer.Time { return 0 }, nil).Submit(r.describe(&Command{}))
+}
+
+// Add adds a run. Its commands start after those of earlier runs, unless they fill gaps. The Spec must have passed Check.
+func (s *Scheduler) Add(r *Run) {
+	if len(s.jobs) == 0 && s.host != nil && r.Needs.Quantity("gpus") == 0 {
+		s.narrow()
 	}
-	node, err := host.OpenScheduler(all, cfg.Master, framework.SchedulerConfig{Framework: cfg.Framework(cfg.User, cfg.Master.User)}, s, host.Observe(s.observe))
-	if err != nil {
-		return exitFail, err
+	key := fmt.Sprint(r.Needs, r.On)
+	if s.shapes[key] == nil {
+		s.shapes[key] = &shape{key: key}
 	}
-	s.driver = node.Driver().(framework.HostDriver)
-	s.awaitMaster()
-	s.driver.After(firstExplanation, s.explain)
-	defer context.AfterFunc(ctx, func() { s.soon(s.interrupt) })()
-	defer context.AfterFunc(atOnce, func() {
-		s.driver.Stop(false)
-		time.AfterFunc(leaveTimeout, func() { _ = node.Close() })
-	})()
-	err = node.Run(context.Background())
-	if atOnce.Err() != nil {
-		return exitInterrupted, nil
-	}
-	s.abandon()
-	if errors.Is(err, host.ErrAborted) {
-		s.err = s.withCure(cmp.Or(s.err, err), err)
-	}
-	return s.verdict(), cmp.Or(s.err, err)
-}
-
-// withCure adds a hint to the error with which the master or the transport has ended the session. cause has its type.
-func (s *session) withCure(err, cause error) error {
-	refused, _ := errors.AsType[*mesosv1.StatusError](cause)
-	switch {
-	case refused != nil && refused.Code == http.StatusUnauthorized:
-		return errors.New("the master answers 401 Unauthorized: name a file with a valid credential by --credentials or PROFFER_CREDENTIALS")
-	case errors.As(cause, new(x509.UnknownAuthorityError)):
-		return fmt.Errorf("%w; name the authority's certificate by --tls-ca or PROFFER_TLS_CA", err)
-	case s.framework == "" && s.cfg.Role == role.Default && !errors.Is(cause, transport.ErrPermanent):
-		return fmt.Errorf("%w; name your role with --role", err)
-	}
-	return err
-}
-
-// session is a run with its surroundings. Only the scheduler's goroutine uses it: other goroutines call soon.
-type session struct {
-	*Scheduler
-	cfg     Config
-	ctx     context.Context // ends with the run
-	driver  framework.HostDriver
-	console *console
-
-	framework    offer.FrameworkID // "" before the first subscription
-	connected    bool
-	outages      int    // counts connections and their losses
-	cause        string // of the last lost link
-	reason       string // the last explanation that was printed
-	seenLaunches int    // Scheduler.launches at the last look for a reason
-
-	agents    map[offer.AgentID]*mesosv1.AgentClient
-	followers map[*Command]*follower // whose output is not complete yet
-	results   results
-
-	interrupted bool
-	closedPipe  bool  // the reader of the output has gone
-	err         error // why the run has failed
-}
-
-// soon calls f on the scheduler's goroutine, unless the run has ended.
-func (s *session) soon(f func()) { s.driver.After(0, f) }
-
-// leave removes the framework, and so all tasks that are left. err says why the run has failed.
-func (s *session) leave(err error) {
-	s.err = cmp.Or(s.err, err)
-	s.driver.Stop(false)
-}
-
-// advance shows the progress, and ends the run if nothing is left to do.
-func (s *session) advance() {
-	if s.cfg.Many != nil && s.cfg.Terminal {
-		waiting, launched := s.Counts()
-		s.console.setProgress(fmt.Sprintf("%d of %d succeeded, %d failed, %d running, %d waiting", s.results.succeeded, s.cfg.count(), len(s.results.failed), launched, waiting))
-	}
-	if s.Done() {
-		s.leave(nil)
-	}
-}
-
-func (s *session) interrupt() {
-	s.interrupted = true
-	s.Stop()
-	if !s.connected && !s.Done() {
-		s.tellDisconnected()
-	}
-	s.advance()
-}
-
-// outputFailed stops the run, because its output would be lost.
-func (s *session) outputFailed(err error) {
-	if errors.Is(err, syscall.EPIPE) {
-		s.closedPipe = true
-	} else {
-		s.err = cmp.Or(s.err, err)
-	}
-	s.Stop()
-	s.advance()
-}
-
-func (s *session) Registered(d framework.Driver, id offer.FrameworkID, m msg.MasterInfo) {
-	s.framework, s.connected, s.outages = id, true, s.outages+1
-	s.Scheduler.Registered(d, id, m)
-	s.advance()
-}
-
-func (s *session) Reregistered(d framework.Driver, m msg.MasterInfo) {
-	s.connected, s.outages = true, s.outages+1
-	s.console.tell("connected to the master again")
-	s.Scheduler.Reregistered(d, m)
-}
-
-func (s *session) Disconnected(d framework.Driver) {
-	s.connected, s.outages = false, s.outages+1
-	s.tellDisconnected()
-	s.awaitMaster()
-	s.Scheduler.Disconnected(d)
-}
-
-func (s *session) Error(d framework.Driver, err error) {
-	s.err = cmp.Or(s.err, err)
-	s.Scheduler.Error(d, err)
-}
-
-func (s *session) tellDisconnected() {
-	text := "lost the contact to the master, and looks for it"
-	if s.interrupted {
-		text += " to kill the task; another interrupt leaves at once"
-	}
-	s.console.tell(text + ": " + s.cause)
-}
-
-// awaitMaster ends the run if it finds no master in time.
-func (s *session) awaitMaster() {
-	outage := s.outages
-	s.driver.After(failoverTimeout, func() {
-		if s.outages != outage {
-			return
+	s.added++
+	r.s, r.number, r.shape, r.open, r.startedOn = s, s.added, s.shapes[key], map[int]*Command{}, map[offer.AgentID]bool{}
+	r.shape.runs++
+	for _, c := range r.Resumed {
+		c.run, c.Index, c.Status.Task, c.Status.Agent = r, r.Many.Index(c.Position), c.Task, c.On.Agent
+		job, task := r.describe(c)
+		_ = s.Resume(job, task, c.Status) // the Spec is valid
+		r.enter(c, job.ID)
+		if s.setLaunched(c, true); c.Killed {
+			_ = s.Cancel(c.job)
 		}
-		err := fmt.Errorf("no master has answered for %v: %s", failoverTimeout, cmp.Or(s.cause, "they are silent"))
-		if _, launched := s.Counts(); launched > 0 {
-			err = fmt.Errorf("%w; the next master will kill what still runs", err)
-		}
-		s.leave(err)
-	})
+	}
+	r.Resumed, r.halted = nil, r.tooManyFailures()
+	r.shape.later = append(r.shape.later, r)
+	r.fill()
 }
 
-// observe notes why a link has ended. If no master listens at the start, waiting would only hide a wrong address.
-func (s *session) observe(o host.Observation) {
-	down, ok := o.What.(host.LinkDown)
-	if !ok {
+// describe returns the job for the next try of a command. No two tries have the same id.
+func (r *Run) describe(c *Command) (queue.Job, msg.TaskInfo) {
+	job := queue.Job{ID: queue.JobID(r.TaskPrefix(r.Unique, c.Position)), Role: r.Role, Needs: r.Needs, Priority: -2 * r.number,
+		Constraints: r.constraintsWithout(c.avoids)}
+	if c.Tries > 0 {
+		job.ID += queue.JobID(fmt.Sprint("-try", c.Tries+1))
+		job.Priority++ // it has waited longest
+	}
+	task := msg.TaskInfo{Name: r.Name, MaxCompletion: r.Time, Command: &msg.CommandInfo{Value: r.Command[0]}}
+	if r.Many != nil {
+		task.Name, task.Labels = fmt.Sprint(r.Name, ".", c.Index), []resource.Label{{Key: builtin.BriefLabel}}
+	}
+	if r.Time > 0 {
+		task.Labels = append(task.Labels, resource.Label{Key: builtin.GraceLabel})
+	}
+	return job, task
+}
+
+// submit lets a command wait in the queue.
+func (r *Run) submit(c *Command) {
+	job, task := r.describe(c)
+	_ = r.s.Submit(job, task) // the Spec is valid
+	r.enter(c, job.ID)
+}
+
+func (r *Run) enter(c *Command, id queue.JobID) {
+	c.job, r.s.jobs[id], r.open[c.Position] = id, c, c
+	r.countWaiting(1)
+}
+
+// remove undoes enter.
+func (r *Run) remove(c *Command) {
+	r.s.setLaunched(c, false)
+	r.countWaiting(-1)
+	delete(r.s.jobs, c.job)
+	delete(r.s.agents.avoiding, c.job)
+	delete(r.open, c.Position)
+}
+
+func (r *Run) countWaiting(n int) {
+	r.waiting += n
+	r.shape.waiting += n
+}
+
+// fill queues more commands: of this run, and then of later ones with its shape.
+func (r *Run) fill() {
+	sh := r.shape
+	if sh == nil {
 		return
 	}
-	first := s.cause == "" && s.framework == ""
-	if s.cause = down.Cause; !first {
+	r.queueOwn()
+	for len(sh.later) > 0 && sh.waiting < r.s.window() {
+		next := sh.later[0]
+		sh.later[0], sh.later, next.begun = nil, sh.later[1:], true
+		next.queueOwn()
+	}
+}
+
+// window returns how many commands of one run may wait in the queue.
+func (s *Scheduler) window() int {
+	if len(s.jobs)-len(s.tasks) >= fullQueue {
+		return 1
+	}
+	return maxWaiting
+}
+
+// queueOwn queues commands of this run, and notices its end.
+func (r *Run) queueOwn() {
+	more := func() bool { return !r.halted && r.next < r.Count() }
+	for ; r.begun && more() && r.waiting < r.s.window() && r.unreleased < maxUnreleased && (r.AtOnce == 0 || len(r.open) < r.AtOnce); r.next++ {
+		tries, waits := 0, r.open[r.next] == nil
+		if waits && r.Past != nil {
+			tries, waits = r.Past(r.next)
+		}
+		if waits {
+			r.submit(&Command{run: r, Position: r.next, Index: r.Many.Index(r.next), Tries: tries})
+		}
+	}
+	if sh := r.shape; sh != nil && !more() && len(r.open) == 0 {
+		if sh.runs--; sh.runs == 0 {
+			delete(r.s.shapes, sh.key)
+		}
+		r.shape = nil
+	}
+}
+
+// end reports the end of a command that the queue no longer has.
+func (r *Run) end(c *Command) {
+	r.remove(c)
+	r.unreleased++
+	if c.Status.State != msg.TaskFinished {
+		r.countFailure()
+	}
+	r.Listener.Ended(c)
+}
+
+func (r *Run) tooManyFailures() bool { return r.MaxFails > 0 && r.Failures >= r.MaxFails }
+
+func (r *Run) countFailure() {
+	if r.Failures++; r.tooManyFailures() {
+		r.halt()
+	}
+}
+
+// halt drops the commands that wait.
+func (r *Run) halt() {
+	r.halted = true
+	for _, c := range r.sortedOpen() {
+		if !c.launched {
+			r.drop(c)
+		}
+	}
+}
+
+func (r *Run) drop(c *Command) {
+	_ = r.s.Cancel(c.job) // it waits, so the queue knows it
+	r.remove(c)
+}
+
+func (r *Run) sortedOpen() []*Command {
+	return slices.SortedFunc(maps.Values(r.open), func(a, b *Command) int { return a.Position - b.Position })
+}
+
+// Release reports that the listener has finished with a command that has ended. So a slow reader of the output slows the run down.
+func (r *Run) Release() {
+	r.unreleased--
+	r.fill()
+}
+
+// Kill ends a command that has not ended. If its agent is unreachable, it is given up at once. A command that waits counts as a failure,
+// the listener is not told, and Past must no longer say that it waits.
+func (r *Run) Kill(position int) {
+	c := r.open[position]
+	if c != nil && c.launched {
+		c.Killed = true
+		_ = r.s.Cancel(c.job) // an error: it has just ended
 		return
 	}
-	go func() {
-		if nobodyListens(s.ctx, s.cfg.Master) {
-			s.soon(func() { s.leave(fmt.Errorf("%s; no master listens there, and proffer local starts one", down.Cause)) })
-		}
-	}()
+	if c != nil {
+		r.drop(c)
+	}
+	r.countFailure()
+	r.fill()
 }
 
-// Changed implements Listener.
-func (s *session) Changed(c *Command) {
-	if c.Status.State == msg.TaskUnreachable {
-		s.console.tell(fmt.Sprintf("%v: the master has lost the contact to %s. %s may still run there, and is not started again", c.Status.State, c.On.Hostname, s.title(c)))
-		s.checkAgent(c, c.Status.Time)
-	} else if s.cfg.Many == nil {
-		s.console.tell(fmt.Sprintf("%v on %s", c.Status.State, c.On.Hostname))
+// Stop kills the commands that were launched, and drops the others.
+func (r *Run) Stop() {
+	r.halt()
+	for _, c := range r.sortedOpen() {
+		r.Kill(c.Position)
 	}
-	if c.Status.State == msg.TaskRunning {
-		s.follow(c).ran = true
-	}
-	s.advance()
+	r.fill()
 }
 
-// Ended implements Listener.
-func (s *session) Ended(c *Command) {
-	f := s.follow(c)
-	f.end(c.Status)
-	go func() {
-		<-f.done
-		s.soon(func() {
-			s.record(c, f)
-			s.Release()
-			s.advance()
-		})
-	}()
+// counts returns how many commands wait for their launch, and how many were launched and have not ended. It does not ask Past.
+func (r *Run) counts() (waiting, launched int) {
+	if waiting = r.waiting; !r.halted {
+		waiting += r.Count() - r.next
+	}
+	return waiting, len(r.open) - r.waiting
 }
 
-// abandon copies the rest of the output after the session has ended early.
-func (s *session) abandon() {
-	for _, f := range s.followers {
-		if !f.hasEnded {
-			f.end(msg.TaskStatus{State: msg.TaskUnknown})
-		}
-	}
-	for c, f := range s.followers {
-		select {
-		case <-f.done:
-		case <-s.ctx.Done():
-			return
-		}
-		if s.tasks[c.Task] == nil {
-			s.record(c, f)
-		}
-	}
+// mayEnd reports whether the listener may still be told of the end of the command at a position.
+func (r *Run) mayEnd(position int) bool {
+	return r.open[position] != nil || position >= r.next && !r.halted
 }
+
+// Done reports whether all commands have ended and were released.
+func (r *Run) Done() bool { return r.shape == nil && r.unreleased == 0 }

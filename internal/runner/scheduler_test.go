@@ -13,6 +13,7 @@ import (
 	"github.com/proffer-go/proffer/internal/runner"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
 	"github.com/proffer-go/proffer/resource"
@@ -20,12 +21,21 @@ import (
 
 // outcomes has what a user of a run is told.
 type outcomes struct {
-	*runner.Scheduler
-	ends map[int][]msg.TaskStatus // by index
-	hold bool                     // do not release commands
+	*runner.Run
+	scheduler *runner.Scheduler
+	ends      map[int][]msg.TaskStatus // by index
+	hold      bool                     // do not release commands
+	launched  func()
 }
 
-func (*outcomes) Changed(*runner.Command) {}
+func (o *outcomes) Launched(*runner.Command) {
+	if o.launched != nil {
+		o.launched()
+	}
+}
+
+func (*outcomes) Changed(*runner.Command)  {}
+func (*outcomes) Returned(*runner.Command) {}
 
 func (o *outcomes) Ended(c *runner.Command) {
 	if o.ends[c.Index] = append(o.ends[c.Index], c.Status); !o.hold {
@@ -33,15 +43,25 @@ func (o *outcomes) Ended(c *runner.Command) {
 	}
 }
 
-func start(t testing.TB, c *offertest.Cluster, count int, needs string) *outcomes {
+func start(t testing.TB, c *offertest.Cluster, count int, needs string, changes ...func(*runner.Spec)) *outcomes {
 	spec := &runner.Spec{Name: "job", Role: "dev", Command: []string{"true"}, Needs: resource.MustParse(needs), Many: &runner.List{Count: count}}
+	for _, change := range changes {
+		change(spec)
+	}
+	require.NoError(t, spec.Check())
 	o := &outcomes{ends: map[int][]msg.TaskStatus{}}
-	var err error
-	o.Scheduler, err = runner.NewScheduler(spec, "x", c.Now, o)
-	require.NoError(t, err)
+	o.Run = &runner.Run{Spec: spec, Unique: "x", Listener: o}
+	o.scheduler = runner.NewScheduler(c.Now, func(answer func(master.AgentsResult, bool)) {
+		c.After(time.Millisecond, func() {
+			r, _ := c.Ask(msg.GetAgents{})
+			all, ok := r.(master.AgentsResult)
+			answer(all, ok)
+		})
+	})
+	o.scheduler.Add(o.Run)
 	info := spec.Framework("ann", "")
 	info.FailoverTimeout = time.Hour // a run ends with an error after a minute without a master; here it must outlast every fault
-	c.Scheduler(info, o)
+	c.Scheduler(info, o.scheduler)
 	return o
 }
 
@@ -94,7 +114,7 @@ func TestInterruptAfterALostLaunch(t *testing.T) {
 		c := offertest.New(t, offertest.WithAgents(1, "cpus:1;mem:128"), offertest.WithTasks(func(*offertest.Task) {}))
 		o := start(t, c, 1, "cpus:1;mem:64")
 		c.Advance(time.Second)
-		o.StatusUpdate(nil, msg.TaskStatus{Task: c.Tasks()[0].Info.ID, State: state, Source: msg.SourceMaster, Reason: msg.ReasonReconciliation})
+		o.scheduler.StatusUpdate(nil, msg.TaskStatus{Task: c.Tasks()[0].Info.ID, State: state, Source: msg.SourceMaster, Reason: msg.ReasonReconciliation})
 		require.Empty(t, o.ends)
 		o.Stop()
 		require.True(t, o.Done(), state)
@@ -108,10 +128,10 @@ func TestTheAgentsStatusCounts(t *testing.T) {
 	c.Advance(time.Second)
 	var d framework.Driver // the scheduler uses the one that it has stored
 	id := c.Tasks()[0].Info.ID
-	o.StatusUpdate(d, msg.TaskStatus{Task: id, State: msg.TaskFailed, Source: msg.SourceMaster, Reason: msg.ReasonReconciliation})
+	o.scheduler.StatusUpdate(d, msg.TaskStatus{Task: id, State: msg.TaskFailed, Source: msg.SourceMaster, Reason: msg.ReasonReconciliation})
 	require.Empty(t, o.ends)
 	own := msg.TaskStatus{Task: id, State: msg.TaskFailed, Source: msg.SourceExecutor, Message: "Command exited with status 6"}
-	o.StatusUpdate(d, own)
+	o.scheduler.StatusUpdate(d, own)
 	require.Equal(t, []msg.TaskStatus{own}, o.ends[0])
 }
 

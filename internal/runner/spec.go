@@ -1,7 +1,7 @@
 // Package runner is the logic of proffer run: it runs one command or many on a cluster, each at most once, and copies their output.
 //
-// Scheduler decides what runs. It is an ordinary framework.Scheduler without I/O. Run connects it to a master, to the agents' files and to
-// a terminal.
+// [Scheduler] decides what runs. It is an ordinary framework.Scheduler without I/O. [Execute] connects it to a master, to the agents' files
+// and to a terminal. For proffer submit, package runs hosts the same Scheduler in the master's process.
 package runner
 
 import (
@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
@@ -34,11 +35,16 @@ type Spec struct {
 	On    []offer.Constraint // all must hold for an agent
 	Env   []msg.EnvVar
 	Dir   string        // where the command runs; "": in its sandbox
+	Umask string        // for a command with Dir, in octal digits; "": the agent's
 	Time  time.Duration // the limit for each command; 0: none
 	Many  *List         // nil: one command
+
+	AtOnce   int // the most commands that run at the same time; 0: no limit
+	MaxFails int // after so many failures no more commands start; 0: no limit
 }
 
-func (s *Spec) count() int {
+// Count returns the number of commands.
+func (s *Spec) Count() int {
 	if s.Many == nil {
 		return 1
 	}
@@ -65,25 +71,39 @@ func (s *Spec) Framework(user, principal string) msg.FrameworkInfo {
 	return info
 }
 
+var umaskForm = regexp.MustCompile(`^[0-7]{1,4}$`)
+
+// IsUmask reports whether a text is valid as Spec.Umask.
+func IsUmask(text string) bool { return umaskForm.MatchString(text) }
+
 var notInID = regexp.MustCompile(`[^A-Za-z0-9_]+`)
 
-// idPrefix returns the start of the ids of all tasks. It contains the name.
-func (s *Spec) idPrefix(unique string) string {
+// TaskPrefix returns the start of the ids of all tasks of the command at a position. It contains the name and the index. Stored runs
+// depend on it.
+func (s *Spec) TaskPrefix(unique string, position int) string {
 	word := notInID.ReplaceAllString(s.Name, "-")
-	return strings.Trim(word[:min(len(word), 40)]+"-"+unique, "-")
+	prefix := strings.Trim(word[:min(len(word), 40)]+"-"+unique, "-")
+	if s.Many != nil {
+		prefix += "-" + strconv.Itoa(s.Many.Index(position))
+	}
+	return prefix
 }
 
 // inDirectory is a script that runs its other arguments in the directory $0, because a task cannot name a directory. The shell does not
-// interpret the arguments.
-const inDirectory = `cd "$0" && exec "$@"`
+// interpret the arguments. If the directory or the program is missing, a file tells the agent that the command has not started.
+const inDirectory = `cd "$0" && command -v -- "$1" >/dev/null && exec "$@"
+echo "$1: not found, or not executable, in $0" >&2; : >"$MESOS_SANDBOX/` + builtin.UnstartedFile + `"; exit 127`
 
-// commandInfo returns the command with this index, for a task that has these resources.
-func (s *Spec) commandInfo(index int, has resource.Resources) *msg.CommandInfo {
+// scriptVariable holds that script, so that lists of tasks show the user's command.
+const scriptVariable = "PROFFER_HERE"
+
+// commandInfo returns the command at this position, for a task that has these resources.
+func (s *Spec) commandInfo(position int, has resource.Resources) *msg.CommandInfo {
 	args, env := slices.Clone(s.Command), slices.Clone(s.Env)
 	if s.Many != nil {
-		env = append(env, msg.EnvVar{Name: "PROFFER_INDEX", Value: strconv.Itoa(index)})
+		env = append(env, msg.EnvVar{Name: "PROFFER_INDEX", Value: strconv.Itoa(s.Many.Index(position))})
 	}
-	if item, ok := s.Many.item(index); ok {
+	if item, ok := s.Many.item(position); ok {
 		env = append(env, msg.EnvVar{Name: "PROFFER_ITEM", Value: item})
 		for i := range args {
 			args[i] = strings.ReplaceAll(args[i], "{}", item)
@@ -97,7 +117,12 @@ func (s *Spec) commandInfo(index int, has resource.Resources) *msg.CommandInfo {
 		}
 	}
 	if s.Dir != "" {
-		args = append([]string{"/bin/sh", "-c", inDirectory, s.Dir}, args...)
+		script := "unset " + scriptVariable + "; " + inDirectory
+		if s.Umask != "" {
+			script = "umask " + s.Umask + "; " + script
+		}
+		env = append(env, msg.EnvVar{Name: scriptVariable, Value: script})
+		args = append([]string{"/bin/sh", "-c", `eval "$` + scriptVariable + `"`, s.Dir}, args...)
 	}
 	return &msg.CommandInfo{Value: args[0], Arguments: args, Env: env}
 }

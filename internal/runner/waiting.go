@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -36,14 +37,14 @@ func (s *session) explain() {
 	}
 	id := s.framework
 	go func() {
-		reason, never := whyWaiting(s.ctx, s.cfg.Master, id, &s.cfg.Spec)
+		reason, never := WhyWaiting(s.ask, id, &s.cfg.Spec)
 		s.soon(func() { s.explained(reason, never) })
 	}()
 }
 
 // stuck reports whether commands wait, and none has run since the last look.
 func (s *session) stuck() bool {
-	waiting, launched := s.Counts()
+	waiting, launched := s.run.counts()
 	return waiting > 0 && launched == 0 && s.launches == s.seenLaunches
 }
 
@@ -62,13 +63,29 @@ func (s *session) explained(reason string, never bool) {
 	}
 }
 
-// whyWaiting asks the master why a framework cannot start a command. The reason is "" if the master did not answer.
-func whyWaiting(ctx context.Context, client *mesosv1.Client, id offer.FrameworkID, spec *Spec) (reason string, never bool) {
-	if reason, never = whyNoVolume(ctx, client, spec); reason != "" {
+// Ask makes an operator's call.
+type Ask func(msg.OperatorCall) (master.Result, error)
+
+func (s *session) ask(call msg.OperatorCall) (master.Result, error) {
+	return s.cfg.Master.Ask(s.ctx, call)
+}
+
+// askAgents implements AskAgents.
+func (s *session) askAgents(answer func(master.AgentsResult, bool)) {
+	go func() {
+		r, err := s.ask(msg.GetAgents{})
+		all, ok := r.(master.AgentsResult)
+		s.soon(func() { answer(all, ok && err == nil) })
+	}()
+}
+
+// WhyWaiting asks the master why a framework cannot start a command. The reason is "" if the master did not answer.
+func WhyWaiting(ask Ask, id offer.FrameworkID, spec *Spec) (reason string, never bool) {
+	if reason, never = whyNoAgent(ask, spec); reason != "" {
 		return reason, never
 	}
 	unit := spec.Needs.Filter(func(r resource.Resource) bool { return !r.IsPersistentVolume() }).Quantities()
-	r, err := client.Ask(ctx, msg.GetWaiting{Framework: id, Unit: &unit})
+	r, err := ask(msg.GetWaiting{Framework: id, Unit: &unit})
 	if result, ok := r.(master.WaitingResult); ok && err == nil && len(result.Frameworks) > 0 {
 		return result.Frameworks[0].Reason, result.Frameworks[0].Never
 	}
@@ -78,15 +95,25 @@ func whyWaiting(ctx context.Context, client *mesosv1.Client, id offer.FrameworkI
 	return "", false
 }
 
-// whyNoVolume returns a reason if the command waits for a volume. The master's reasons are only about amounts.
-func whyNoVolume(ctx context.Context, client *mesosv1.Client, spec *Spec) (reason string, never bool) {
-	wanted := spec.Needs.PersistentVolumes()
-	if wanted.IsEmpty() {
+// whyNoAgent returns a reason if the command waits for a volume or an attribute. The master's reasons are only about amounts, and about
+// the constraints of a whole framework.
+func whyNoAgent(ask Ask, spec *Spec) (reason string, never bool) {
+	if spec.Needs.PersistentVolumes().IsEmpty() && len(spec.On) == 0 {
 		return "", false
 	}
-	r, _ := client.Ask(ctx, msg.GetAgents{})
-	if result, ok := r.(master.AgentsResult); ok {
-		return volumeReason(result.Agents, spec)
+	r, _ := ask(msg.GetAgents{})
+	all, ok := r.(master.AgentsResult)
+	if !ok {
+		return "", false
+	}
+	if !spec.Needs.PersistentVolumes().IsEmpty() {
+		return volumeReason(all.Agents, spec)
+	}
+	anywhere := *spec
+	anywhere.On = nil
+	if !slices.ContainsFunc(all.Agents, func(a master.AgentRow) bool { return a.Deactivated }) &&
+		len(spec.suitableAgents(all)) == 0 && len(anywhere.suitableAgents(all)) > 0 {
+		return "no agent that is large enough meets its constraints", true
 	}
 	return "", false
 }
@@ -142,18 +169,18 @@ func (s *session) checkAgent(c *Command, since offer.Time) {
 		return
 	}
 	agent, err := s.agent(c.On)
-	name := outputPath(c, "stdout")
+	name := OutputPath(c.On.Framework, c.Task, "stdout")
 	go func() {
 		alive := err == nil
 		if alive {
 			_, _, err = agent.ReadFile(s.ctx, name, 1<<62)
-			alive = !errors.Is(err, mesosv1.ErrSilent) && !errors.Is(err, syscall.EHOSTUNREACH) && !errors.Is(err, syscall.ENETUNREACH)
+			alive = machineAnswers(err)
 		}
 		s.soon(func() {
 			if alive {
 				s.driver.After(nextAgentCheck, func() { s.checkAgent(c, since) })
 			} else if current() {
-				s.Kill(c)
+				s.run.Kill(c.Position)
 			}
 		})
 	}()

@@ -147,6 +147,17 @@ func TestRunWithPeersThatFail(t *testing.T) {
 			p.set("agent", up)
 			p.report("TASK_FINISHED")
 		}, 0, 15 * time.Minute, "TASK_FINISHED"},
+		"a slow upgrade after the end": {up, func(p *played) {
+			p.report("TASK_RUNNING")
+			p.set("agent", down)
+			p.report("TASK_FINISHED")
+			time.Sleep(14 * time.Minute)
+			p.set("agent", up)
+		}, 0, 15 * time.Minute, "to read the rest of the output"},
+		"the agent never returns after the end": {up, func(p *played) {
+			p.set("agent", down)
+			p.report("TASK_FINISHED")
+		}, 1, 16 * time.Minute, "connection refused"},
 		"the agent never returns": {up, func(p *played) {
 			p.set("agent", down)
 			p.report("TASK_UNREACHABLE")
@@ -157,7 +168,7 @@ func TestRunWithPeersThatFail(t *testing.T) {
 			go c.story(p)
 			var told strings.Builder
 			start := time.Now()
-			status, err := runner.Run(t.Context(), t.Context(), runner.Config{
+			status, err := runner.Execute(t.Context(), t.Context(), runner.Config{
 				Spec: runner.Spec{Name: "job", Role: "dev", Command: []string{"true"}, Needs: resource.MustParse("cpus:1")},
 				User: "ann", Master: &mesosv1.Client{URL: "http://master", HTTP: p}, Stdout: io.Discard, Stderr: &told,
 				Agent: func(msg.Offer) (*mesosv1.AgentClient, error) {

@@ -18,8 +18,9 @@ import (
 )
 
 var (
-	curl    = regexp.MustCompile(`(?s)(?:-d|call) '(\{.*?\})'\n`)
-	fromEnv = regexp.MustCompile(`'\$([A-Z]+)'`)
+	curl         = regexp.MustCompile(`(?s)(?:-d|call) '(\{.*?\})'\n`)
+	operatorLine = regexp.MustCompile(`(?m)^proffer (.+)$`)
+	fromEnv      = regexp.MustCompile(`'\$([A-Z]+)'`)
 )
 
 // fill puts ids in the place of shell variables.
@@ -34,6 +35,11 @@ func TestManualOperatorCalls(t *testing.T) {
 	for _, page := range []string{"roles", "reservations"} {
 		text, err := os.ReadFile("../../docs/" + page + ".md")
 		require.NoError(t, err)
+		for _, line := range operatorLine.FindAllStringSubmatch(string(text), -1) {
+			count++
+			var errors strings.Builder
+			require.Zero(t, run(append(strings.Fields(line[1]), "--master", s.master), nil, io.Discard, &errors), "%s\n%s", line[0], &errors)
+		}
 		for _, body := range curl.FindAllStringSubmatch(string(text), -1) {
 			count++
 			call := fill(body[1], map[string]string{"AGENT": s.agents[0][0]})
@@ -45,7 +51,7 @@ func TestManualOperatorCalls(t *testing.T) {
 			require.Contains(t, []int{200, 202}, answer.StatusCode, "%s\n%s", call, why)
 		}
 	}
-	require.Equal(t, 4, count)
+	require.Equal(t, 6, count)
 	s.end(t, syscall.SIGTERM)
 }
 

@@ -1,74 +1,83 @@
-// Package proffer is documentation: the vocabulary, the map and the life of one offer. Everything that runs is in the
-// packages below it; each can be taken alone.
+// Package proffer shares machines fairly among programs. It is the two-level scheduling of Apache Mesos as a Go library: use its job
+// queue or its allocator in your own scheduler, or run a whole cluster inside a test. Equal inputs give equal decisions, and every "no"
+// comes with a reason.
 //
-// # Vocabulary, in reading order
+// This package has only documentation and examples. Import the packages below it.
 //
-//   - resource: something an agent has, by name: cpus, mem and disk are scalars (held in thousandths), ports are ranges,
-//     others may be sets. Resources is an immutable collection of them (package resource).
-//   - agent: a machine with resources and attributes. It reports both, and runs tasks (packages detect, offer/agent).
-//   - role: "*" or a path such as eng/web. It bears a weight, a guarantee, a limit and reservations (packages role,
-//     role/quota).
-//   - reservation: resources set aside for a role; static when the agent was started with it, dynamic when a framework or
-//     an operator made it. A persistent volume is reserved disk with a name, whose files outlive a task (package
-//     reservation).
-//   - framework: a tenant. Its scheduler subscribes to roles, is made offers and launches tasks; its executors run them on
-//     agents (package offer/framework).
-//   - dominant share: the largest fraction of any resource of the cluster that a client holds. The client with the lowest share, divided
-//     by its weight, is next (package drf).
-//   - offer: resources of one agent put before one framework for one role, until it accepts, declines or they are taken
-//     back. No other framework gets these resources meanwhile (package offer).
-//   - filter: resources that a framework refused, and how long they are not offered to it again.
-//   - guarantee and limit: the amount that is kept for a role while it needs it, and the most that the role may get.
-//   - master: keeps the books of the cluster and decides, through the allocator, who is offered what (package
-//     offer/master).
+// # Put fair sharing into your scheduler
 //
-// # The map
+// Start from [pool.New]. Goroutines call [pool.Pool.Do] with a [queue.Job], and wait until it is their team's turn and a machine has
+// room. If your program has its own event loop, use [queue.New]. If it matches work to machines itself, [offer.New] only decides which
+// team is offered which resources.
 //
-// An arrow reads "may import"; packages in one row do not import each other. A test in internal/guard checks this.
+// See the [example of a job queue], and the manual's page [The job queue].
 //
-//	cmd/proffer   offer/offertest              the command, thin; a cluster for tests, properties for policies
-//	   ↓
-//	transport/daemon                           a real master, agent or local cluster in your program
-//	   ↓
-//	offer/agent/process  transport/mesosv1     tasks as processes; the HTTP API of Mesos
-//	   ↓
-//	transport/inproc     detect                the reference transport; what this host has
-//	   ↓                    ↓
-//	transport/host          ↓                  goroutines, clocks, wires, disks
-//	   ↓                    ↓
-//	offer/master  offer/agent  offer/framework the machines: inputs and time in, messages and effects out
-//	   ↓           ↓    transport              the contract with the wires
-//	offer/registry ↓                           what a master must remember (offer/registry/filestore: in a directory)
-//	   ↓           ↓
-//	offer/msg      ↓                           what crosses them
-//	   ↓           ↓
-//	offer ← offer/scenario  offer/queue        the allocator; recorded scenarios replayed on it; a job queue
-//	   ↓           ↓
-//	drf  role/quota  reservation               who is next; how much at least and at most; what may change hands
-//	   ↓           ↓
-//	resource → role                            values
+// # Test a framework against a master
 //
-// Beside them stand transport/transporttest and offer/registry/registrytest, the suites that every transport and every store
-// passes, resource/resourcetest, generators, and offer/queue/pool, the job queue for programs with goroutines.
+// Start from [offertest.New]. It runs a master and agents in your test, in virtual time, and its methods cause faults.
+// [offertest.CheckScheduler] plays random faults against your [framework.Scheduler], and prints the fewest that break it. For a
+// framework in another language, [mesosv1test.New] serves the HTTP API of Mesos.
 //
-// From offer/registry down to role, offer/scenario, offer/queue, and the three machines, everything is pure: no goroutine, clock,
-// lock, random source, socket, file or logger. Equal state and equal input give equal output, byte for byte. Hosts own the rest.
+// See the [example of a test of a framework], and the manual's page [Write and test a framework].
 //
-// # The life of one offer
+// # Test a sharing policy
 //
-//  1. An agent registers with its resources; the master adds them to the allocator.
-//  2. A scheduler subscribes; its roles enter the tree.
-//  3. The allocator runs: it picks a client for the free resources, and applies gates, quota and filters. Free becomes offered.
-//  4. The master sends the offers.
-//  5. The scheduler accepts with a list of operations, in order (reserve, create a volume, launch), or declines. What it
-//     does not use returns under a filter.
-//  6. The master tells the agent to run the task. Offered becomes allocated.
-//  7. The agent starts the executor, if it does not run yet, and hands it the task.
-//  8. The executor reports states. The agent sends each until it is acknowledged. A terminal state frees the resources.
-//  9. The scheduler acknowledges, and the agent forgets the update.
+// Start from [offertest.CheckPolicy]. It runs your [offer.Policy] on random clusters, and prints a short script that breaks a property.
+// [offertest.CheckFairness] searches for counterexamples to the properties of dominant-resource fairness.
 //
-// Per agent, name and tags, offered + allocated + free is always the total, or the use where that is larger. Check
-// recomputes it from the ledgers.
+// See the [example of a test of a policy], and the manual's page [Test a policy].
 //
-// The manual is in the folder docs: begin with start.md.
+// # Which packages you need
+//
+// Besides the packages above, most programs import only these:
+//
+//   - [resource] describes what machines have and jobs need: "cpus:4;mem:1024".
+//   - [role] names teams and their weights, and [quota] gives them guarantees and limits.
+//   - [msg] has the offers, tasks and updates that a framework handles.
+//
+// To leave the test and run on real machines:
+//
+//   - [daemon] runs a master or an agent in your program. The command [github.com/proffer-go/proffer/cmd/proffer] does so from a shell.
+//   - [host.RunScheduler] with a [mesosv1.Client] connects your framework to a master of Proffer or Mesos.
+//
+// You can ignore all other packages until one of these sends you there. They are the parts of a master and an agent (offer/master,
+// offer/agent, offer/registry, drf, reservation, detect, the rest of transport), test suites for your own stores and transports, and
+// the tools behind the commands (offer/replay, offer/scenario, offer/queue/workload). [How it is built] has the map.
+//
+// # Words
+//
+// An agent is a machine with resources. A role is a team. A framework is a program that wants resources: the master offers it the free
+// resources of an agent, and its scheduler launches tasks on them or declines. The role with the lowest dominant share, which is its
+// largest fraction of any one resource, is served first. [Start here] explains the other words, and leads into the manual.
+//
+// [example of a job queue]: https://pkg.go.dev/github.com/proffer-go/proffer#example-package-JobQueue
+// [The job queue]: https://github.com/proffer-go/proffer/blob/main/docs/queue.md
+// [example of a test of a framework]: https://pkg.go.dev/github.com/proffer-go/proffer#example-package-TestFramework
+// [Write and test a framework]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md
+// [example of a test of a policy]: https://pkg.go.dev/github.com/proffer-go/proffer#example-package-TestPolicy
+// [Test a policy]: https://github.com/proffer-go/proffer/blob/main/docs/policies.md
+// [How it is built]: https://github.com/proffer-go/proffer/blob/main/docs/design.md
+// [Start here]: https://github.com/proffer-go/proffer/blob/main/docs/start.md
 package proffer
+
+import (
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/offertest"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/offer/queue/pool"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
+	"github.com/proffer-go/proffer/transport/daemon"
+	"github.com/proffer-go/proffer/transport/host"
+	"github.com/proffer-go/proffer/transport/mesosv1"
+	"github.com/proffer-go/proffer/transport/mesosv1/mesosv1test"
+)
+
+// A doc link can use the short name of a package only if that package is imported.
+var _ = []any{
+	offer.New, framework.Answer, msg.Marshal, offertest.New, queue.New, pool.New, resource.Parse, role.Parse, quota.Parse,
+	daemon.StartLocal, host.RunScheduler, mesosv1.Wrap, mesosv1test.New,
+}

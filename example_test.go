@@ -46,7 +46,8 @@ func (greeter) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 	d.SendStatus(msg.TaskStatus{Task: t.ID, State: msg.TaskFinished})
 }
 
-func Example() {
+// A master, an agent, a scheduler and its executor run in one process, in virtual time.
+func Example_wholeCluster() {
 	c := inproc.NewCluster(1) // 1 is the seed: equal seeds give equal runs
 	defer c.Close()
 	c.AddMaster(master.Config{})

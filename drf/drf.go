@@ -1,12 +1,14 @@
 // Package drf decides which client is served next. It takes clients, their weights, their holdings and the cluster's totals, and
 // returns the clients in the order of their weighted dominant share. Equal calls give equal orders on every platform.
 //
-// A client is a path in a tree: a role ("eng/ml") in the sorter of roles, a framework's id in the sorter of one role.
-// Its share is the largest fraction of any one resource that its subtree holds, divided by its weight
-// (docs/roles.md §2). New gives that order; NewRandom a weighted lottery over the same tree (§3).
-// Names of resources never come here: the caller interns them to indices of a Vec.
+// A client is a path in a tree: a role ("eng/ml") in the sorter of roles, a framework's id in the sorter of one role. Its share is the
+// largest fraction of any one resource that its subtree holds, divided by its weight ([docs/roles.md §2]). [New] returns a [Sorter] with
+// that order, and [NewRandom] a weighted lottery over the same tree. The package knows no names of resources: the caller maps each name to
+// an index of a [Vec]. Most programs use it through package [github.com/proffer-go/proffer/offer].
 //
 // Nothing in this package is safe for concurrent use, and nothing keeps or changes a *Vec that it is passed.
+//
+// [docs/roles.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#2-shares-and-weights
 package drf
 
 import "errors"
@@ -16,8 +18,8 @@ type Client uint32
 
 // An Orderer keeps clients in order: the first one is served next.
 //
-// It is used by one goroutine at a time. Inside Ascend only Share may be called. A call that returns an error
-// has changed nothing.
+// It is used by one goroutine at a time. Inside [Orderer.Ascend] only [Orderer.Share] may be called. A call that returns an error has
+// changed nothing.
 type Orderer interface {
 	// Add puts a client into the tree, listed if active (docs/roles.md §3).
 	Add(c Client, path string, active bool) error

@@ -9,11 +9,12 @@ import (
 
 var _ Orderer = (*Sorter)(nil)
 
-// A Sorter keeps the tree of clients (docs/roles.md §3), and orders it by weighted dominant share (New, §2) or by random
-// draws (NewRandom, §3).
+// A Sorter keeps the tree of clients ([docs/roles.md §3]), and orders it by weighted dominant share ([New]) or by random draws ([NewRandom]).
 //
-// A change costs one key for each level of the path. New totals change every share: Ascend then computes the keys of each level
+// A change costs one key for each level of the path. New totals change every share: [Sorter.Ascend] then computes the keys of each level
 // that it reaches, and moves only the nodes whose place changes.
+//
+// [docs/roles.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#3-sub-roles
 type Sorter struct {
 	config
 	owner   *owner

@@ -1,14 +1,20 @@
 // Package offer is the allocator: it decides which framework is offered which resources. Its input is agents, frameworks, weights,
 // quota, answers to offers and the time.
 //
-// An Allocator has no goroutine, clock or lock. Commands go in through its methods, or as data through Do, each with the time. Only
-// Poll returns offers and inverse offers, and reports when they are taken back. NextDeadline returns the time of the next Poll. Equal
-// calls give equal offers, byte for byte.
+// Start from [New]. If you have jobs to place, the job queue in package [github.com/proffer-go/proffer/offer/queue] is simpler.
+// [docs/allocator.md] explains offers and refusals.
+//
+// An [Allocator] has no goroutine, clock or lock. Commands go in through its methods, or as data through [Allocator.Do], each with the
+// time. Only [Allocator.Poll] returns offers and inverse offers, and reports when they are taken back. [Allocator.NextDeadline] returns the
+// time of the next Poll. Equal calls give equal offers, byte for byte.
 //
 // Fair share is weighted dominant-resource fairness over the tree of roles and over the frameworks of each role. Guarantees, limits,
-// reservations and refusals come before it (docs/allocator.md §2). Rules selects the behaviour of Mesos (StrictDRF) or this library's
-// improvements (DefaultRules).
+// reservations and refusals come before it ([docs/allocator.md §1]). [Rules] selects the behaviour of Mesos ([StrictDRF]) or this library's
+// improvements ([DefaultRules]).
 //
-// Resource sets are immutable, so callers need no copies. The allocator keeps no slice that is passed in. Only one goroutine at a time
-// may use an Allocator; give readers a Fork.
+// Resource sets are immutable, so callers need no copies. The allocator keeps no slice that is passed in. Only one goroutine at a time may
+// use an Allocator; [Allocator.Fork] makes a copy for a reader.
+//
+// [docs/allocator.md]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md
+// [docs/allocator.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md#1-the-gates
 package offer

@@ -2,6 +2,7 @@ package offer_test
 
 import (
 	"fmt"
+	"log"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
@@ -10,25 +11,23 @@ import (
 
 // Two teams share three machines. Web has twice the weight of night.
 func Example() {
-	a, err := offer.New(offer.Config{AgentOrder: offer.OrderByName})
-	if err != nil {
-		fmt.Println(err)
-		return
-	}
 	must := func(err error) {
 		if err != nil {
-			fmt.Println(err)
+			log.Fatal(err)
 		}
 	}
+	a, err := offer.New(offer.Config{AgentOrder: offer.OrderByName})
+	must(err)
 	must(a.SetWeights(0, []role.Weight{{Role: "web", Weight: 2}}))
 	must(a.AddFramework(0, offer.FrameworkSpec{ID: "batch", Roles: []role.Name{"night"}}))
 	must(a.AddFramework(0, offer.FrameworkSpec{ID: "site", Roles: []role.Name{"web"}}))
 	for _, id := range []offer.AgentID{"a1", "a2", "a3"} {
 		must(a.AddAgent(0, offer.AgentSpec{ID: id, Total: resource.MustParse("cpus:4;mem:1024")}))
 	}
-	due, _ := a.NextDeadline()
 	var batch offer.Batch
-	a.Poll(due, &batch)
+	if due, ok := a.NextDeadline(); ok {
+		a.Poll(due, &batch)
+	}
 	for _, o := range batch.Offers {
 		fmt.Printf("%s offered to %s in role %s: %s\n", o.Agent, o.Framework, o.Role, o.Resources)
 	}

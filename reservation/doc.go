@@ -1,14 +1,17 @@
 // Package reservation applies operations to resources: they reserve and unreserve them, and create, destroy and resize persistent
 // volumes. No operation changes the amount of any resource.
 //
-//   - Apply validates and applies one operation, ApplyAll several.
-//   - Pool applies the operations and launches of one accept, in order.
-//   - Convert applies an operation that was validated before.
-//   - Saved and Restore keep reservations and volumes when an agent restarts.
-//   - UseTracker and Available count the users of shared volumes.
+//   - [Apply] validates and applies one operation, [ApplyAll] several.
+//   - [Pool] applies the operations and launches of one accept, in order.
+//   - [Convert] applies an operation that was validated before.
+//   - [Saved] and [Restore] keep reservations and volumes when an agent restarts.
+//   - [UseTracker] and [Available] count the users of shared volumes.
 //
-// The package knows no offers and no tasks (docs/reservations.md §2, §4).
+// The package knows no offers and no tasks ([docs/reservations.md §2], [docs/reservations.md §4]).
 //
 // A Pool and a UseTracker belong to one goroutine. Everything else may be used by any number of goroutines at once, because
 // operations, contexts and resources are never changed.
+//
+// [docs/reservations.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#2-reserve-and-unreserve
+// [docs/reservations.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#4-shared-volumes
 package reservation

@@ -8,7 +8,10 @@ import (
 )
 
 // A Pool has the resources of one accept. Its operations and launches are applied in order, each to the remaining resources
-// (docs/reservations.md §5, §6). An invalid one changes nothing. A Pool is not safe for concurrent use.
+// ([docs/reservations.md §5], [docs/reservations.md §6]). An invalid one changes nothing. A Pool is not safe for concurrent use.
+//
+// [docs/reservations.md §5]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#5-what-a-task-may-use
+// [docs/reservations.md §6]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#6-several-operations-and-restarts
 type Pool struct {
 	c         Context
 	tag       bool               // entries carry allocation roles

@@ -7,8 +7,10 @@ import (
 	"strings"
 )
 
-// Quantities maps names to positive amounts. An absent name has 0. Quantities is immutable (docs/resources.md §8). The
-// zero value is empty. Any number of goroutines may read it.
+// Quantities maps names to positive amounts. An absent name has 0. Quantities is immutable ([docs/resources.md §8]). The zero value is
+// empty. Any number of goroutines may read it.
+//
+// [docs/resources.md §8]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#8-quantities-and-limits
 type Quantities struct {
 	_ [0]func()
 	q []Quantity // sorted by name, amounts above 0, nil iff empty

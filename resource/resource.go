@@ -8,8 +8,8 @@ import (
 
 // Resource is one resource as a plain struct. Callers build collections from it, and iterators yield it.
 //
-// Set only the field of Scalar, Ranges and Set that Kind names. A Resource from an iterator shares its slices and
-// pointers with the collection: only read them, or use Clone first.
+// Of the fields [Resource.Scalar], [Resource.Ranges] and [Resource.Set], fill only the one that [Resource.Kind] names. A Resource from an iterator
+// shares its slices and pointers with the collection: only read them, or use [Resource.Clone] first.
 type Resource struct {
 	Name           string
 	Kind           Kind

@@ -5,13 +5,15 @@ import (
 	"slices"
 )
 
-// Resources is an immutable collection of valid, non-empty resources. Equal resources are merged if possible, and
-// shared ones have a count (docs/resources.md §7).
+// Resources is an immutable collection of valid, non-empty resources. Equal resources are merged if possible, and shared ones
+// have a count ([docs/resources.md §7]).
 //
 // The zero value is empty. Equal collections are iterated, printed and encoded alike, however they were built. Compare
 // them with Equal: == does not compile, and reflect.DeepEqual also compares fields that Equal ignores (a disk's volume,
 // a persistence's principal). Any number of goroutines may read a collection. Every operation returns a new value,
 // which may share memory with its operands.
+//
+// [docs/resources.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#7-arithmetic
 type Resources struct {
 	_ [0]func()
 	e []entry // sorted by compareMeta, then compareValue; merged; nil iff empty

@@ -26,8 +26,10 @@ func (k Kind) String() string {
 	return "Kind(" + strconv.Itoa(int(k)) + ")"
 }
 
-// Scalar is a quantity in thousandths, such as 1/1000 core or 1/1000 MiB (docs/resources.md §2). It is an integer, so
-// sums are exact. It may be negative, but a resource's amount may not.
+// Scalar is a quantity in thousandths, such as 1/1000 core or 1/1000 MiB ([docs/resources.md §2]). It is an integer, so sums are exact. It
+// may be negative, but a resource's amount may not.
+//
+// [docs/resources.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#2-amounts-ranges-and-sets
 type Scalar int64
 
 // MaxScalar is the largest amount accepted as input. A float64 can hold every amount up to it exactly, and sums of 2000

@@ -1,15 +1,20 @@
 // Package role has role names, their hierarchy and their weights.
 //
-// A role is a group of users that shares resources. Slashes in the names make a tree: "eng/web" is below "eng".
+// A role is a group of users that shares resources. Slashes in the names make a tree: "eng/web" is below "eng". [Parse] checks a [Name],
+// and a [Weight] sets the share of a role ([docs/roles.md §1], [docs/roles.md §2]).
+//
 // Everything here is a value or a pure function, so any number of goroutines may use it at once.
+//
+// [docs/roles.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#1-names-of-roles
+// [docs/roles.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#2-shares-and-weights
 package role
 
 import "strings"
 
 // A Name is a role: "*" or a path such as "eng/web". The zero value is not a role.
 //
-// Compare names with ==; they sort in byte order. Only Parse and Validate check the rules for names. The other methods accept any text
-// and split it at its slashes.
+// Compare names with ==; they sort in byte order. Only [Parse] and [Name.Validate] check the rules for names. The other methods accept any
+// text and split it at its slashes.
 type Name string
 
 // Default is the role "*". Every framework may use it, and resources cannot be reserved to it.

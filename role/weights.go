@@ -37,7 +37,9 @@ func (w Weight) Validate() error {
 
 // Weights has the weights of all roles. It is an immutable value. In the zero value every role has weight 1.
 //
-// A client's share is divided by its role's weight, compared with its siblings only (docs/roles.md §2).
+// A client's share is divided by its role's weight, compared with its siblings only ([docs/roles.md §2]).
+//
+// [docs/roles.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#2-shares-and-weights
 type Weights struct {
 	_      [0]func()
 	n      int

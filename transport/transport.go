@@ -1,17 +1,20 @@
-// Package transport defines how nodes exchange messages: a node opens a port, dials other nodes, and sends and receives envelopes.
-// It has no implementation. Package transport/inproc is the reference; a program can use its own by implementing Transport.
+// Package transport defines how nodes exchange messages: a node opens a port, dials other nodes, and sends and receives envelopes. It has
+// no implementation. Package [github.com/proffer-go/proffer/transport/inproc] is the reference; a program can use its own by implementing
+// [Transport].
 //
-// Every transport promises this, and nothing more (docs/design.md §5):
+// Every transport promises this, and nothing more ([docs/design.md §5]):
 //
-//   - A link joins two nodes. Each Dial is answered by exactly one Up or one Down. Each Up is followed by exactly one Down, which
-//     is the last call for that link.
+//   - A link joins two nodes. Each [Port.Dial] is answered by exactly one Up or one Down. Each Up is followed by exactly one Down, which is
+//     the last call for that link.
 //   - The messages of a link arrive in the order sent, each at most once. A message can only be lost together with its link: if a
 //     later one arrives, all earlier ones did.
-//   - Nothing is delivered on the sender's stack, and an Inbox gets one call at a time.
-//   - Send returns at once. If the queue of a link is full, it returns ErrFull, and the sender's host ends the link.
-//   - Close ends every link, delivers nothing afterwards and leaves no goroutine. Later calls return ErrClosed.
+//   - Nothing is delivered on the sender's stack, and an [Inbox] gets one call at a time.
+//   - [Port.Send] returns at once. If the queue of a link is full, it returns [ErrFull], and the sender's host ends the link.
+//   - [Port.Close] ends every link, delivers nothing afterwards and leaves no goroutine. Later calls return [ErrClosed].
 //
-// Messages are shared, not copied: package msg says who may change them.
+// Messages are shared, not copied: package [msg] says who may change them.
+//
+// [docs/design.md §5]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#5-links
 package transport
 
 import (
@@ -37,15 +40,15 @@ var (
 	ErrPermanent = errors.New("transport: a retry cannot succeed")
 )
 
-// Transport opens ports. Open may be called from any goroutine.
+// Transport opens ports. [Transport.Open] may be called from any goroutine.
 type Transport interface {
 	// Open makes self reachable. ctx limits only the opening. in is called from now on until Port.Close returns. The error wraps
 	// ErrInUse if self is open already, ErrNobody if self is empty, and ErrClosed if the transport was closed.
 	Open(ctx context.Context, self msg.Node, in Inbox) (Port, error)
 }
 
-// Port is a node's access to the transport. All methods may be called from any goroutine, and Close more than once. Within an Inbox
-// call, only Send, Dial and Hang may be called.
+// Port is a node's access to the transport. All methods may be called from any goroutine, and [Port.Close] more than once. Within an
+// [Inbox] call, only [Port.Send], [Port.Dial] and [Port.Hang] may be called.
 type Port interface {
 	// Dial requests a link to peer. The Inbox then gets an Up or a Down with the link returned here. Nothing can be sent before the
 	// Up.

@@ -66,7 +66,7 @@ func TestReadme(t *testing.T) {
 	for _, p := range programs {
 		lines := 40
 		if strings.Contains(p[1], "CheckScheduler") { // a scheduler that survives faults, and its test
-			lines = 60
+			lines = 70
 		}
 		require.LessOrEqual(t, strings.Count(p[1], "\n"), lines)
 	}

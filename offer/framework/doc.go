@@ -1,12 +1,17 @@
-// Package framework has the two programs of a framework, its scheduler and its executors, and the machines that connect
-// them to a master and an agent. A machine's inputs are messages, link events, driver calls and the time. Its outputs
-// are messages, dials and callbacks, as plain values. Equal inputs give equal outputs.
+// Package framework is for writing a framework: its scheduler, which launches tasks on a master's offers, and its executors, which run them
+// on agents. [docs/frameworks.md] has a complete scheduler, and the rules.
 //
-// As a user, implement Scheduler or Executor. Your callbacks get a Driver or an ExecutorDriver for their calls. To run
-// them, use RunScheduler or RunExecutor of package transport/host. They step a SchedulerSession or an ExecutorSession,
-// carry out the effects that Ready returns, and invoke the callbacks (docs/frameworks.md §3).
+// Implement [Scheduler] or [Executor]: embed [NopScheduler] or [NopExecutor], and write the callbacks that you need. Your callbacks get a
+// [Driver] or an [ExecutorDriver] for their calls. [Answer] launches tasks on offers, or declines them. Test the result with package
+// [github.com/proffer-go/proffer/offer/offertest], and run it with RunScheduler or RunExecutor of package
+// [github.com/proffer-go/proffer/transport/host].
 //
-// Memory: the arguments of a callback belong to the callback, and the arguments of a driver's call belong to the
-// session; see package msg. Concurrency: only one goroutine may use a session. A driver is as safe as the Queue of its
-// host.
+// Only a host needs [SchedulerSession] and [ExecutorSession]. These state machines connect a framework to a master and an agent. Their
+// inputs are messages, link events, driver calls and the time. Their outputs are messages, dials and callbacks, as plain values. Equal
+// inputs give equal outputs.
+//
+// The arguments of a callback belong to the callback, and the arguments of a driver's call belong to the session; see package [msg]. Only
+// one goroutine may use a session. A driver is as safe for concurrent use as the [Queue] of its host.
+//
+// [docs/frameworks.md]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md
 package framework

@@ -1,17 +1,22 @@
 // Package master is the state machine of the leading master. Its inputs are messages, operators' calls and the time. Its outputs
 // are offers, launches, updates and answers.
 //
-// A Machine has the agents, frameworks, tasks and executors of a cluster, and an offer.Allocator, which decides who is offered
-// what. It does nothing by itself: Step handles one input, Ready returns the effects, and NextDeadline says how long the host may
-// sleep. Equal configurations and equal inputs give equal effects, byte for byte.
+// To run a master, use package [github.com/proffer-go/proffer/transport/daemon]; in a test, use package
+// [github.com/proffer-go/proffer/offer/offertest]. This package is for programs that host a [Machine] themselves.
 //
-// Memory: inputs of Step belong to the machine, effects of Ready belong to the host. Neither side changes them afterwards (see
-// package msg). A Machine is not safe for concurrent use.
+// A Machine has the agents, frameworks, tasks and executors of a cluster, and an [offer.Allocator], which decides who is offered what. It
+// does nothing by itself: [Machine.Step] handles one input, [Machine.Ready] returns the effects, and [Machine.NextDeadline] says how long
+// the host may sleep. Equal configurations and equal inputs give equal effects, byte for byte.
 //
-// The registry stores everything that a new leader needs (package registry, docs/failures.md §7): admitted, unreachable and gone
-// agents, weights, quota and the maintenance schedule. A change is first written to the registry, through Ready.Commits. It takes
-// effect, and messages report it, only after msg.Committed. A machine starts with msg.Loaded, the contents of the registry, and
-// leads when its first commit is durable. If a commit fails or is not answered in time, the machine resigns and sends nothing more.
+// Memory: inputs of Step belong to the machine, effects of [Ready] belong to the host. Neither side changes them afterwards (see package
+// [msg]). A Machine is not safe for concurrent use.
+//
+// The registry stores everything that a new leader needs (package [registry], [docs/failures.md §7]): admitted, unreachable and gone
+// agents, weights, quota and the maintenance schedule. A change is first written to the registry, through [Ready.Commits]. It takes effect,
+// and messages report it, only after [msg.Committed]. A machine starts with [msg.Loaded], the contents of the registry, and leads when its
+// first commit is durable. If a commit fails or is not answered in time, the machine resigns and sends nothing more.
+//
+// [docs/failures.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#7-masters
 package master
 
 // The state in memory is called the books: agents, frameworks, and their tasks, executors, offers and operations. Check compares

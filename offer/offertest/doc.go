@@ -1,13 +1,11 @@
-// Package offertest tests schedulers and allocation policies. For a scheduler it runs a cluster in the test's process:
-// a master, agents and tasks. Methods cause faults, and only the test moves the time. Equal seeds and equal calls give
-// equal runs. For an allocation policy it checks each Property (docs/policies.md §1) with random and fixed sequences
-// of calls.
+// Package offertest tests schedulers and allocation policies. For a scheduler it runs a cluster in the test's process: a master, agents and
+// tasks. Methods cause faults, and only the test moves the time. Equal seeds and equal calls give equal runs. For an allocation policy it
+// checks each [Property] ([docs/policies.md §1]) with random and fixed sequences of calls.
 //
 // # Test your scheduler
 //
-// You need no daemon, no container and no sleep. CheckScheduler plays random faults, finds each common Mistake by itself,
-// and asks your function whether the result is right. Begin with it. With New, a fault happens exactly when the test
-// wants it:
+// You need no daemon, no container and no sleep. [CheckScheduler] plays random faults, finds each common [Mistake] by itself, and asks your
+// function whether the result is right. Begin with it. With [New], a fault happens exactly when the test wants it:
 //
 //	c := offertest.New(t, offertest.WithAgents(3, "cpus:4;mem:1024"))
 //	c.Scheduler(msg.FrameworkInfo{Name: "web", Roles: []role.Name{"web"}}, &myScheduler{})
@@ -19,9 +17,9 @@
 //	heal()
 //	c.CheckBooks()
 //
-// The scheduler is a framework.Scheduler, as in production. Its tasks need no executor, because they are simulated
-// (WithTasks): a task runs until Cluster.Finish or Cluster.Fail, or for a fixed time (RunFor), and ends when it is
-// killed. WithExecutor runs your own executor.
+// The scheduler is a [framework.Scheduler], as in production. Its tasks need no executor, because they are simulated ([WithTasks]): a task
+// runs until [Cluster.Finish] or [Cluster.Fail], or for a fixed time ([RunFor]), and ends when it is killed. [WithExecutor] runs your own
+// executor.
 //
 // Simulated tasks follow the rules of Mesos's built-in executors, whatever executor they name:
 //
@@ -30,16 +28,17 @@
 //   - A task that runs longer than TaskInfo.MaxCompletion fails.
 //   - A killed task uses all of its grace period, unless the test ends it sooner. The period comes from its TaskInfo, the kill
 //     or a drain. Without a grace period, or when its executor is shut down, the task ends at once.
-//   - Checks and health checks succeed until Task.SetHealthy(false). Then the task is killed as unhealthy.
+//   - Checks and health checks succeed until the test calls [Task.SetHealthy] with false. Then the task is killed as unhealthy.
 //
-// These methods cause faults: CrashAgent and RestartAgent, KillAgent, ReplaceAgent, StopAgent, KillLeader and
-// StartMaster, KillScheduler, StopScheduler, Partition, Stall, LoseLink. WithLatency delays messages. These methods
-// check or show the state: CheckTask, CheckOperation, CheckAllocated, CheckOffers, CheckBooks, Tasks, Explain, Snapshot,
-// Events, and Ask for the calls of operators. Checks settle first. A failing test logs the state of the cluster, with a
-// line for each agent, framework, offer, task, operation and link, and the last events.
+// These methods cause faults: [Cluster.CrashAgent] and [Cluster.RestartAgent], [Cluster.KillAgent], [Cluster.ReplaceAgent],
+// [Cluster.StopAgent], [Cluster.KillLeader] and [Cluster.StartMaster], [Cluster.KillScheduler], [Cluster.StopScheduler],
+// [Cluster.Partition], [Cluster.Stall], [Cluster.LoseLink]. [WithLatency] delays messages. These methods check or show the state:
+// [Cluster.CheckTask], [Cluster.CheckOperation], [Cluster.CheckAllocated], [Cluster.CheckOffers], [Cluster.CheckBooks], [Cluster.Tasks],
+// [Cluster.Explain], [Cluster.Snapshot], [Cluster.Events], and [Cluster.Ask] for the calls of operators. Checks settle first. A failing
+// test logs the state of the cluster, with a line for each agent, framework, offer, task, operation and link, and the last events.
 //
-// New runs everything on the test's goroutine. If your scheduler sleeps or waits for its own goroutines, use Live
-// inside of a testing/synctest bubble. There, too, an hour's sleep takes no real time:
+// New runs everything on the test's goroutine. If your scheduler sleeps or waits for its own goroutines, use [Live] inside of a
+// testing/synctest bubble. There, too, an hour's sleep takes no real time:
 //
 //	synctest.Test(t, func(t *testing.T) {
 //		c := offertest.Live(t)
@@ -52,15 +51,15 @@
 //
 // # Mesos's rules or Proffer's own
 //
-// CheckScheduler tries both. A cluster of New or Live makes offers by Mesos's rules (offer.StrictDRF), so your scheduler sees the same as on
-// Mesos. A master of Proffer uses Proffer's own rules by default (offer.DefaultRules). Test with the rules that your
-// scheduler will run under. For Proffer's own:
+// CheckScheduler tries both. A cluster of New or Live makes offers by Mesos's rules ([offer.StrictDRF]), so your scheduler sees the same as
+// on Mesos. A master of Proffer uses Proffer's own rules by default ([offer.DefaultRules]). Test with the rules that your scheduler will
+// run under. For Proffer's own:
 //
 //	c := offertest.New(t, offertest.WithRules(offer.DefaultRules(offer.V1)))
 //
-// To run a master by Mesos's rules, set Allocator.Rules of its master.Config to offer.StrictDRF().
+// To run a master by Mesos's rules, set Allocator.Rules of its [master.Config] to [offer.StrictDRF].
 //
-// Schedulers mainly notice these differences (docs/allocator.md §8):
+// Schedulers mainly notice these differences ([docs/allocator.md §8]):
 //
 //	                             Mesos's rules                     Proffer's own
 //	free resources are offered   when a framework or an agent      10 ms after any change
@@ -74,14 +73,17 @@
 //
 // # Test your policy
 //
-// CheckPolicy tests your own policy in one line. It prints a failure as a script, one call on each line, and as short
-// as possible. ReplayPolicy runs such a script again. Both run on the caller's goroutine, in the time of the script. To
-// test a policy with frameworks, use New and WithPolicy.
+// [CheckPolicy] tests your own policy in one line. It prints a failure as a script, one call on each line, and as short as possible.
+// [ReplayPolicy] runs such a script again. Both run on the caller's goroutine, in the time of the script. To test a policy with frameworks,
+// use New and [WithPolicy].
 //
-// CheckFairness checks the properties of the DRF paper, such as SharingIncentive. Fairness returns the same verdicts as a
-// table, to compare policies.
+// [CheckFairness] checks the properties of the DRF paper, such as [SharingIncentive]. [Fairness] returns the same verdicts as a table, to
+// compare policies.
 //
-// Agents, Frameworks, Roles, Resources, Quotas and Calls are generators for pgregory.net/rapid over a tiny cluster: up
-// to 6 agents, 6 roles of depth 3 and 6 frameworks, whole quantities, and names that collide. A Call is a value: you
-// can print it, read it back with ParseScript, and run it on any allocator.
+// [Agents], [Frameworks], [Roles], [Resources], [Quotas] and [Calls] are generators for pgregory.net/rapid over a tiny cluster: up to 6
+// agents, 6 roles of depth 3 and 6 frameworks, whole quantities, and names that collide. A [Call] is a value: you can print it, read it
+// back with [ParseScript], and run it on any allocator.
+//
+// [docs/policies.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/policies.md#1-what-is-checked
+// [docs/allocator.md §8]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md#8-mesoss-rules
 package offertest

@@ -1,9 +1,9 @@
-// Package replay records the configuration and all inputs of a machine on a tape. From the tape it can repeat the run
-// exactly, and show the machine's state at any step (docs/design.md §7).
+// Package replay records the configuration and all inputs of a machine on a tape. From the tape it can repeat the run exactly, and show the
+// machine's state at any step ([docs/design.md §7]).
 //
-// To record, call a Writer whenever the machine is stepped: Step before, Outcome and Effects after. A host does that
-// for its node (see transport/host.Recording). To replay, use a Player. It reads a tape and steps a new machine with
-// the inputs. If the effects of a step differ from the record, it returns a *Difference for the first such step.
+// To record, call a [Writer] whenever the machine is stepped: [Writer.Step] before, [Writer.Outcome] and [Writer.Effects] after. A host
+// does that for its node (see [github.com/proffer-go/proffer/transport/host.Recording]). To replay, use a [Player]. It reads a tape and
+// steps a new machine with the inputs. If the effects of a step differ from the record, it returns a [*Difference] for the first such step.
 //
 // # The form of a tape
 //
@@ -17,17 +17,18 @@
 //	R  the result of the previous step: one byte, 1 if its effects were taken before the next step; eight bytes of digest
 //	E  the end, with a reason as text: the next input could not be recorded
 //
-// If an S has no R, the step was not finished when the recording ended. A tape may be cut off anywhere. The reader
-// ignores an incomplete record at the end, and Reader.Note reports it. Damage before the end gives ErrCorrupt, with the
-// number of the record.
+// If an S has no R, the step was not finished when the recording ended. A tape may be cut off anywhere. The reader ignores an incomplete
+// record at the end, and [Reader.Note] reports it. Damage before the end gives [ErrCorrupt], with the number of the record.
 //
 // The digest includes the error of the step as text, the machine's next deadline, and all effects. It does not
 // distinguish nil from empty values, nor different spellings of the same number in an attribute, because no machine
 // depends on them. Errors in inputs are read back as text, so errors.Is does not work for them. No machine needs it.
 //
-// A header also has the revision of the machines; without one it is 1. For an earlier revision, the Reader sets the field
-// Revision of the configuration. The machine then behaves as it did, with the faults that were corrected since.
+// A header also has the revision of the machines; without one it is 1. For an earlier revision, the [Reader] sets the field Revision of the
+// configuration. The machine then behaves as it did, with the faults that were corrected since.
 //
 // Memory: a Writer does not keep its arguments, and the results of a Reader belong to the caller. No type of this
 // package is safe for concurrent use.
+//
+// [docs/design.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#7-record-replay-simulate
 package replay

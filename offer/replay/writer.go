@@ -19,9 +19,8 @@ const flushAt = 64 << 10
 //	at, ok := m.NextDeadline()
 //	w.Outcome(err, at, ok)
 //
-// Then call w.Effects(&rd) for every Ready that returned true, and w.Settled() when Ready returns false. After the
-// first error, the Writer writes nothing more, and Err returns the error. Recording never changes the behaviour of the
-// machine.
+// Then call w.Effects(&rd) for every Ready that returned true, and w.Settled() when Ready returns false. After the first error, the Writer
+// writes nothing more, and [Writer.Err] returns the error. Recording never changes the behaviour of the machine.
 type Writer struct {
 	out     io.Writer
 	bounds  Bounds

@@ -1,9 +1,11 @@
-// Package resourcetest generates values of package resource for property-based tests with pgregory.net/rapid: scalars,
-// ranges, sets, resources and collections.
+// Package resourcetest generates values of package [resource] for property-based tests with pgregory.net/rapid: scalars, ranges, sets,
+// resources and collections.
 //
-// All generators are pure: tests and goroutines may share them. The values are small on purpose, so that they often
-// collide (docs/resources.md §7): integers within 0…200, around 65535 and near 2^64−1, members a…e, roles in a tree of
-// three levels, shared counts 1 to 3.
+// All generators are pure: tests and goroutines may share them. The values are small on purpose, so that they often collide
+// ([docs/resources.md §7]): integers within 0…200, around 65535 and near 2^64−1, members a…e, roles in a tree of three levels, shared
+// counts 1 to 3.
+//
+// [docs/resources.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#7-arithmetic
 package resourcetest
 
 import (

@@ -1,11 +1,15 @@
 // Package quota has the guarantees and limits of roles, and checks them.
 //
-// A role can always get its guarantee and never exceeds its limit. Both count for the role and all roles below it. Amounts are
-// thousandths of a unit (resource.Scalar). A resource without a guarantee has guarantee 0. A resource without a limit is not limited;
-// a limit of 0 is a limit.
+// A role can always get its guarantee and never exceeds its limit. Both count for the role and all roles below it. Amounts are thousandths
+// of a unit ([resource.Scalar]). A resource without a guarantee has guarantee 0. A resource without a limit is not limited; a limit of 0 is
+// a limit.
 //
-// The package knows no agents and no frameworks: the caller passes the consumption and the capacity (Facts).
-// Everything here is an immutable value or a pure function, so any number of goroutines may use it at once.
+// [Parse] makes the [Config] of one role, and a [Tree] holds those of all roles. [docs/roles.md §4] lists the checks.
+//
+// The package knows no agents and no frameworks: the caller passes the consumption and the capacity ([Facts]). Everything here is an
+// immutable value or a pure function, so any number of goroutines may use it at once.
+//
+// [docs/roles.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#4-checks-on-a-new-quota
 package quota
 
 import (

@@ -2,17 +2,22 @@
 // messages, calls and the time as inputs. It carries out their effects: it sends, dials, works on volumes, starts executors and
 // makes callbacks.
 //
+// A framework needs only [RunScheduler] or [RunExecutor] ([docs/frameworks.md]). For a master or an agent, package
+// [github.com/proffer-go/proffer/transport/daemon] is simpler.
+//
 // Every party is a node. A node runs in one of two ways:
 //
-//   - live: Run, or in one call RunMaster, RunAgent, RunScheduler, RunExecutor. It has one goroutine, the real clock, and a timer
-//     for the machine's next deadline; nothing polls. When its context ends, it shuts down cleanly and leaves no goroutine.
+//   - live: Run, or in one call [RunMaster], [RunAgent], RunScheduler, RunExecutor. It has one goroutine, the real clock, and a timer for
+//     the machine's next deadline; nothing polls. When its context ends, it shuts down cleanly and leaves no goroutine.
 //   - by hand: the caller controls the time. Poll does the work that is due, and NextDeadline returns when to call it again; see
-//     transport/inproc.Cluster. With the option ByHand nothing runs outside Poll.
+//     [github.com/proffer-go/proffer/transport/inproc.Cluster]. With the option [ByHand] nothing runs outside Poll.
 //
 // A node's machine, callbacks and effects run on the goroutine that runs or polls the node, so two callbacks of a node never run at
 // the same time. Drivers, Operate and Do only queue work, and may be called from anywhere, including callbacks.
 //
-// The package writes no log. Use an Observer.
+// The package writes no log. Use an [Observer].
+//
+// [docs/frameworks.md]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md
 package host
 
 import (

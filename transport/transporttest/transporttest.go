@@ -1,11 +1,14 @@
-// Package transporttest tests implementations of package transport. Run it in the tests of your own transport:
+// Package transporttest tests implementations of package [transport]. Call [Run] in the tests of your own transport:
 //
 //	func TestPromises(t *testing.T) {
 //		transporttest.Run(t, transporttest.Harness{Open: func() transport.Transport { return mine.New() }})
 //	}
 //
-// RunElections does the same for elections (docs/design.md §5, docs/failures.md §7). The suites use
-// real goroutines. In a bubble of testing/synctest, their waiting takes no real time.
+// [RunElections] does the same for elections ([docs/design.md §5], [docs/failures.md §7]). The suites use real goroutines. In a bubble of
+// testing/synctest, their waiting takes no real time.
+//
+// [docs/design.md §5]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#5-links
+// [docs/failures.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#7-masters
 package transporttest
 
 import (

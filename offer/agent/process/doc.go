@@ -1,6 +1,6 @@
-// Package process runs the commands of tasks as processes of this host: command tasks, and the tasks of groups on the default
-// executor (docs/failures.md §8, docs/frameworks.md §4). It runs frameworks' own executors as well, if Options.ExecutorEnv tells them how to reach
-// their agent. Give an agent its Launcher by host.WithLauncher. With a LastingLauncher tasks outlive this program.
+// Package process runs the commands of tasks as processes of this host: command tasks, and the tasks of groups on the default executor
+// ([docs/frameworks.md §4]). It runs frameworks' own executors as well, if [Options.ExecutorEnv] tells them how to reach their agent. Give
+// an agent its [Launcher] by [host.WithLauncher]. With a [LastingLauncher] tasks outlive this program.
 //
 // # Commands
 //
@@ -8,15 +8,15 @@
 // Arguments are all arguments, including argument 0, the program's name. If Arguments is empty, the program gets only its name.
 //
 // A command starts in its sandbox. This is a directory of the agent, and for a task of a group tasks/<task id> in it. The sandbox has the
-// files of the command's URIs, and its output in stdout and stderr. Options.MaxOutput limits these two. Standard input is empty.
+// files of the command's URIs, and its output in stdout and stderr. [Options.MaxOutput] limits these two. Standard input is empty.
 //
 // A command does not inherit the environment of this program. It gets PATH, HOME and the variables of Mesos, such as MESOS_SANDBOX,
-// MESOS_TASK_ID and MESOS_AGENT_ENDPOINT; then those of Options.Env; then those of the task. Later ones override earlier ones. If the
-// agent has agent.Config.GPUs, CUDA_VISIBLE_DEVICES names the task's own devices.
+// MESOS_TASK_ID and MESOS_AGENT_ENDPOINT; then those of [Options.Env]; then those of the task. Later ones override earlier ones. If the
+// agent has [agent.Config.GPUs], CUDA_VISIBLE_DEVICES names the task's own devices.
 //
-// A command runs as the user of this program. If that is root, CommandInfo.User can name another user. With Options.SwitchUser, commands
-// without a user run as FrameworkInfo.User. The command gets the groups of its user, and the user owns the sandbox and the volumes. No other
-// user can enter them. The launcher lets the user pass through the agent's WorkDir; the directories above it must allow that, too.
+// A command runs as the user of this program. If that is root, CommandInfo.User can name another user. With [Options.SwitchUser], commands
+// without a user run as FrameworkInfo.User. The command gets the groups of its user, and the user owns the sandbox and the volumes. No
+// other user can enter them. The launcher lets the user pass through the agent's WorkDir; the directories above it must allow that, too.
 //
 // An executor's command starts in the executor's sandbox, in the same way. Its environment has no MESOS_TASK_ID, but all variables
 // of Options.ExecutorEnv.
@@ -26,7 +26,7 @@
 // archive may point anywhere, but nothing is written outside the sandbox. A login in a URL goes only to its own server, and never appears
 // in a status. The download of all files of a command may take an hour. There is no cache.
 //
-// With Options.Limits, a container cannot exceed its mem. It can use idle processors, unless a task has a limit for cpus. Other resources
+// With [Options.Limits], a container cannot exceed its mem. It can use idle processors, unless a task has a limit for cpus. Other resources
 // are not limited, only counted. The executor of a command task, which also fetches its files, does not count as a part of the container.
 //
 // A task that needs an image or a store of secrets fails with REASON_CONTAINER_LAUNCH_FAILED, like every task that cannot be started. The
@@ -40,7 +40,7 @@
 //
 // # The end of a command
 //
-// The agent asks an executor to end, and kills it after the shutdown grace period. Launcher.Shutdown sends it SIGTERM.
+// The agent asks an executor to end, and kills it after the shutdown grace period. [Launcher.Shutdown] sends it SIGTERM.
 //
 // Each command has its own session. A kill sends SIGTERM to all its processes, and after the grace period SIGKILL to all remaining
 // processes. When its first process ends by itself, the others are killed, too. On Linux no process outlives its task or this program,
@@ -50,7 +50,7 @@
 // A LastingLauncher makes an exception for frameworks that checkpoint: their executors go on when this program ends. The next run of the
 // agent finds them. It also gets the exit status of executors that have ended in the meantime. If the agent does not come back within the
 // recovery timeout, the executors end by themselves. Task groups, and command tasks with checks or URIs, then have a separate process
-// (Executor). The executor of any other command task runs in this program, and the next run makes it anew. It then repeats the task's
+// ([Executor]). The executor of any other command task runs in this program, and the next run makes it anew. It then repeats the task's
 // state, such as TASK_RUNNING. A kill that is under way sends its SIGKILL only when the agent is back.
 //
 // Each command has a small parent process of about 2 MB: a second process of this program. It works in an init function and never reaches
@@ -58,4 +58,6 @@
 // loaded into another program cannot run commands. After a command, the parent waits one second for another one.
 //
 // On Windows every command fails with a message that says so.
+//
+// [docs/frameworks.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#4-executors
 package process

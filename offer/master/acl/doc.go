@@ -1,4 +1,5 @@
-// Package acl decides who may do what at a master and its agents, by a file of rules in the form of Mesos (docs/http.md §2):
+// Package acl decides who may do what at a master and its agents, by a file of rules in the form of Mesos. [Parse] reads such a file into
+// [Rules], and [docs/security.md] has a complete one:
 //
 //	{
 //	  "permissive": false,
@@ -9,4 +10,6 @@
 // Each list has the rules for one kind of request. The first rule that matches both the principal and the object decides. The types
 // ANY and NONE match everything. A rule with a NONE refuses the request, any other rule allows it. If no rule matches, permissive
 // decides; its default is true. "eng/%" matches the roles below eng, but not eng itself.
+//
+// [docs/security.md]: https://github.com/proffer-go/proffer/blob/main/docs/security.md
 package acl

@@ -1,12 +1,12 @@
-// Package etcdstore keeps a master's registry in etcd and elects one master among several machines. A Store is a registry.Store, a
-// transport.Contender and a transport.Detector in one:
+// Package etcdstore keeps a master's registry in etcd and elects one master among several machines. A [Store] is a [registry.Store], a
+// [transport.Contender] and a [transport.Detector] in one:
 //
 //	store, err := etcdstore.Open(ctx, clientv3.Config{Endpoints: []string{"10.0.0.1:2379"}}, "/proffer", etcdstore.AnnounceWhenReady())
 //	node, err := host.OpenMaster(ctx, links, master.Config{}, host.As("10.0.0.1:5050"), host.WithStore(store), host.WithContender(store))
 //
 // # Keys
 //
-// All keys begin with the prefix that New gets.
+// All keys begin with the prefix that [New] gets.
 //
 //	leader    the node of the master that leads; the key is bound to that master's lease
 //	head      changes with every commit; its revision in etcd is the registry's
@@ -19,20 +19,20 @@
 // A commit is one transaction. It checks that head has not changed and that the leader key is still this master's. So a former leader
 // cannot write, even if its commit was on its way when it lost the lead.
 //
-// etcd takes 128 operations and 1.5 MiB in a transaction. A larger commit is first written to pending, in parts. Then one write of
-// head makes it valid, and the parts are copied to data. After a crash before that write nothing has changed, and the next commit
-// deletes the parts. After a later crash, the next Load finishes the copying.
+// etcd takes 128 operations and 1.5 MiB in a transaction. A larger commit is first written to pending, in parts. Then one write of head
+// makes it valid, and the parts are copied to data. After a crash before that write nothing has changed, and the next commit deletes the
+// parts. After a later crash, the next [Store.Load] finishes the copying.
 //
 // # Leases
 //
-// The leader key is bound to a lease of 10 s (WithLease), which the leader renews every 2 s. A leader that shuts down revokes the lease,
-// and the next leader is elected within 2 s. If a leader crashes, the cluster has no leader until the lease expires. This takes 8 to 11
-// s, or up to 13 s if the leader of etcd crashed too. Tasks keep running meanwhile.
+// The leader key is bound to a lease of 10 s ([WithLease]), which the leader renews every 2 s. A leader that shuts down revokes the lease,
+// and the next leader is elected within 2 s. If a leader crashes, the cluster has no leader until the lease expires. This takes 8 to 11 s,
+// or up to 13 s if the leader of etcd crashed too. Tasks keep running meanwhile.
 //
 // A leader that cannot renew its lease stops leading 1 s before the lease expires. So a pause of 7 s or more may end its lead. A shorter
 // lease makes failover faster, but it also expires after shorter pauses of machines, networks and disks.
 //
-// A standby sends few requests, so call Health regularly to learn whether it could take over.
+// A standby sends few requests, so call [Store.Health] regularly to learn whether it could take over.
 //
 // etcd keeps all former values until it compacts its history. Start it with --auto-compaction-retention=1h, or its disk quota runs
 // out.

@@ -1,5 +1,4 @@
-// Package filestore stores a registry in a directory. Its Store implements registry.Store. A successful commit survives
-// any crash.
+// Package filestore stores a registry in a directory. Its [Store] implements [registry.Store]. A successful commit survives any crash.
 //
 // The directory has three files:
 //
@@ -9,12 +8,13 @@
 //   - lock is locked while the store is open, so that only one process can open it. The system unlocks it when the process ends,
 //     so never remove this file. If an open store finds that a file was removed, it accepts no more commits.
 //
-// Only their owner can read them. Open also closes files of older releases to other users.
+// Only their owner can read them. [Open] also closes files of older releases to other users.
 //
-// Checksums cover all data. A crash can leave an incomplete record at the end of the log. Its commit never returned, so
-// the store removes the record when it opens. All other damage gives registry.ErrCorrupt with the file and the byte,
-// and changes nothing. Then restore a backup of the directory, or call Salvage, which copies all undamaged data to a
-// new directory (docs/failures.md §7).
+// Checksums cover all data. A crash can leave an incomplete record at the end of the log. Its commit never returned, so the store removes
+// the record when it opens. All other damage gives [registry.ErrCorrupt] with the file and the byte, and changes nothing. Then restore a
+// backup of the directory, or call [Salvage], which copies all undamaged data to a new directory ([docs/failures.md §7]).
 //
-// Only one goroutine may use a Store at a time, but any may call Close.
+// Only one goroutine may use a Store at a time, but any may call [Store.Close].
+//
+// [docs/failures.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#7-masters
 package filestore

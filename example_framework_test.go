@@ -1,0 +1,101 @@
+package proffer_test
+
+import (
+	"fmt"
+	"log"
+	"testing"
+	"time"
+
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/offertest"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+// keeper keeps one web server running.
+type keeper struct {
+	framework.NopScheduler
+	server   msg.TaskID // empty while there is no server
+	launches int
+}
+
+func (k *keeper) ResourceOffers(d framework.Driver, offers []msg.Offer) {
+	needs := resource.MustParse("cpus:1;mem:128")
+	for _, o := range offers {
+		reply := framework.Reply{RefuseFor: time.Minute} // without tasks, it declines
+		if k.server == "" && o.Resources.Contains(needs) {
+			k.launches++
+			k.server = msg.TaskID(fmt.Sprint("server-", k.launches))
+			reply.Tasks = []msg.TaskInfo{{ID: k.server, Resources: needs, Command: &msg.CommandInfo{Value: "httpd"}}}
+		}
+		report(framework.Answer(d, reply, o))
+	}
+	if k.server != "" {
+		report(d.Reconcile(msg.TaskRef{Task: k.server})) // updates can get lost, so ask for the server
+	}
+	report(d.Reconcile()) // and for all other tasks
+}
+
+func (k *keeper) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
+	if s.Task == k.server && s.State.Terminal() {
+		k.server = ""
+		report(d.Revive()) // asks for offers now
+	} else if s.Task != k.server && !s.State.Terminal() {
+		report(d.Kill(s.Task, s.Agent, msg.KillPolicy{})) // a lost server has come back
+	}
+}
+
+// A call of the driver fails only if it is invalid, or if the driver has stopped.
+func report(err error) {
+	if err != nil {
+		log.Print(err)
+	}
+}
+
+var info = msg.FrameworkInfo{Name: "web", User: "www", Roles: []role.Name{"web"}, FailoverTimeout: time.Hour, Checkpoint: true}
+
+func TestKeeper(t *testing.T) {
+	offertest.CheckScheduler(t, func(c *offertest.Cluster) func() error {
+		c.Scheduler(info, &keeper{})
+		return func() error { // called when all faults have healed
+			if n := len(c.Tasks()); n != 1 {
+				return fmt.Errorf("%d servers run", n)
+			}
+			return nil
+		}
+	})
+}
+
+// A test kills the machine of a web server, and checks that the scheduler replaces the server. In your own test, t is the *testing.T.
+func Example_testFramework() {
+	t := &printer{}
+	defer t.end()
+
+	c := offertest.New(t, offertest.WithAgents(2, "cpus:4;mem:1024"))
+	c.Scheduler(info, &keeper{})
+	c.KillAgent(c.Task("server-1").Agent)
+	c.Advance(2 * time.Minute) // takes no real time
+	c.CheckTask("server-1", msg.TaskLost)
+	c.CheckTask("server-2", msg.TaskRunning)
+	fmt.Println("servers that run:", len(c.Tasks()))
+	// Output:
+	// servers that run: 1
+}
+
+// printer stands in for a *testing.T, and prints its failures.
+type printer struct{ cleanups []func() }
+
+func (*printer) Helper()                           {}
+func (*printer) Name() string                      { return "example" }
+func (*printer) Logf(string, ...any)               {}
+func (*printer) Errorf(format string, args ...any) { fmt.Printf(format+"\n", args...) }
+func (*printer) Fatalf(format string, args ...any) { log.Fatalf(format, args...) }
+func (*printer) Failed() bool                      { return false }
+func (p *printer) Cleanup(f func())                { p.cleanups = append(p.cleanups, f) }
+
+func (p *printer) end() {
+	for _, f := range p.cleanups {
+		f()
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue/internal/tree"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
@@ -20,7 +21,7 @@ type cluster struct {
 	totals  resource.Quantities // the same for Config.Share
 	sizes   []*size
 	sizeOf  map[string]*size
-	windows tree // agents with a window, by its end
+	windows tree.Tree[*agent] // agents with a window, by its end
 
 	moved []*agent    // agents whose entries are outdated
 	grown [128]*agent // the latest agents on which more fits than before; a ring
@@ -33,7 +34,6 @@ type agent struct {
 	moved  bool
 	index  int
 	room   room // what is free now
-	claim  *claim
 	window offer.Window
 	owners []*team // the roles with reservations, in the order of room.reserved
 	gpus   int     // the number of devices
@@ -41,9 +41,7 @@ type agent struct {
 	size   *size
 	places []*place // of running jobs, and of promises
 	bound  vec      // unreserved resources that count in the ledger firm
-
-	later   room // what is free when the job of claim starts,
-	members int  // and how many members of that job fit into it
+	agentClaim
 
 	seen    uint64 // the search that has visited the agent last
 	slot    int    // its index in search.slots, or -1
@@ -51,7 +49,7 @@ type agent struct {
 	trial   agentTrial
 	worth   agentWorth
 	entries []*entry
-	end     *node // in cluster.windows
+	end     *tree.Node[*agent] // in cluster.windows
 	spec    offer.AgentSpec
 }
 
@@ -94,8 +92,8 @@ func (q *Queue) AddAgent(now offer.Time, s offer.AgentSpec) error {
 	if n := len(q.unused); n > 0 {
 		g.index, q.unused = q.unused[n-1], q.unused[:n-1]
 		q.agents[g.index] = g
-		for _, m := range q.matches {
-			m.known.remove(g.index)
+		for _, m := range q.matchOf {
+			m.known.Remove(g.index)
 		}
 	} else {
 		q.agents = append(q.agents, g)
@@ -128,15 +126,16 @@ func (q *Queue) checkTotal(total resource.Resources, old vec) error {
 			}
 		}
 		others := int64(0)
-		if i, known := q.names.index[e.Name()]; known {
-			others = q.total.get(i) - old.get(i)
+		if i, known := q.names.Index[e.Name()]; known {
+			others = q.total.At(i) - old.At(i)
 		}
 		list = append(list, e.Name())
-		if sums[e.Name()] += min(int64(e.Quantity()), huge); sums[e.Name()] > maxTotal-others {
+		sums[e.Name()] += min(int64(e.Quantity()), huge)
+		if sums[e.Name()] > maxTotal-others {
 			return fmt.Errorf("%s %s: %w", e.Name(), e.Quantity(), offer.ErrClusterTotal)
 		}
 	}
-	return q.names.roomFor(slices.Values(list))
+	return q.roomForNames(list)
 }
 
 // resize gives g a new total. The agent must not be entered.
@@ -145,22 +144,22 @@ func (q *Queue) resize(g *agent, total resource.Resources) {
 	g.empty = room{}
 	if len(g.places) == 0 { // otherwise its jobs refer to the owners by number
 		for _, t := range g.owners {
-			q.own(t, -1)
+			t.owns, q.reservers = t.owns-1, q.reservers-1
 		}
 		g.owners, g.room = nil, room{}
 	}
 	for e := range total.Items() {
 		if e.Kind() == resource.KindScalar && isPlain(e) {
-			g.empty.of(q.sourceOf(g, e.Owner())).add(q.names.of(e.Name()), int64(e.Quantity()))
+			g.empty.of(q.sourceOf(g, e.Owner())).Add(q.names.Of(e.Name()), int64(e.Quantity()))
 		}
 	}
 	g.empty.of(len(g.owners))
-	g.empty.free.widen(knownNames)
+	g.empty.free.Widen(knownNames)
 	g.room.add(&g.empty, 1)
 	g.spec.Total = total
 	sum := slices.Clone(g.empty.free)
 	for _, v := range g.empty.reserved {
-		sum.addTimes(v, 1)
+		sum.AddTimes(v, 1)
 	}
 	g.gpus = int(min(sum[gpus]/whole, 1<<30))
 	q.setSize(g, sum)
@@ -174,7 +173,7 @@ func (q *Queue) sourceOf(g *agent, owner role.Name) int {
 	t := q.teamFor(owner)
 	if !slices.Contains(g.owners, t) {
 		g.owners = append(g.owners, t)
-		q.own(t, 1)
+		t.owns, q.reservers = t.owns+1, q.reservers+1
 	}
 	return slices.Index(g.owners, t) + 1
 }
@@ -182,8 +181,9 @@ func (q *Queue) sourceOf(g *agent, owner role.Name) int {
 // setSize records that g has this total; nil: the agent is gone.
 func (q *Queue) setSize(g *agent, total vec) {
 	if old := g.size; old != nil {
-		q.total.addTimes(old.total, -1)
-		if old.agents--; old.agents == 0 {
+		q.total.AddTimes(old.total, -1)
+		old.agents--
+		if old.agents == 0 {
 			q.sizes[len(q.sizes)-1].at = old.at
 			q.sizes = without(q.sizes, old.at)
 			delete(q.sizeOf, old.text)
@@ -191,15 +191,16 @@ func (q *Queue) setSize(g *agent, total vec) {
 	}
 	if total != nil {
 		text := fmt.Sprint(total)
-		if g.size = q.sizeOf[text]; g.size == nil {
+		g.size = q.sizeOf[text]
+		if g.size == nil {
 			g.size = &size{text: text, total: total, at: len(q.sizes)}
 			q.sizeOf[text], q.sizes = g.size, append(q.sizes, g.size)
 		}
 		g.size.agents++
-		q.total.addTimes(total, 1)
+		q.total.AddTimes(total, 1)
 	}
 	if q.cfg.Share != nil {
-		q.totals = q.names.quantities(q.total)
+		q.totals = q.names.Quantities(q.total)
 	}
 	q.allSharesChanged()
 }
@@ -210,9 +211,9 @@ func (q *Queue) enter(g *agent) {
 		q.addEntries(g)
 		q.countAgent(g, 1)
 	}
-	q.gained(g)
-	q.doubtClaims()
-	q.hopeAgain()
+	q.touch(g)
+	q.invalidate(g)
+	q.kept.reconsider()
 }
 
 // leave undoes enter, before the agent changes.
@@ -278,41 +279,42 @@ func (q *Queue) SetWindow(now offer.Time, id offer.AgentID, w offer.Window) erro
 
 func (q *Queue) setWindow(g *agent, w offer.Window) {
 	if g.end != nil {
-		q.windows.remove(g.end)
+		q.windows.Remove(g.end)
 	}
-	if g.window, g.end = w, nil; !w.IsZero() {
-		g.end = &node{agent: g, key: key{int64(never)}}
+	g.window, g.end = w, nil
+	if !w.IsZero() {
+		g.end = &tree.Node[*agent]{Item: g, Name: (*string)(&g.spec.ID), Key: key{int64(never)}}
 		if w.Duration != offer.Endless {
-			g.end.key[0] = int64(w.Start.Add(w.Duration))
+			g.end.Key[0] = int64(w.Start.Add(w.Duration))
 		}
-		q.windows.insert(g.end)
+		q.windows.Insert(g.end)
 	}
 }
 
 // endWindows lets the agents work again whose maintenance is over.
 func (q *Queue) endWindows() {
-	for q.windows.due(q.now) {
-		g := q.windows.first.agent
+	for isDue(&q.windows, q.now) {
+		g := q.windows.First.Item
 		q.setWindow(g, offer.Window{})
-		q.gained(g)
-		q.doubtClaims()
-		q.hopeAgain()
+		q.touch(g)
+		q.invalidate(g)
+		q.kept.reconsider()
 	}
 }
 
-// time returns the first key of a tree that is sorted by time, or never.
-func (t *tree) time() offer.Time {
-	if t.first == nil {
-		return never
-	}
-	return offer.Time(t.first.key[0])
+// isDown reports whether a job with this estimate would run into the window of g, if it starts between from and to.
+func (g *agent) isDown(from, to offer.Time, takes time.Duration) bool {
+	return g.end != nil && (int64(from) < g.end.Key[0] || g.isEndless()) && to.Add(max(takes, 1)) > g.window.Start
 }
 
-func (t *tree) due(now offer.Time) bool { return t.time() <= now && t.time() != never }
+func (g *agent) isEndless() bool { return g.end.Key[0] == int64(never) }
 
-// isDown reports whether a job with this estimate that starts at this time would run during the window of g.
-func (g *agent) isDown(at offer.Time, takes time.Duration) bool {
-	return g.end != nil && (int64(at) < g.end.key[0] || g.window.Duration == offer.Endless) && at.Add(max(takes, 1)) > g.window.Start
+// roomOf returns what is free on g, now or without jobs.
+func (g *agent) roomOf(empty bool) *room {
+	if empty {
+		return &g.empty
+	}
+	return &g.room
 }
 
 // RemoveAgent removes an agent. Jobs with a member on it are lost: the next Poll reports them, and all their members
@@ -330,7 +332,7 @@ func (q *Queue) RemoveAgent(now offer.Time, id offer.AgentID) error {
 	slices.SortFunc(list, func(r, s *run) int { return cmp.Compare(r.seq, s.seq) })
 	for _, r := range slices.Compact(list) {
 		if r.promised {
-			q.withdraw(r)
+			q.stops.withdraw(r)
 			q.enqueue(r.job)
 		} else {
 			q.lost = append(q.lost, r.job.id)
@@ -341,9 +343,7 @@ func (q *Queue) RemoveAgent(now offer.Time, id offer.AgentID) error {
 	q.setSize(g, nil)
 	q.setWindow(g, offer.Window{})
 	q.enter(g)
-	if c := g.claim; c != nil {
-		c.agents, g.claim = slices.DeleteFunc(c.agents, func(h *agent) bool { return h == g }), nil
-	}
+	q.kept.removed(g)
 	q.agents[g.index], q.unused = nil, append(q.unused, g.index)
 	delete(q.agentOf, id)
 	return nil

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
 )
 
 // ErrInconsistent is wrapped by every error of Check.
@@ -12,21 +14,12 @@ var ErrInconsistent = errors.New("queue: internal state is inconsistent")
 // Check computes the resources of every agent and role from the jobs, and compares them with the sums and indexes of
 // the queue. It returns the first difference, or nil. Its cost grows with the number of jobs and agents.
 func (q *Queue) Check() error {
-	for _, check := range []func() error{q.checkAgents, q.checkLanes, q.checkRoles} {
+	for _, check := range []func() error{q.checkAgents, q.checkLanes, q.kept.check, q.checkRoles} {
 		if err := check(); err != nil {
 			return fmt.Errorf("%w: %w", err, ErrInconsistent)
 		}
 	}
 	return nil
-}
-
-func equal(v, w vec) bool {
-	for i := range max(len(v), len(w)) {
-		if v.get(i) != w.get(i) {
-			return false
-		}
-	}
-	return true
 }
 
 func (q *Queue) checkAgents() error {
@@ -43,17 +36,17 @@ func (q *Queue) checkAgents() error {
 			}
 			m.give(p.left, -1)
 		}
-		if !equal(m.free, g.room.free) || !equal(m.devices, g.room.devices) || !slices.EqualFunc(m.reserved, g.room.reserved, equal) {
+		if !vector.Equal(m.free, g.room.free) || !vector.Equal(m.devices, g.room.devices) || !slices.EqualFunc(m.reserved, g.room.reserved, vector.Equal) {
 			return fmt.Errorf("agent %q has %v free, its jobs leave %v", g.spec.ID, g.room, m)
 		}
 		if slices.ContainsFunc(m.devices, func(used int64) bool { return used > whole }) {
 			return fmt.Errorf("agent %q has an overbooked device: %v", g.spec.ID, m.devices)
 		}
-		if c := g.claim; c != nil && (c.isGone() || !slices.Contains(c.agents, g)) {
+		if c := g.claim; c != nil && (c.state == claimDropped || !slices.Contains(c.agents, g)) {
 			return fmt.Errorf("agent %q keeps room for job %q, which has none there", g.spec.ID, c.job.id)
 		}
 		for _, e := range g.entries {
-			if e.shelf != nil && !e.node.isSummed() {
+			if e.bucket != nil && !e.IsSound() {
 				return fmt.Errorf("agent %q has a wrong entry in the index", g.spec.ID)
 			}
 		}
@@ -61,23 +54,16 @@ func (q *Queue) checkAgents() error {
 	return nil
 }
 
-// isSummed reports whether n is in order with its children, and has their least values.
-func (n *node) isSummed() bool {
-	m := node{left: n.left, right: n.right, own: n.own}
-	m.sum()
-	return equal(m.least, n.least) && (n.left == nil || n.left.before(n)) && (n.right == nil || n.before(n.right))
-}
-
 func (q *Queue) checkLanes() error {
 	waiting := len(q.stops.promises)
 	for _, t := range q.leaves {
 		count := 0
 		for i, l := range t.lanes {
-			if l.head != l.jobs.first.key || i > 0 && !t.lanes[i-1].head.before(&l.head) || l.class.lanes[l.at] != l {
+			if l.head != l.jobs.First.Key || i > 0 && !t.lanes[i-1].head.Before(&l.head) || l.class.lanes[l.at] != l {
 				return fmt.Errorf("the waiting list of job %q is out of order", l.first().id)
 			}
-			for n := l.jobs.first; n != nil; n = n.next() {
-				if j := n.job; j.run != nil || j.lane != l || q.jobs[j.id] != j || n.key != j.turn() || !n.isSummed() {
+			for n := l.jobs.First; n != nil; n = n.Next() {
+				if j := n.Item; j.run != nil || j.lane != l || q.jobs[j.id] != j || n.Key != j.turn() || !n.IsSound() {
 					return fmt.Errorf("job %q is in the wrong waiting list, or out of order", j.id)
 				}
 				count++
@@ -97,15 +83,31 @@ func (q *Queue) checkLanes() error {
 // checkRoles compares the sums of the roles with those of a copy, which adds them up anew.
 func (q *Queue) checkRoles() error {
 	f := q.Fork()
-	if !equal(q.free[idle], f.free[idle]) || !equal(q.free[firm], f.free[firm]) || !equal(q.total, f.total) {
+	if !vector.Equal(q.free[idle], f.free[idle]) || !vector.Equal(q.free[firm], f.free[firm]) || !vector.Equal(q.total, f.total) {
 		return fmt.Errorf("the cluster counts %v of %v as free, its agents say %v of %v", q.free, q.total, f.free, f.total)
 	}
 	for i, t := range q.teams {
 		u := f.teams[i]
 		have, want := append([]vec{t.taken, t.stopping, t.promised, t.bound, t.reserved}, t.unmet[:]...),
 			append([]vec{u.taken, u.stopping, u.promised, u.bound, u.reserved}, u.unmet[:]...)
-		if !slices.EqualFunc(have, want, equal) || t.needy != u.needy || t.waiting != u.waiting {
+		if !slices.EqualFunc(have, want, vector.Equal) || t.needy != u.needy || t.waiting != u.waiting {
 			return fmt.Errorf("role %q has the sums %v, its jobs say %v", t.name, have, want)
+		}
+	}
+	return nil
+}
+
+// check verifies the states of all claims between two Polls.
+func (k *keeper) check() error {
+	for _, t := range k.q.leaves {
+		for _, c := range t.holders {
+			j, inEffect := c.job, k.due.Has(&c.node)
+			listed := j.claim == c && j.lane != nil && (c.place == onAgents) == slices.Contains(k.onAgents, c)
+			alive := c.state == claimFirm || c.state == claimLoose && c.place != underOwnLimit && slices.Contains(k.loose, c)
+			planned := inEffect == c.isBinding() || !inEffect && c.freshness == planStale
+			if !listed || !alive || !planned || c.force == bindsInTime && k.q.cfg.Behind != Backfill {
+				return fmt.Errorf("the claim of job %q has place %d, state %d, force %d and freshness %d", j.id, c.place, c.state, c.force, c.freshness)
+			}
 		}
 	}
 	return nil

@@ -85,22 +85,20 @@ func (q *Queue) why(j *job) (Reason, string) {
 	case len(q.agentOf) == 0:
 		return Reason{Cause: NoAgents}, "waits: there are no agents"
 	}
-	defer func() { q.search.found = nil }()
-	a := q.askFor(j, passesAll)
-	fits := q.fits(&a)
+	fits := q.fitsNow(j, passesAll)
 	if !fits && q.isNever(j) {
 		r, text := q.whyNever(j)
 		r.Never = true
 		return r, "can never start: " + text
 	}
 	if p := j.promise; p != nil {
-		if len(p.ties.others) == 0 {
+		if len(p.links.others) == 0 {
 			return Reason{Cause: NextPoll}, "waits for its turn"
 		}
-		k := p.ties.others[len(p.ties.others)-1].job.id
+		k := p.links.others[len(p.links.others)-1].job.id
 		return Reason{Cause: AwaitsStop, Job: k}, fmt.Sprintf("waits until job %s has stopped", k)
 	}
-	if a = q.askFor(j, obeysAll); fits && q.fits(&a) {
+	if fits && q.fitsNow(j, obeysAll) {
 		return Reason{Cause: NextPoll}, "waits for its turn"
 	}
 	if fits {
@@ -119,13 +117,12 @@ func (q *Queue) why(j *job) (Reason, string) {
 
 // where lists the agents of r.
 func (r *run) where() string {
-	const most = 3
 	var list []string
-	for i, p := range r.places {
-		if i == most {
-			return strings.Join(list, ", ") + fmt.Sprintf(" and %d more agents", len(r.places)-most)
-		}
+	for _, p := range r.places[:min(len(r.places), 3)] {
 		list = append(list, string(p.agent.spec.ID))
+	}
+	if more := len(r.places) - len(list); more > 0 {
+		return strings.Join(list, ", ") + fmt.Sprintf(" and %d more agents", more)
 	}
 	return strings.Join(list, ", ")
 }
@@ -143,7 +140,7 @@ func (q *Queue) whyBlocked(j *job) (Reason, string) {
 			q.book(p, 1)
 		}
 	}()
-	if a := q.askFor(j, passesAll); len(promises) > 0 && q.fits(&a) {
+	if len(promises) > 0 && q.fitsNow(j, passesAll) {
 		at := slices.IndexFunc(promises, func(p *run) bool {
 			return slices.ContainsFunc(p.places, func(p place) bool { return p.agent.seen == q.stamp && p.agent.slot >= 0 })
 		})
@@ -154,20 +151,20 @@ func (q *Queue) whyBlocked(j *job) (Reason, string) {
 		if t.fit+t.fitDown >= j.count() {
 			return Reason{Cause: Maintenance}, t.text(q)
 		}
-		return Reason{Cause: TooFull, Resource: q.names.list[t.shortest()]}, t.text(q)
+		return Reason{Cause: TooFull, Resource: q.names.List[t.shortest()]}, t.text(q)
 	}
-	short := q.shortage(j.leaf, j.class, j.demand(), firm)
+	short := q.shortageOf(j)
 	if short.guarantee {
 		t := q.guaranteed(short, j.leaf, firm)
 		return q.reasonOf(short, t), fmt.Sprintf("the free resources are kept for guarantees of other roles (role %s is guaranteed %s)",
-			t.name, q.names.text(short.resource, t.guarantee[short.resource]))
+			t.name, q.names.Text(short.resource, t.guarantee[short.resource]))
 	}
 	t, r := short.team, short.resource
-	return q.reasonOf(short, t), fmt.Sprintf("role %s has %s of its limit of %s", t.name, q.names.text(r, t.taken.get(r)), q.names.text(r, t.limit[r]))
+	return q.reasonOf(short, t), fmt.Sprintf("role %s has %s of its limit of %s", t.name, q.names.Text(r, t.taken.At(r)), q.names.Text(r, t.limit[r]))
 }
 
 func (q *Queue) reasonOf(short allowance, t *team) Reason {
-	r := Reason{Cause: Limit, Resource: q.names.list[short.resource], Role: t.name}
+	r := Reason{Cause: Limit, Resource: q.names.List[short.resource], Role: t.name}
 	if short.guarantee {
 		r.Cause = Guarantee
 	}
@@ -195,11 +192,11 @@ func (q *Queue) whyNever(j *job) (Reason, string) {
 		short := q.shortage(j.leaf, j.class, j.demand(), idle)
 		needs, r := q.needsText(j, short.resource), short.resource
 		if !short.guarantee {
-			return q.reasonOf(short, short.team), fmt.Sprintf("needs %s, but role %s may have at most %s", needs, short.team.name, q.names.text(r, short.amount))
+			return q.reasonOf(short, short.team), fmt.Sprintf("needs %s, but role %s may have at most %s", needs, short.team.name, q.names.Text(r, short.amount))
 		}
 		other := q.guaranteed(short, j.leaf, idle)
 		return q.reasonOf(short, other), fmt.Sprintf("needs %s, but the guarantees of other roles leave %s (role %s is guaranteed %s)",
-			needs, q.names.text(r, short.amount), other.name, q.names.text(r, other.guarantee[r]))
+			needs, q.names.Text(r, short.amount), other.name, q.names.Text(r, other.guarantee[r]))
 	}
 	active := t.all - t.inactive
 	switch {
@@ -221,12 +218,12 @@ func (q *Queue) whyNever(j *job) (Reason, string) {
 		which = " that it may use"
 	}
 	for r, need := range j.needs() {
-		if t.largest.get(r) < need {
-			return Reason{Cause: TooSmall, Resource: q.names.list[r]},
-				fmt.Sprintf("needs %s, but the largest agent%s has %s", q.names.text(r, need), which, q.names.text(r, t.largest.get(r)))
+		if t.largest.At(r) < need {
+			return Reason{Cause: TooSmall, Resource: q.names.List[r]},
+				fmt.Sprintf("needs %s, but the largest agent%s has %s", q.names.Text(r, need), which, q.names.Text(r, t.largest.At(r)))
 		}
 	}
-	r, needs := Reason{Cause: TooSmall, Resource: q.names.list[t.shortest()]}, q.names.quantities(j.needs())
+	r, needs := Reason{Cause: TooSmall, Resource: q.names.List[t.shortest()]}, q.names.Quantities(j.needs())
 	if t.fit+t.fitDown == 0 {
 		return r, fmt.Sprintf("needs %s, but no agent%s has all of it", needs, which)
 	}
@@ -234,7 +231,7 @@ func (q *Queue) whyNever(j *job) (Reason, string) {
 }
 
 func (q *Queue) needsText(j *job, r int) string {
-	one := q.names.text(r, j.needs()[r])
+	one := q.names.Text(r, j.needs()[r])
 	if j.count() == 1 {
 		return one
 	}
@@ -252,7 +249,7 @@ func (q *Queue) whyNoStop(j *job) NoStop {
 	found := false
 	for _, why := range []NoStop{0, VictimsTooYoung, VictimsProtected} {
 		for rule := range rules {
-			h := hunt{rule: 1 << rule, asks: true, young: why != 0, protected: why == VictimsProtected}
+			h := stopSearch{rule: 1 << rule, explains: true, young: why != 0, protected: why == VictimsProtected}
 			if q.cfg.Reclaim&h.rule == 0 {
 				continue
 			}
@@ -272,7 +269,7 @@ func (q *Queue) whyNoStop(j *job) NoStop {
 func (j *job) turnText() string {
 	before := 0
 	for _, l := range j.leaf.lanes {
-		for n := l.jobs.first; n != nil && n.job.before(j); n = n.next() {
+		for n := l.jobs.First; n != nil && n.Item.before(j); n = n.Next() {
 			before++
 		}
 	}

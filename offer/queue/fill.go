@@ -1,11 +1,15 @@
 package queue
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/proffer-go/proffer/offer/queue/internal/tree"
+)
 
 // This file picks among the agents on which a job fits.
 
 // choose returns the agents of a job that fits. It continues where fits has stopped.
-func (q *Queue) choose(a *ask) []slot {
+func (q *Queue) choose(a *query) []slot {
 	s, count := &q.search, a.demand.count()
 	hasGPUs := func(s slot) bool { return s.agent.size.total[gpus] > 0 }
 	isNew := func(g *agent) bool { return g.seen != q.stamp && (!s.owned || a.usesReservation(g)) }
@@ -44,7 +48,7 @@ func (q *Queue) distribute(j *job, rank func(*agent) key) []slot {
 	if j.count() == 1 {
 		best, least := 0, key{}
 		for i, slot := range s.slots {
-			if k := rank(slot.agent); i == 0 || k.before(&least) || k == least && slot.agent.spec.ID < s.slots[best].agent.spec.ID {
+			if k := rank(slot.agent); i == 0 || k.Before(&least) || k == least && slot.agent.spec.ID < s.slots[best].agent.spec.ID {
 				best, least = i, k
 			}
 		}
@@ -59,24 +63,25 @@ func (q *Queue) distribute(j *job, rank func(*agent) key) []slot {
 	for i, slot := range s.slots {
 		list[i] = choice{slot: slot, rank: rank(slot.agent)}
 	}
-	h := newHeap(list, func(a, b *choice) bool {
-		return a.rank.before(&b.rank) || a.rank == b.rank && a.agent.spec.ID < b.agent.spec.ID
+	h := tree.NewHeap(list, func(a, b *choice) bool {
+		return a.rank.Before(&b.rank) || a.rank == b.rank && a.agent.spec.ID < b.agent.spec.ID
 	})
 	var chosen []slot
 	var parts [][]part
 	for range j.count() {
-		c := &h.items[0]
+		c := &h.Items[0]
 		if c.at == 0 {
 			chosen, parts = append(chosen, slot{agent: c.agent}), append(parts, nil)
 			c.at = len(chosen)
 		}
 		chosen[c.at-1].count++
 		parts[c.at-1] = c.agent.take(parts[c.at-1], j, 1, nil)
-		if q.touch(c.agent); chosen[c.at-1].count == c.count {
-			h.pop()
+		q.touch(c.agent)
+		if chosen[c.at-1].count == c.count {
+			h.Pop()
 		} else {
 			c.rank = rank(c.agent)
-			h.sink(0)
+			h.Sink(0)
 		}
 	}
 	for i, slot := range chosen {

@@ -1,23 +1,25 @@
 package queue
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
 )
 
 // Fork returns an independent copy of the queue. After equal calls, both start equal jobs. It copies all records.
 func (q *Queue) Fork() *Queue {
 	f := newQueue(q.cfg)
 	f.now, f.weights, f.quota, f.changed, f.input = q.now, q.weights, q.quota, q.changed, q.input
-	f.names = names{maps.Clone(q.names.index), slices.Clone(q.names.list)}
+	f.names = vector.Names{Index: maps.Clone(q.names.Index), List: slices.Clone(q.names.List)}
 	c := copier{from: q, to: f, teams: map[*team]*team{}, matches: map[*match]*match{}, runs: map[*run]*run{}}
 	c.roles()
 	c.agents()
 	c.jobs()
-	c.claims()
-	c.stops()
+	f.kept.copy(&c)
+	f.stops.copy(&c)
 	c.waste()
 	return f
 }
@@ -30,9 +32,16 @@ type copier struct {
 	runs     map[*run]*run
 }
 
-func (c *copier) agent(g *agent) *agent { return c.to.agents[g.index] }
-func (c *copier) team(t *team) *team    { return c.teams[t] }
-func (c *copier) run(r *run) *run       { return c.runs[r] }
+func (c *copier) team(t *team) *team { return c.teams[t] }
+func (c *copier) run(r *run) *run    { return c.runs[r] }
+
+// agent returns the copy of g, or nil if g was removed.
+func (c *copier) agent(g *agent) *agent {
+	if c.from.agents[g.index] != g {
+		return nil
+	}
+	return c.to.agents[g.index]
+}
 
 // job returns the copy of j, or nil if j has ended.
 func (c *copier) job(j *job) *job {
@@ -44,7 +53,7 @@ func (c *copier) job(j *job) *job {
 
 // claim returns the copy of k, or nil if k was dropped.
 func (c *copier) claim(k *claim) *claim {
-	if k == nil || k.isGone() {
+	if k == nil || k.state == claimDropped {
 		return nil
 	}
 	return c.job(k.job).claim
@@ -72,7 +81,8 @@ func (c *copier) roles() {
 	c.teams[q.root] = f.root
 	for _, t := range q.teams {
 		u := f.newTeam(c.team(t.parent), t.name)
-		if c.teams[t] = u; t.isLeaf {
+		c.teams[t] = u
+		if t.isLeaf {
 			u.isLeaf, u.laneOf, u.parent.leaf, f.leaves = true, map[*class]*lane{}, u, append(f.leaves, u)
 		} else {
 			f.teamOf[t.name] = u
@@ -80,7 +90,7 @@ func (c *copier) roles() {
 		u.weight, u.past, u.owns = t.weight, t.past, t.owns
 		u.guarantee, u.limit = slices.Clone(t.guarantee), slices.Clone(t.limit)
 	}
-	f.guarantees, f.reservers, f.tidyAt, f.doubts = q.guarantees, q.reservers, q.tidyAt, q.doubts
+	f.guarantees, f.reservers, f.tidyAt = q.guarantees, q.reservers, q.tidyAt
 	f.changedUse, f.root.past = copies(q.changedUse, c.team), q.root.past
 	for _, t := range f.teams {
 		f.refresh(t)
@@ -94,13 +104,13 @@ func (c *copier) agents() {
 		if g == nil {
 			continue
 		}
-		h := &agent{spec: g.spec, active: g.active, index: i, gpus: g.gpus, members: g.members, owners: copies(g.owners, c.team)}
+		h := &agent{spec: g.spec, active: g.active, index: i, gpus: g.gpus, owners: copies(g.owners, c.team)}
 		h.room.copy(&g.room)
 		h.empty.copy(&g.empty)
-		h.later.copy(&g.later)
 		f.agents[i], f.agentOf[g.spec.ID] = h, h
 		f.setSize(h, g.size.total)
-		if f.setWindow(h, g.window); h.active {
+		f.setWindow(h, g.window)
+		if h.active {
 			f.addEntries(h)
 			f.countAgent(h, 1)
 		}
@@ -112,28 +122,26 @@ func (c *copier) jobs() {
 	q, f := c.from, c.to
 	add := func(j *job) *job {
 		k := *j
-		k.node, k.leaf, k.lane, k.run, k.promise, k.claim = node{}, c.team(j.leaf), nil, nil, nil, nil
-		f.adopt(&k, j.node.own, j.class.gpus, c.match(j.class.match), j.class.protected)
+		k.node, k.leaf, k.lane, k.run, k.promise = node{}, c.team(j.leaf), nil, nil, nil
+		f.adopt(&k, j.node.Own, j.class.gpus, c.match(j.class.match), j.class.protected)
 		return &k
 	}
 	f.lasts, f.updates = q.lasts, q.updates
 	for r := q.oldest; r != nil; r = r.next {
-		f.link(c.copyRun(r, add(r.job)), offer.Time(r.job.node.key[0]))
+		f.link(c.copyRun(r, add(r.job)), offer.Time(r.job.node.Key[0]))
 	}
 	for _, j := range q.waitingJobs() {
 		k := add(j)
 		if j.promise != nil {
 			k.promise = c.copyRun(j.promise, k)
-			continue
-		}
-		if f.enqueue(k); k.demand().hopeless() {
-			f.hopeless = append(f.hopeless, k)
+		} else {
+			f.enqueue(k)
 		}
 	}
 	f.seq, f.starts, f.services, f.lost = q.seq, q.starts, q.services, slices.Clone(q.lost)
 	for _, t := range q.teams {
 		u := c.team(t)
-		u.served, u.head, u.headSince, u.reviewAt, u.looked = t.served, c.job(t.head), t.headSince, t.reviewAt, t.looked
+		u.served, u.looked = t.served, t.looked
 		u.stoppedAt, u.stoppedBy = t.stoppedAt, copies(t.stoppedBy, c.team)
 	}
 }
@@ -152,52 +160,50 @@ func (c *copier) copyRun(r *run, k *job) *run {
 	return s
 }
 
-func (c *copier) claims() {
-	q, f := c.from, c.to
-	q.eachClaim(func(k *claim) {
-		l := *k
-		l.job, l.limit, l.node, l.shared = c.job(k.job), c.team(k.limit), node{}, false
-		l.agents, l.spares = copies(k.agents, c.agent), slices.Clone(k.spares)
-		for i := range l.spares {
-			l.spares[i].team = c.team(l.spares[i].team)
+func (k *keeper) copy(c *copier) {
+	q, from := c.from, &c.from.kept
+	for _, t := range q.leaves {
+		for _, old := range t.holders {
+			l := *old
+			l.job, l.limit, l.node, l.newest = c.job(old.job), c.team(old.limit), node{Key: old.node.Key}, nil
+			l.agents, l.spares = copies(old.agents, c.agent), slices.Clone(old.spares)
+			for i := range l.spares {
+				l.spares[i].team = c.team(l.spares[i].team)
+			}
+			for i, g := range l.agents {
+				g.claim, g.members = &l, old.agents[i].members
+				g.later.copy(&old.agents[i].later)
+			}
+			k.list(&l)
+			if from.due.Has(&old.node) {
+				k.due.Insert(&l.node)
+			}
 		}
-		if f.listClaim(&l); l.attached {
-			f.attach(&l)
-		}
-		l.shared = k.shared
-	})
-	for _, t := range append([]*team{q.root}, q.teams...) {
-		c.team(t).claims, c.team(t).keepers = copies(t.claims, c.claim), copies(t.keepers, c.claim)
 	}
-	k, l := &q.kept, &f.kept
-	l.loose, l.doubtful, l.late = copies(k.loose, c.claim), copies(k.doubtful, c.claim), copies(k.late, c.job)
-	l.ranks, l.version, l.failures, l.reviewAt, f.sharedLimits = k.ranks, k.version, k.failures, k.reviewAt, q.sharedLimits
-	for _, g := range k.freed {
-		if q.agents[g.index] == g {
-			l.freed = append(l.freed, c.agent(g))
-		} else {
-			l.freed = append(l.freed, &agent{}) // it was removed
-		}
+	for _, t := range append([]*team{q.root}, q.teams...) {
+		c.team(t).teamClaims = teamClaims{c.team(t).holders, copies(t.claims, c.claim), copies(t.waiters, c.claim), c.job(t.head), t.headSince, t.reviewAt}
+	}
+	k.barrier, k.loose, k.doubtful = c.claim(from.barrier), copies(from.loose, c.claim), copies(from.doubtful, c.claim)
+	k.late, k.hopeless = copies(from.late, c.job), copies(from.hopeless, c.job)
+	k.ranks, k.version, k.failures, k.nextReview, k.allStale = from.ranks, from.version, from.failures, from.nextReview, from.allStale
+	for _, g := range from.freed {
+		k.freed = append(k.freed, cmp.Or(c.agent(g), &agent{})) // it counts, even if it was removed
 	}
 }
 
-func (c *copier) stops() {
-	s, t := &c.from.stops, &c.to.stops
+func (t *stopper) copy(c *copier) {
+	s := &c.from.stops
 	t.stopping, t.promises = copies(s.stopping, c.run), copies(s.promises, c.run)
 	t.rounds, t.polls, t.retry, t.unfinished = s.rounds, s.polls, s.retry, s.unfinished
 	for _, j := range s.newcomers {
-		if k := c.job(j); k != nil {
-			t.newcomers = append(t.newcomers, k)
-		} else {
-			t.newcomers = append(t.newcomers, &job{}) // it has ended
-		}
+		t.newcomers = append(t.newcomers, cmp.Or(c.job(j), &job{})) // it counts, even if it has ended
 	}
 	for _, r := range slices.Concat(s.stopping, s.promises) {
-		made := &ties{others: copies(r.ties.others, c.run), credits: slices.Clone(r.ties.credits)}
+		made := &links{others: copies(r.links.others, c.run), credits: slices.Clone(r.links.credits)}
 		for i := range made.credits {
 			made.credits[i].from = c.run(made.credits[i].from)
 		}
-		c.run(r).ties = made
+		c.run(r).links = made
 	}
 }
 

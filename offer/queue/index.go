@@ -4,55 +4,49 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/proffer-go/proffer/offer/queue/internal/tree"
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
 )
 
 // index finds the agents with room for some needs, in the order in which they are filled. The root of the roles has
 // the index of the unreserved resources. A role with reservations has an index of their agents.
 //
-// Agents with about the same free cpus and gpus share a shelf. In one tree for all, an agent with free cpus and another
+// Agents with about the same free cpus and gpus share a bucket. In one tree for all, an agent with free cpus and another
 // with free memory would together look like an agent with both.
 type index struct {
-	shelves []*shelf // those with agents; the most cpus first
-	spare   []*shelf
+	buckets []*bucket // those with agents; the most cpus first
 }
 
-type shelf struct {
+type bucket struct {
 	label  int64
 	cpus   int64 // no agent has more
-	agents tree
+	agents tree.Tree[*agent]
 }
 
 // entry is an agent in an index. Its values are the negated free amounts, so that a node knows the most below it.
 type entry struct {
-	node
-	owner *team
-	empty bool // the entry describes the agent without jobs
-	shelf *shelf
-}
-
-func (e *entry) index() *index {
-	if e.empty {
-		return &e.owner.emptyAgents
-	}
-	return &e.owner.agents
+	tree.Node[*agent]
+	owner  *team
+	empty  bool // the entry describes the agent without jobs
+	index  *index
+	bucket *bucket
 }
 
 // addEntries adds an active agent to the indexes.
 func (q *Queue) addEntries(g *agent) {
 	for _, empty := range []bool{false, true} {
-		g.entries = append(g.entries, &entry{node: node{agent: g}, owner: q.root, empty: empty})
-		for _, t := range g.owners {
-			g.entries = append(g.entries, &entry{node: node{agent: g}, owner: t, empty: empty})
+		for _, t := range append([]*team{q.root}, g.owners...) {
+			e := &entry{Node: tree.Node[*agent]{Item: g, Name: (*string)(&g.spec.ID)}, owner: t, empty: empty, index: t.indexOf(empty)}
+			g.entries = append(g.entries, e)
+			q.file(e)
 		}
-	}
-	for _, e := range g.entries {
-		q.shelve(e)
 	}
 }
 
 func (g *agent) dropEntries() {
 	for _, e := range g.entries {
-		e.unshelve()
+		e.unfile()
 	}
 	g.entries = nil
 }
@@ -68,25 +62,12 @@ func (q *Queue) touch(g *agent) {
 	}
 }
 
-// gained records that jobs may fit on g that did not fit before.
-func (q *Queue) gained(g *agent) {
-	q.touch(g)
-	q.opened(g)
-}
-
-// opened is like gained, for an agent whose room is the same, but is no longer kept.
-func (q *Queue) opened(g *agent) {
-	q.grown[q.grew%uint64(len(q.grown))] = g
-	q.grew++
-	q.search.pass++
-}
-
 // reindex updates the entries of all agents that have changed. Every search begins with it.
 func (q *Queue) reindex() {
 	for i, g := range q.moved {
 		for _, e := range g.entries[:len(g.entries)/2] {
-			e.unshelve()
-			q.shelve(e)
+			e.unfile()
+			q.file(e)
 		}
 		g.moved, q.moved[i] = false, nil
 	}
@@ -102,121 +83,104 @@ func (q *Queue) rankOf(g *agent) key {
 	return k
 }
 
-// shelve puts e on its shelf, unless nothing is free.
-func (q *Queue) shelve(e *entry) {
-	g := e.agent
-	m := &g.empty
+// file puts e into its bucket, unless nothing is free.
+func (q *Queue) file(e *entry) {
+	g := e.Item
+	m := g.roomOf(e.empty)
 	if !e.empty {
-		m, e.key = &g.room, q.rankOf(g)
+		e.Key = q.rankOf(g)
 	}
-	if n := len(g.size.total); e.own == nil {
+	if n := len(g.size.total); e.Own == nil {
 		values := make(vec, 2*n)
-		e.own, e.least = values[:n:n], values[n:]
+		e.Own, e.Least = values[:n:n], values[n:]
 	}
-	for r := range e.own {
+	for r := range e.Own {
 		if e.owner == q.root {
 			_, open := g.usable(m, nil, r)
-			e.own[r] = -open
+			e.Own[r] = -open
 		} else {
-			e.own[r] = -max(m.all(r), 0)
+			e.Own[r] = -max(m.all(r), 0)
 		}
 	}
-	if e.own.isZero() {
+	if slices.Min(e.Own) == 0 {
 		return
 	}
-	free := -e.own[cpus]
+	free := -e.Own[cpus]
 	bits := 4
 	if free > 16*whole {
 		bits = 1
 	}
-	least := leading(free, bits)
-	label := least<<2 | min(g.size.total[gpus], 1)<<1 | min(-e.own[gpus], 1)
-	x := e.index()
+	least := vector.Leading(free, bits)
+	label := least<<2 | min(g.size.total[gpus], 1)<<1 | min(-e.Own[gpus], 1)
+	x := e.index
 	at, found := x.locate(label)
 	if !found {
-		var s *shelf
-		if n := len(x.spare); n > 0 {
-			s, x.spare = x.spare[n-1], x.spare[:n-1]
-		} else {
-			s = new(shelf)
-		}
-		s.label, s.cpus = label, 2*least
-		x.shelves = slices.Insert(x.shelves, at, s)
+		x.buckets = slices.Insert(x.buckets, at, &bucket{label: label, cpus: 2 * least})
 	}
-	e.shelf = x.shelves[at]
-	e.shelf.agents.insert(&e.node)
+	e.bucket = x.buckets[at]
+	e.bucket.agents.Insert(&e.Node)
 }
 
 func (x *index) locate(label int64) (int, bool) {
-	return slices.BinarySearchFunc(x.shelves, label, func(s *shelf, label int64) int { return cmp.Compare(label, s.label) })
+	return slices.BinarySearchFunc(x.buckets, label, func(s *bucket, label int64) int { return cmp.Compare(label, s.label) })
 }
 
-func (e *entry) unshelve() {
-	s := e.shelf
+func (e *entry) unfile() {
+	s := e.bucket
 	if s == nil {
 		return
 	}
-	s.agents.remove(&e.node)
-	if e.shelf = nil; s.agents.root == nil {
-		x := e.index()
+	s.agents.Remove(&e.Node)
+	e.bucket = nil
+	if s.agents.Root == nil {
+		x := e.index
 		at, _ := x.locate(s.label)
-		x.shelves, x.spare = slices.Delete(x.shelves, at, at+1), append(x.spare, s)
+		x.buckets = slices.Delete(x.buckets, at, at+1)
 	}
-}
-
-// hasRoom reports whether the values of an entry have room for v.
-func (v vec) hasRoom(values vec) bool {
-	for r, need := range v {
-		if need > -values.get(r) {
-			return false
-		}
-	}
-	return true
 }
 
 // each calls yield for the agents that seem to have room for needs, in any order, until it returns false.
 func (x *index) each(needs vec, yield func(*agent) bool) {
-	for _, s := range x.shelves {
-		if s.cpus < needs[cpus] || !s.agents.root.each(needs, yield) {
+	for _, s := range x.buckets {
+		if s.cpus < needs[cpus] || !s.agents.Root.EachWithRoom(needs, yield) {
 			return
 		}
 	}
 }
 
-func (n *node) each(needs vec, yield func(*agent) bool) bool {
-	for ; n != nil && needs.hasRoom(n.least); n = n.right {
-		if needs.hasRoom(n.own) && !yield(n.agent) || !n.left.each(needs, yield) {
-			return false
-		}
-	}
-	return true
-}
-
 // inOrder is like each, in the order of filling. It returns false if yield did.
 func (x *index) inOrder(needs vec, yield func(*agent) bool) bool {
-	pass := needs.hasRoom
-	heads := make([]*node, 0, 64)
-	for _, s := range x.shelves {
+	pass := needs.HasRoom
+	heads := make([]*tree.Node[*agent], 0, 64)
+	for _, s := range x.buckets {
 		if s.cpus < needs[cpus] {
 			break
 		}
-		if n := s.agents.root.find(pass); n != nil {
+		if n := s.agents.Root.Find(pass); n != nil {
 			heads = append(heads, n)
 		}
 	}
 	for len(heads) > 0 {
 		best := 0
 		for i, n := range heads[1:] {
-			if n.before(heads[best]) {
+			if n.Before(heads[best]) {
 				best = i + 1
 			}
 		}
-		if !yield(heads[best].agent) {
+		if !yield(heads[best].Item) {
 			return false
 		}
-		if heads[best] = heads[best].findAfter(pass); heads[best] == nil {
+		heads[best] = heads[best].FindAfter(pass)
+		if heads[best] == nil {
 			heads = without(heads, best)
 		}
 	}
 	return true
+}
+
+func (t *team) indexOf(empty bool) *index {
+	if empty {
+		return &t.emptyAgents
+	}
+	return &t.agents
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
@@ -45,22 +46,16 @@ type job struct {
 	id        JobID
 	leaf      *team
 	class     *class
-	lane      *lane  // nil: the job runs, or room is promised to it
-	run       *run   // nil: it waits
-	promise   *run   // the room that it gets when other jobs have stopped
-	claim     *claim // the room that is kept for it
+	lane      *lane // nil: the job runs, or room is promised to it
+	run       *run  // nil: it waits
+	promise   *run  // the room that it gets when other jobs have stopped
 	priority  int
 	seq       int64 // number in the order of submission
 	submitted offer.Time
 	attempt   int
-	seniority int64  // the starts of others while it was the senior of its role, before earlier attempts
 	spared    uint64 // the job is not stopped while Queue.input has this value
-	tried     uint64 // no room can be kept for it while Queue.kept.version has this value
-	passed    uint8  // jobs that have started before it, out of turn; up to patience
-	missed    uint8  // how often its expected start has moved to a later time
-	upset     uint8  // how often its kept room went to a job that stopped others
 	front     bool   // the job was lost or requeued, and comes before all that were not
-	late      bool   // the job is in Queue.late
+	standing
 }
 
 // demand has the values of a job, or the least values of several jobs of one class: the needs of a member, the number
@@ -75,14 +70,14 @@ func (d demand) takes() time.Duration { return time.Duration(d[len(d)-2]) }
 func (d demand) hopeless() bool       { return d[len(d)-1] != 0 }
 
 // total returns what all members need of resource r.
-func (d demand) total(r int) int64 { return times(d.needs().get(r), d.count()) }
+func (d demand) total(r int) int64 { return vector.Times(d.needs().At(r), d.count()) }
 
 // atLeast reports whether d needs all that e needs, and, if long is set, for at least as long.
 func (d demand) atLeast(e demand, long bool) bool {
-	return d.count() >= e.count() && d.needs().holds(e.needs()) && (!long || d.takes() >= e.takes())
+	return d.count() >= e.count() && d.needs().Holds(e.needs()) && (!long || d.takes() >= e.takes())
 }
 
-func (j *job) demand() demand { return demand(j.node.own) }
+func (j *job) demand() demand { return demand(j.node.Own) }
 func (j *job) needs() vec     { return j.demand().needs() }
 func (j *job) count() int     { return j.demand().count() }
 
@@ -95,7 +90,7 @@ func (j *job) turn() key {
 }
 
 // before reports whether j comes before k. Both wait in lanes of the same role.
-func (j *job) before(k *job) bool { return j.node.key.before(&k.node.key) }
+func (j *job) before(k *job) bool { return j.node.Key.Before(&k.node.Key) }
 
 const (
 	maxMembers = 1_000_000 // the largest Job.Count
@@ -143,8 +138,8 @@ func (q *Queue) check(j *Job) error {
 			return fmt.Errorf("has both GPUShare and gpus in Needs; set only one of them: %w", ErrJob)
 		}
 	}
-	if len(q.names.list)+j.Needs.Len() > maxNames {
-		return q.names.roomFor(slices.Values(j.Needs.Names()))
+	if len(q.names.List)+j.Needs.Len() > maxNames {
+		return q.roomForNames(j.Needs.Names())
 	}
 	return nil
 }
@@ -169,7 +164,7 @@ func gpusOf(j *Job) (gpuUse, int64) {
 		return sharedDevice, int64(math.Round(j.GPUShare * whole))
 	}
 	amount := int64(j.Needs.Quantity("gpus"))
-	if amount > 0 && amount%whole == 0 && times(amount, max(j.Count, 1)) <= maxDevices*whole {
+	if amount > 0 && amount%whole == 0 && vector.Times(amount, max(j.Count, 1)) <= maxDevices*whole {
 		return wholeDevices, amount
 	}
 	return noDevices, amount
@@ -180,7 +175,7 @@ func (q *Queue) add(spec *Job, m *match) *job {
 	var buffer [8]int64
 	d := vec(buffer[:knownNames])
 	for e := range spec.Needs.Items() {
-		i := q.names.of(e.Name())
+		i := q.names.Of(e.Name())
 		for len(d) <= i {
 			d = append(d, 0)
 		}
@@ -203,10 +198,11 @@ func (q *Queue) adopt(j *job, d vec, use gpuUse, m *match, protected bool) {
 	n := len(d)
 	values := make(vec, 2*n)
 	copy(values, d)
-	j.node.own, j.node.least, j.node.job = values[:n:n], values[n:], j
+	j.node.Own, j.node.Least, j.node.Item = values[:n:n], values[n:], j
 	j.class = q.classFor(j.demand(), use, m, protected)
 	j.class.jobs++
-	if j.leaf.jobs++; j.leaf.jobs == 1 {
+	j.leaf.jobs++
+	if j.leaf.jobs == 1 {
 		q.busyRoles++
 	}
 	q.jobs[j.id] = j
@@ -215,10 +211,12 @@ func (q *Queue) adopt(j *job, d vec, use gpuUse, m *match, protected bool) {
 // forget removes the record of a job that neither waits nor runs.
 func (q *Queue) forget(j *job) {
 	delete(q.jobs, j.id)
-	if j.leaf.jobs--; j.leaf.jobs == 0 {
+	j.leaf.jobs--
+	if j.leaf.jobs == 0 {
 		q.busyRoles--
 	}
-	if j.class.jobs--; j.class.jobs == 0 {
+	j.class.jobs--
+	if j.class.jobs == 0 {
 		q.dropClass(j.class)
 	}
 }
@@ -229,7 +227,6 @@ type match struct {
 	groups        []offer.ConstraintGroup
 	compiled      offer.Match
 	users         int // classes and kinds
-	at            int // index in Queue.matches
 	known, allows set // by the index of the agent
 }
 
@@ -271,11 +268,10 @@ func (q *Queue) useMatch(m *match, n int) {
 		return
 	}
 	if m.users == 0 {
-		m.at, q.matches, q.matchOf[m.text] = len(q.matches), append(q.matches, m), m
+		q.matchOf[m.text] = m
 	}
-	if m.users += n; m.users == 0 {
-		q.matches[len(q.matches)-1].at = m.at
-		q.matches = without(q.matches, m.at)
+	m.users += n
+	if m.users == 0 {
 		delete(q.matchOf, m.text)
 	}
 }
@@ -283,11 +279,12 @@ func (q *Queue) useMatch(m *match, n int) {
 func (m *match) admits(g *agent) bool { return m == nil || m.lookUp(g) }
 
 func (m *match) lookUp(g *agent) bool {
-	if !m.known.has(g.index) {
-		m.known.add(g.index)
-		if m.allows.remove(g.index); m.compiled.Allows(g.spec) {
-			m.allows.add(g.index)
+	if !m.known.Has(g.index) {
+		m.known.Add(g.index)
+		m.allows.Remove(g.index)
+		if m.compiled.Allows(g.spec) {
+			m.allows.Add(g.index)
 		}
 	}
-	return m.allows.has(g.index)
+	return m.allows.Has(g.index)
 }

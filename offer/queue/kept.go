@@ -1,24 +1,29 @@
 package queue
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/proffer-go/proffer/offer"
 )
 
-// This file keeps room for jobs that do not fit, so that later jobs can start, but cannot delay them for ever.
+// keeper keeps room for jobs that do not fit, so that later jobs can start, but cannot delay them for ever. Only its
+// methods write its fields, and those of claim, standing, agentClaim and teamClaims.
+type keeper struct {
+	q *Queue
 
-// kept has the claims of a queue.
-type kept struct {
-	onAgents  []*claim // by rank
-	gate      *claim   // under Wait: the claim that lets no other job start
-	loose     []*claim // the claims that were not firm when they were made
-	doubtful  []*claim // claims under limits that need a look
-	due       tree     // claims by the time of their next plan
-	freed     []*agent // agents on which jobs have ended since the last look
-	outranked []*claim
-	again     bool // tendClaims has something to do
-	ranks     int64
+	onAgents     []*claim // by rank
+	barrier      *claim   // under Wait: the claim that lets no other job start
+	loose        []*claim // the claims that were not firm when they were made
+	doubtful     []*claim // claims under limits that need a look
+	outranked    []*claim // see handOver
+	due          jobTree  // binding claims by the time of their next plan
+	freed        []*agent // agents on which jobs have ended since the last look
+	sharedLimits int      // claims that are underSharedLimit
+	ranks        int64
+	again        bool // tendAll has something to do
+	allStale     bool // agents or quota have changed since the last Poll
+	contested    bool // the last plan has met an agent that another claim has
 
 	version  uint64 // changes when a claim comes or goes
 	failures int    // plans that other claims have prevented since then
@@ -26,35 +31,9 @@ type kept struct {
 	covered  bool   // or there is no such agent
 	wantedAt uint64
 
-	late     []*job // jobs that have waited for too long, in the order in which they were found
-	reviewAt int64
-}
-
-// claim is the room that is kept for a job: on agents, or only under a limit.
-//
-// A claim is made when a job behind its job fits. Each Poll decides anew who has one, until such a job has started.
-// From then on the claim is firm: it stays until its job starts.
-type claim struct {
-	job      *job
-	rank     int64
-	limit    *team // the role whose limit is too small for the job; nil for a claim on agents
-	resource int   // of that limit
-
-	firm      bool
-	awake     bool // false: it is left from the last Poll, and only notices jobs that pass
-	binding   bool // false: no estimates say when the job fits, and others may still pass it
-	stale     bool // it needs a new plan
-	eased     bool // jobs have ended since its plan, so spares may be too small
-	outranked bool // a job of the same role with a higher priority has come
-	attached  bool
-	shared    bool       // it counts in roles.sharedLimits
-	upsetAt   offer.Time // when a stop has last taken its room
-
-	plan
-	agents []*agent
-	spares []allowance // what other jobs may still take of the quota, if they do not end in time
-	lost   int         // for gather
-	node   node        // in kept.due
+	hopeless   []*job // jobs that were marked as hopeless; some may have left
+	late       []*job // jobs that have waited for too long, in the order in which they were found
+	nextReview int64
 }
 
 const (
@@ -65,273 +44,222 @@ const (
 	maxFailures = 8
 )
 
-func (c *claim) outranks(d *claim) bool {
-	if (c.limit == nil) != (d.limit == nil) {
-		return c.limit == nil
-	}
-	return c.rank < d.rank
-}
-
-// mayGet reports whether the plan of c may use g.
-func (c *claim) mayGet(g *agent) bool { return g.claim == nil || g.claim == c || c.outranks(g.claim) }
-
-func (c *claim) isGuaranteed() bool { return c.job.leaf.guarantor(c.job.demand()) != nil }
-
-// isOverAfter reports whether a job that starts now is expected to end before the job of c can start.
-func (c *claim) isOverAfter(now offer.Time, d demand) bool {
-	return c.timed && d.takes() > 0 && now.Add(d.takes()) <= c.at
-}
-
 // keepsUnguaranteed reports whether room may be kept for a job that is not within a guarantee.
-func (q *Queue) keepsUnguaranteed() bool {
-	weak := func(c *claim) bool { return c.binding && !c.isGuaranteed() }
-	return slices.ContainsFunc(q.kept.onAgents, weak) || q.sharedLimits > 0
+func (k *keeper) keepsUnguaranteed() bool {
+	return k.sharedLimits > 0 || slices.ContainsFunc(k.onAgents, func(c *claim) bool { return c.isBinding() && !c.isGuaranteed() })
 }
 
 // newClaim gives j a claim without a plan.
-func (q *Queue) newClaim(j *job, short allowance) *claim {
-	k := &q.kept
+func (k *keeper) newClaim(j *job, short allowance) *claim {
 	k.ranks++
-	c := &claim{job: j, rank: k.ranks, limit: short.team, resource: short.resource, awake: true, firm: j.late}
-	c.firm = c.firm || c.limit != nil && c.limit.hasOneLeaf() // then no change of the order can take it away
-	q.listClaim(c)
+	c := &claim{job: j, rank: k.ranks, limit: short.team, resource: short.resource, state: claimLoose, rival: j.priority}
+	if c.limit != nil {
+		c.place = underSharedLimit
+		if c.limit.hasOneLeaf() {
+			c.place = underOwnLimit
+		}
+	}
+	if j.late || c.place == underOwnLimit {
+		c.state = claimFirm
+	} else {
+		k.loose = append(k.loose, c)
+	}
+	k.list(c)
 	return c
 }
 
-func (q *Queue) listClaim(c *claim) {
-	k, j := &q.kept, c.job
-	j.claim, j.leaf.holders, c.node.job = c, append(j.leaf.holders, c), j
-	if c.limit == nil {
-		at := slices.IndexFunc(k.onAgents, c.outranks)
-		if at < 0 {
-			at = len(k.onAgents)
-		}
+func (k *keeper) list(c *claim) {
+	j := c.job
+	j.claim, j.leaf.holders, c.node.Item = c, append(j.leaf.holders, c), j
+	if c.place == onAgents {
+		at, _ := slices.BinarySearchFunc(k.onAgents, c, func(c, d *claim) int { return cmp.Compare(c.rank, d.rank) })
 		k.onAgents = slices.Insert(k.onAgents, at, c)
-	} else if c.limit.keepers = append(c.limit.keepers, c); !c.firm || !c.limit.hasOneLeaf() {
-		c.shared = true
-		q.sharedLimits++
+	} else {
+		c.limit.waiters = append(c.limit.waiters, c)
 	}
-	if !c.firm {
-		k.loose = append(k.loose, c)
+	if c.place == underSharedLimit {
+		k.sharedLimits++
 	}
-	k.version++
-	k.failures = 0
+	k.version, k.failures = k.version+1, 0
 }
 
 // shareLimit is called when the limit of t gets a second user. Claims that were firm only because there was no other
 // are decided anew.
-func (q *Queue) shareLimit(t *team) {
-	for _, c := range t.keepers {
-		if c.shared {
-			continue
-		}
-		c.shared = true
-		q.sharedLimits++
-		if c.firm = c.job.passed >= patience || c.job.passed > 0 && q.cfg.Behind == Backfill; !c.firm {
-			q.kept.loose = append(q.kept.loose, c)
+func (k *keeper) shareLimit(t *team) {
+	for _, c := range t.waiters {
+		if c.place == underOwnLimit {
+			c.place, k.sharedLimits = underSharedLimit, k.sharedLimits+1
+			if !k.hasEarnedFirm(c.job) {
+				c.state, k.loose = claimLoose, append(k.loose, c)
+			}
 		}
 	}
 }
 
-func (t *team) hasOneLeaf() bool { return len(t.kids) == 1 && t.leaf != nil }
-
-func remove(list []*claim, c *claim) []*claim {
-	return slices.DeleteFunc(list, func(d *claim) bool { return d == c })
+// hasEarnedFirm reports whether enough jobs have passed j for its claim to stay.
+func (k *keeper) hasEarnedFirm(j *job) bool {
+	return j.passed >= patience || j.passed > 0 && k.q.cfg.Behind == Backfill
 }
 
-// isGone reports whether c was dropped.
-func (c *claim) isGone() bool { return c.job.claim != c }
-
-func (q *Queue) dropClaim(c *claim) {
-	k, j := &q.kept, c.job
-	q.detach(c)
-	j.claim, j.leaf.holders = nil, remove(j.leaf.holders, c)
-	if c.limit == nil {
+// drop ends a claim, unless it is nil.
+func (k *keeper) drop(c *claim) {
+	if c == nil {
+		return
+	}
+	j := c.job
+	k.detach(c)
+	c.state, j.claim, j.leaf.holders = claimDropped, nil, remove(j.leaf.holders, c)
+	if c.place == onAgents {
 		k.onAgents = remove(k.onAgents, c)
-	} else if c.limit.keepers = remove(c.limit.keepers, c); c.shared {
-		q.sharedLimits--
+	} else {
+		c.limit.waiters = remove(c.limit.waiters, c)
 	}
-	k.version++
-	k.failures, k.again = 0, true
+	if c.place == underSharedLimit {
+		k.sharedLimits--
+	}
+	k.version, k.failures, k.again = k.version+1, 0, true
 }
 
 // attach puts the plan of c into effect.
-func (q *Queue) attach(c *claim) {
+func (k *keeper) attach(c *claim) {
 	for _, g := range c.agents {
 		g.claim = c
 	}
-	for _, k := range c.spares {
-		if !slices.Contains(k.team.claims, c) {
-			k.team.claims = append(k.team.claims, c)
+	for _, spare := range c.spares {
+		if !slices.Contains(spare.team.claims, c) {
+			spare.team.claims = append(spare.team.claims, c)
 		}
 	}
-	if c.limit == nil && q.cfg.Behind == Wait {
-		q.kept.gate = c
+	if c.place == onAgents && k.q.cfg.Behind == Wait {
+		k.barrier = c
 	}
-	if c.node.key = (key{int64(c.until), c.rank}); c.binding {
-		q.kept.due.insert(&c.node)
+	if c.isBinding() {
+		c.node.Key = key{int64(c.until), c.rank}
+		k.due.Insert(&c.node)
 	}
-	c.attached = true
-	q.search.found = nil
 }
 
-// detach undoes attach.
-func (q *Queue) detach(c *claim) {
-	if !c.attached {
-		return
-	}
+// detach undoes attach. It does nothing to a claim without a plan.
+func (k *keeper) detach(c *claim) {
 	for _, g := range c.agents {
-		if g.claim = nil; c.binding {
-			q.opened(g)
-		}
+		g.claim = nil
 	}
-	for _, k := range c.spares {
-		k.team.claims = remove(k.team.claims, c)
+	for _, spare := range c.spares {
+		spare.team.claims = remove(spare.team.claims, c)
 	}
 	if len(c.spares) > 0 {
-		q.ease(c.job.leaf)
+		k.q.ease(c.job.leaf)
 	}
-	if q.kept.gate == c {
-		q.kept.gate = nil
+	if k.barrier == c {
+		k.barrier = nil
 	}
-	if c.binding {
-		q.kept.due.remove(&c.node)
+	if k.due.Has(&c.node) {
+		k.due.Remove(&c.node)
+		k.q.invalidate(c.agents...)
 	}
-	c.agents, c.spares, c.attached = c.agents[:0], c.spares[:0], false
-	q.search.pass++
+	c.agents, c.spares = c.agents[:0], c.spares[:0]
 }
 
-// doubt records that c needs a new plan.
-func (q *Queue) doubt(c *claim) {
-	if !c.stale && c.limit != nil {
-		q.kept.doubtful = append(q.kept.doubtful, c)
-	}
-	c.stale, q.kept.again = true, true
-}
-
-// doubtClaims records that all claims need new plans.
-func (q *Queue) doubtClaims() {
-	q.doubts++
-	q.kept.version++
-	q.kept.failures = 0
-}
-
-// eachClaim calls do for all claims. do must not add or drop one.
-func (q *Queue) eachClaim(do func(*claim)) {
-	for _, t := range q.leaves {
-		for _, c := range t.holders {
-			do(c)
+// doubt records that claims need new plans. It skips nil.
+func (k *keeper) doubt(claims ...*claim) {
+	for _, c := range claims {
+		if c == nil {
+			continue
 		}
+		if c.freshness != planStale && c.place != onAgents {
+			k.doubtful = append(k.doubtful, c)
+		}
+		c.freshness, k.again = planStale, true
 	}
 }
 
-// suspendClaims begins a Poll: it suspends the claims that are not firm, and finds those whose plans are outdated.
-func (q *Queue) suspendClaims() {
-	k := &q.kept
+// doubtAll records that all claims need new plans.
+func (k *keeper) doubtAll() { k.allStale, k.version, k.failures = true, k.version+1, 0 }
+
+// beginPoll suspends the claims that are not firm, and finds those whose plans are outdated.
+func (k *keeper) beginPoll() {
+	q := k.q
 	k.again = true
-	k.loose = slices.DeleteFunc(k.loose, func(c *claim) bool { return c.firm || c.isGone() })
+	k.loose = slices.DeleteFunc(k.loose, func(c *claim) bool { return c.state != claimLoose })
 	for _, c := range k.loose {
-		q.detach(c)
-		c.awake, c.binding, c.plan = false, false, plan{}
-		k.version++
-		k.failures = 0
+		k.detach(c)
+		c.state, c.force, c.plan = claimSuspended, advises, plan{}
+		k.version, k.failures = k.version+1, 0
 	}
 	for _, c := range k.loose {
-		if a := q.askFor(c.job, passesAll); q.fits(&a) {
-			q.dropClaim(c) // no job passes one that fits
+		if q.fitsNow(c.job, passesAll) {
+			k.drop(c) // no job passes one that fits
 		}
 	}
-	if q.doubts > 0 {
-		q.doubts = 0
-		q.eachClaim(func(c *claim) {
-			c.possible = 0
-			q.doubt(c)
-		})
+	if k.allStale {
+		k.allStale = false
+		for _, t := range q.leaves {
+			for _, c := range t.holders {
+				c.possible = 0
+				k.doubt(c)
+			}
+		}
 	}
-	for n := k.due.first; n != nil && offer.Time(n.key[0]) <= q.now; n = n.next() {
-		q.doubt(n.job.claim)
+	for n := k.due.First; n != nil && offer.Time(n.Key[0]) <= q.now; n = n.Next() {
+		k.doubt(n.Item.claim)
 	}
 }
 
-// dropSuspended ends a Poll.
-func (q *Queue) dropSuspended() {
-	for _, c := range q.kept.loose {
-		if !c.awake && !c.isGone() {
-			q.dropClaim(c)
+// endPoll drops the claims that are still suspended.
+func (k *keeper) endPoll() {
+	for _, c := range k.loose {
+		if c.state == claimSuspended || c.state == claimRecalled {
+			k.drop(c)
 		}
 	}
 }
 
-// tendClaims starts the jobs whose kept room is free, and renews the plans of the others.
-func (q *Queue) tendClaims() {
-	k := &q.kept
+// tendAll starts the jobs whose kept room is free, and renews the plans of the others.
+func (k *keeper) tendAll() {
 	for k.again {
 		k.again = false
-		q.lookAtFreed()
+		k.lookAtFreed()
 		var buffer [maxClaims]*claim
 		for _, c := range append(buffer[:0], k.onAgents...) {
-			q.tend(c)
+			k.tend(c)
 		}
 		for i := 0; i < len(k.doubtful); i++ {
-			q.tend(k.doubtful[i])
+			k.tend(k.doubtful[i])
 		}
 		k.doubtful = k.doubtful[:0]
-		q.tendLate()
+		k.tendLate()
 	}
 }
 
-func (q *Queue) tend(c *claim) {
-	j := c.job
-	switch {
-	case c.isGone():
+func (k *keeper) tend(c *claim) {
+	switch c.state {
+	case claimDropped, claimSuspended:
+		c.freshness = planCurrent
 		return
-	case !c.awake && !c.firm:
-		c.stale = false
-		return
-	case !c.awake:
-		if c.limit == nil && q.isCovered(j) || c.limit != nil && c.limit.keeps(c.resource) {
-			q.dropClaim(c)
+	case claimRecalled:
+		if c.place == onAgents && k.isCovered(c.job) || c.place != onAgents && c.limit.keeps(c.resource) {
+			k.drop(c) // another job has its room now
 			return
 		}
-		c.awake, c.stale = true, true
-		q.kept.version++
+		c.state, c.freshness, k.version = claimFirm, planStale, k.version+1
 	}
-	if c.outranked && q.handOver(c) {
+	if c.rival > c.job.priority && k.handOver(c) {
 		return
 	}
-	if c.limit == nil && c.binding && q.startIfFits(j) {
+	if c.place == onAgents && c.isBinding() && k.q.startIfFits(c.job) {
 		return
 	}
-	if c.stale || c.eased && q.isTight(c) {
-		was := c.binding
-		if q.renew(c) && c.binding && !was { // from now on, no search finds its job
-			q.kept.again = true
+	if c.freshness == planStale || c.freshness == planEased && k.isTight(c) {
+		was := c.isBinding()
+		if k.renew(c) && c.isBinding() && !was { // from now on, no search finds its job
+			k.again = true
 		}
 	}
-}
-
-// startIfFits starts j out of turn, if it fits.
-func (q *Queue) startIfFits(j *job) bool {
-	q.reindex()
-	if !q.probe(j.class, j.demand(), false) && !j.leaf.mayUseReservations(j.needs()) {
-		return false
-	}
-	a := q.askFor(j, obeysAll)
-	if !q.fits(&a) {
-		return false
-	}
-	q.start(a)
-	return true
-}
-
-// keeps reports whether a part of the limit of t is kept for a job.
-func (t *team) keeps(resource int) bool {
-	return slices.ContainsFunc(t.keepers, func(c *claim) bool { return c.awake && c.resource == resource })
 }
 
 // isTight reports whether the spares of c allow other jobs less than the guarantees do.
-func (q *Queue) isTight(c *claim) bool {
-	return slices.ContainsFunc(c.spares, func(k allowance) bool {
-		return k.team == q.root && k.amount < q.free[firm].get(k.resource)-q.root.below[firm].get(k.resource)
+func (k *keeper) isTight(c *claim) bool {
+	return slices.ContainsFunc(c.spares, func(a allowance) bool {
+		return a.team == k.q.root && a.amount < k.q.free[firm].At(a.resource)-a.team.below[firm].At(a.resource)
 	})
 }

@@ -17,8 +17,8 @@ func (t *team) senior() *job {
 		return best
 	}
 	for _, l := range t.lanes {
-		for n := l.jobs.first; n != nil && n.job.priority >= best.priority; n = n.next() {
-			if j := n.job; !j.demand().hopeless() {
+		for n := l.jobs.First; n != nil && n.Item.priority >= best.priority; n = n.Next() {
+			if j := n.Item; !j.demand().hopeless() {
 				if j.seq < best.seq {
 					best = j
 				}
@@ -32,16 +32,17 @@ func (t *team) senior() *job {
 }
 
 // review looks for jobs that have waited for too long. It does that rarely, so that each start costs little.
-func (q *Queue) review() {
-	k := &q.kept
-	if q.cfg.Behind == Pass || q.starts < k.reviewAt {
+func (k *keeper) review() {
+	q := k.q
+	if q.cfg.Behind == Pass || q.starts < k.nextReview {
 		return
 	}
-	k.reviewAt = q.starts + int64(max(len(q.leaves), 16))
+	k.nextReview = q.starts + int64(max(len(q.leaves), 16))
 	for _, t := range q.leaves {
 		j := t.senior()
 		if j != t.head && (t.head == nil || !t.head.demand().hopeless()) {
-			if t.head, t.headSince = j, q.starts; j != nil {
+			t.head, t.headSince = j, q.starts
+			if j != nil {
 				t.headSince -= j.seniority
 			}
 			t.reviewAt = t.headSince + turnovers
@@ -50,29 +51,30 @@ func (q *Queue) review() {
 			continue
 		}
 		for j != nil && j.claim == nil && q.isNever(j) {
-			q.giveUp(j)
+			k.giveUp(j)
 			j = t.senior()
 		}
-		if t.head = j; j == nil || j.late {
+		t.head = j
+		if j == nil || j.late {
 			continue
 		}
 		waited, width := q.starts-t.headSince, int64(0)
 		for r := q.youngest; r != nil && r.seq > t.headSince && width*turnovers <= waited; r = r.prev {
 			width++
 		}
-		if t.reviewAt = q.starts + waited/4; width*turnovers <= waited {
+		t.reviewAt = q.starts + waited/4
+		if width*turnovers <= waited {
 			j.late, j.passed, k.late = true, patience, append(k.late, j)
 			if j.claim != nil {
-				j.claim.firm = true
-				q.doubt(j.claim)
+				k.makeFirm(j.claim)
+				k.doubt(j.claim)
 			}
 		}
 	}
 }
 
 // tendLate starts the jobs that have waited for too long, or gives them claims.
-func (q *Queue) tendLate() {
-	k := &q.kept
+func (k *keeper) tendLate() {
 	if len(k.late) == 0 {
 		return
 	}
@@ -81,18 +83,49 @@ func (q *Queue) tendLate() {
 		return !j.late
 	})
 	for _, j := range slices.Clone(k.late) {
-		if !j.late || j.demand().hopeless() || q.startIfFits(j) {
+		if !j.late || j.demand().hopeless() || k.q.startIfFits(j) {
 			continue
 		}
-		if short := q.shortage(j.leaf, j.class, j.demand(), firm); short.team != nil {
-			for _, c := range slices.Clone(short.team.keepers) {
+		if short := k.q.shortageOf(j); short.team != nil {
+			for _, c := range slices.Clone(short.team.waiters) {
 				if c.resource == short.resource && !c.job.late {
-					q.dropClaim(c)
+					k.drop(c)
 				}
 			}
 		}
-		if _, ok := q.mayClaim(j); ok {
-			q.keepFor(j)
+		if _, ok := k.mayClaim(j); ok {
+			k.keepFor(j)
 		}
 	}
+}
+
+// giveUp records that no room can be kept for j: it would not fit even if all jobs ended that are expected to end. It
+// still starts if it fits. The same holds for the larger jobs behind it in its lane.
+func (k *keeper) giveUp(j *job) {
+	k.drop(j.claim)
+	if len(k.hopeless) > 2*len(k.q.jobs)+16 {
+		seen := map[*job]bool{}
+		k.hopeless = slices.DeleteFunc(k.hopeless, func(u *job) bool {
+			twice := seen[u]
+			seen[u] = true
+			return twice || !u.demand().hopeless()
+		})
+	}
+	for n := &j.node; n != nil; n = n.Next() {
+		if d := demand(n.Own); !d.hopeless() && n.Item.claim == nil && d.atLeast(j.demand(), k.q.windows.Root != nil) {
+			k.hopeless = append(k.hopeless, n.Item)
+			n.Item.markHopeless(1)
+		}
+	}
+}
+
+// reconsider undoes giveUp for all jobs, and doubts all plans, after agents, quota or expectations have changed.
+func (k *keeper) reconsider() {
+	k.doubtAll()
+	for _, j := range k.hopeless {
+		if j.lane != nil {
+			j.markHopeless(0)
+		}
+	}
+	k.hopeless = nil
 }

@@ -4,6 +4,9 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"slices"
+	"sort"
+
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
 )
 
 // lines has the jobs of a queue.
@@ -17,10 +20,7 @@ type lines struct {
 	classes []*class // by id; nil: unused
 	classOf map[classKey]*class
 	freeIDs []int
-	matches []*match
 	matchOf map[string]*match
-
-	hopeless []*job // jobs that were marked as hopeless; some may have left
 }
 
 // line has the jobs of a leaf.
@@ -31,15 +31,10 @@ type line struct {
 	lanes   []*lane        // sorted by their first jobs
 	largest vec            // no waiting job needs more in all
 	laneOf  map[*class]*lane
-	jobs    int      // waiting and running
-	runs    []keyed  // by the end of their estimates, and by seq; never: no estimate
-	victims tree     // running jobs that can be stopped; the first is stopped first
-	holders []*claim // the claims of its jobs
-
-	head      *job          // its senior job at the last review
-	headSince int64         // Queue.starts when it became the senior
-	reviewAt  int64         // Queue.starts from which it may be late
-	looked    [rules]uint64 // the round in which none of its jobs could stop others
+	jobs    int           // waiting and running
+	runs    []keyed       // by the end of their estimates, and by seq; never: no estimate
+	victims jobTree       // running jobs that can be stopped; the first is stopped first
+	looked  [rules]uint64 // the round in which none of its jobs could stop others
 }
 
 // classKey has what all jobs of a class have in common.
@@ -63,7 +58,7 @@ type class struct {
 
 // mostCPUs returns an amount that no job of c exceeds, with all its members.
 func (c *class) mostCPUs() int64 {
-	return times(c.amounts[cpus]+c.amounts[cpus]/8, int(c.count+c.count/4))
+	return vector.Times(c.amounts[cpus]+c.amounts[cpus]/8, int(c.count+c.count/4))
 }
 
 type lane struct {
@@ -72,22 +67,22 @@ type lane struct {
 	refuser   *team  // the role whose limit allows none of its jobs, or nil
 	least     demand // of its jobs; a copy that is close in memory
 	small     [6]int64
-	jobs      tree
+	jobs      jobTree
 	leaf      *team
 	at        int // index in class.lanes
 	refusedAt int // index in account.refused
 }
 
-func (l *lane) first() *job { return l.jobs.first.job }
+func (l *lane) first() *job { return l.jobs.First.Item }
 
 // sum updates l.least.
-func (l *lane) sum() { l.least = append(l.small[:0], l.jobs.root.least...) }
+func (l *lane) sum() { l.least = append(l.small[:0], l.jobs.Root.Least...) }
 
 // classFor returns the class of a job. It creates the class if necessary.
 func (q *Queue) classFor(d demand, use gpuUse, m *match, protected bool) *class {
 	needs := d.needs()
-	k := classKey{match: m, count: leading(int64(d.count()), 3), gpus: use, estimated: d.takes() > 0, protected: protected}
-	k.amounts = [knownNames]int64{cpus: leading(needs[cpus], 4), mem: min(needs[mem], 1), gpus: leading(needs[gpus], 1)}
+	k := classKey{match: m, count: vector.Leading(int64(d.count()), 3), gpus: use, estimated: d.takes() > 0, protected: protected}
+	k.amounts = [knownNames]int64{cpus: vector.Leading(needs[cpus], 4), mem: min(needs[mem], 1), gpus: vector.Leading(needs[gpus], 1)}
 	if len(needs) > knownNames {
 		var others []byte
 		for _, amount := range needs[knownNames:] {
@@ -125,58 +120,48 @@ func (q *Queue) enqueue(j *job) {
 		l = &lane{class: c, leaf: t, at: len(c.lanes)}
 		t.laneOf[c], c.lanes = l, append(c.lanes, l)
 	}
-	j.lane, j.node.key = l, j.turn()
-	was := l.jobs.first
-	if l.jobs.insert(&j.node); l.jobs.first != was {
+	j.lane, j.node.Key = l, j.turn()
+	was := l.jobs.First
+	l.jobs.Insert(&j.node)
+	if l.jobs.First != was {
 		q.sortLane(l, was != nil)
 	}
-	if l.sum(); t.waiting == 0 {
+	l.sum()
+	if t.waiting == 0 {
 		t.largest = t.largest[:0]
 	}
-	t.largest.widen(len(j.needs()))
+	t.largest.Widen(len(j.needs()))
 	for r := range j.needs() {
 		t.largest[r] = max(t.largest[r], j.demand().total(r))
 	}
 	c.welcome(j)
-	q.kept.wanted.add(c.id)
 	q.countWaiting(t, 1)
-	for _, h := range t.holders {
-		if j.priority > h.job.priority {
-			if h.outranked = true; h.limit != nil {
-				q.doubt(h)
-			}
-		}
-	}
-	q.search.pass++
+	q.kept.enqueued(j)
+	q.invalidate()
 }
 
 // dequeue takes j out of its lane. Room is no longer kept for it.
 func (q *Queue) dequeue(j *job) {
 	l, t, c := j.lane, j.leaf, j.class
-	if j.claim != nil {
-		q.dropClaim(j.claim)
+	q.kept.dequeued(j)
+	if c.witness == j {
+		c.witness = nil
 	}
-	if j.late {
-		j.late, q.kept.late = false, slices.DeleteFunc(q.kept.late, func(k *job) bool { return k == j })
-	}
-	if t.head == j {
-		t.head, j.seniority = nil, q.starts-t.headSince
-	}
-	c.leave(j)
-	first := l.jobs.first == &j.node
-	if l.jobs.remove(&j.node); first {
+	first := l.jobs.First == &j.node
+	l.jobs.Remove(&j.node)
+	if first {
 		q.sortLane(l, true)
 	}
-	if l.jobs.root != nil {
+	if l.jobs.Root != nil {
 		l.sum()
 	} else {
 		delete(t.laneOf, c)
 		l.leaveRefuser()
-		t.live.remove(c.id)
+		t.live.Remove(c.id)
 		c.lanes[len(c.lanes)-1].at = l.at
 		c.lanes = without(c.lanes, l.at)
 	}
-	j.lane, j.node.own[len(j.node.own)-1] = nil, 0
+	j.lane, j.node.Own[len(j.node.Own)-1] = nil, 0
 	q.countWaiting(t, -1)
 }
 
@@ -184,20 +169,14 @@ func (q *Queue) dequeue(j *job) {
 func (q *Queue) sortLane(l *lane, listed bool) {
 	t := l.leaf
 	locate := func() int {
-		at, _ := slices.BinarySearchFunc(t.lanes, &l.head, func(m *lane, k *key) int {
-			if m.head.before(k) {
-				return -1
-			}
-			return 1
-		})
-		return at
+		return sort.Search(len(t.lanes), func(i int) bool { return !t.lanes[i].head.Before(&l.head) })
 	}
 	if listed {
 		at := locate()
 		t.lanes = slices.Delete(t.lanes, at, at+1)
 	}
-	if l.jobs.first != nil {
-		l.head = l.jobs.first.key
+	if l.jobs.First != nil {
+		l.head = l.jobs.First.Key
 		t.lanes = slices.Insert(t.lanes, locate(), l)
 	}
 	if t.parent.parent != q.root || len(t.parent.kids) > 1 { // rescaling looks at the first job
@@ -208,46 +187,18 @@ func (q *Queue) sortLane(l *lane, listed bool) {
 // countWaiting changes the number of waiting jobs of a leaf by n.
 func (q *Queue) countWaiting(leaf *team, n int) {
 	for t := leaf; t != nil; t = t.parent {
-		if t.waiting += n; t.waiting == max(n, 0) {
+		t.waiting += n
+		if t.waiting == max(n, 0) {
 			t.checkLack()
 			q.shareChanged(t)
 		}
 	}
 }
 
-// giveUp records that no room can be kept for j: it would not fit even if all jobs ended that are expected to end. It
-// still starts if it fits. The same holds for the larger jobs behind it in its lane.
-func (q *Queue) giveUp(j *job) {
-	if len(q.hopeless) > 2*len(q.jobs)+16 {
-		seen := map[*job]bool{}
-		q.hopeless = slices.DeleteFunc(q.hopeless, func(k *job) bool {
-			twice := seen[k]
-			seen[k] = true
-			return twice || !k.demand().hopeless()
-		})
-	}
-	for n := &j.node; n != nil; n = n.next() {
-		if d := demand(n.own); !d.hopeless() && n.job.claim == nil && d.atLeast(j.demand(), q.windows.root != nil) {
-			q.hopeless = append(q.hopeless, n.job)
-			n.job.markHopeless(1)
-		}
-	}
-}
-
 func (j *job) markHopeless(mark int64) {
-	j.node.own[len(j.node.own)-1] = mark
-	j.node.sumUp()
+	j.node.Own[len(j.node.Own)-1] = mark
+	j.node.SumUp()
 	j.lane.sum()
-}
-
-// hopeAgain undoes giveUp for all jobs, after agents, quota or expectations have changed.
-func (q *Queue) hopeAgain() {
-	for _, j := range q.hopeless {
-		if j.lane != nil {
-			j.markHopeless(0)
-		}
-	}
-	q.hopeless = nil
 }
 
 // firstHopeful returns the first job of l that is not known to be hopeless, or nil.
@@ -255,8 +206,8 @@ func (l *lane) firstHopeful() *job {
 	if j := l.first(); !j.demand().hopeless() {
 		return j
 	}
-	if n := l.jobs.root.find(func(v vec) bool { return !demand(v).hopeless() }); n != nil {
-		return n.job
+	if n := l.jobs.Root.Find(func(v vec) bool { return !demand(v).hopeless() }); n != nil {
+		return n.Item
 	}
 	return nil
 }
@@ -265,7 +216,7 @@ func (l *lane) firstHopeful() *job {
 // end may be nil. Only lanes that pass are looked at.
 func (t *team) firstHopeful(end *job, lanePasses func(*lane) bool, passes func(*job) bool) (best *job) {
 	for _, l := range t.lanes {
-		if end != nil && !l.head.before(&end.node.key) {
+		if end != nil && !l.head.Before(&end.node.Key) {
 			break
 		}
 		if !lanePasses(l) {

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
@@ -56,7 +57,7 @@ func (q *Queue) shareOf(held vec) float64 {
 		share, _ := q.dominantOf(held)
 		return share
 	}
-	share := q.cfg.Share(q.names.quantities(held), q.totals)
+	share := q.cfg.Share(q.names.Quantities(held), q.totals)
 	if math.IsNaN(share) {
 		return maxShare
 	}
@@ -70,7 +71,7 @@ const maxShare = 1e200
 func (q *Queue) dominantOf(held vec) (share float64, dominant int) {
 	dominant = -1
 	for r, amount := range held {
-		if total := q.total.get(r); amount > 0 && total > 0 {
+		if total := q.total.At(r); amount > 0 && total > 0 {
 			if f := float64(amount) / float64(total); f > share {
 				share, dominant = f, r
 			}
@@ -84,14 +85,10 @@ func (t *team) weighted(share float64) float64 { return (share + t.past.mean) / 
 
 func compareRanks(t, u *team) int {
 	switch {
-	case t.share < u.share:
-		return -1
-	case t.share > u.share:
-		return 1
-	case t.turn < u.turn:
-		return -1
-	case t.turn > u.turn:
-		return 1
+	case t.share != u.share:
+		return cmp.Compare(t.share, u.share)
+	case t.turn != u.turn:
+		return cmp.Compare(t.turn, u.turn)
 	}
 	return compareNames(t, u)
 }
@@ -166,7 +163,8 @@ func (q *Queue) rate(t *team) {
 	}
 	share := q.shareOf(t.counts)
 	t.now, t.share = share/t.weight, t.weighted(share)
-	if t.plain = t.share; !t.isLeaf && q.cfg.Reclaim&ForShares != 0 {
+	t.plain = t.share
+	if !t.isLeaf && q.cfg.Reclaim&ForShares != 0 {
 		q.scratch = t.uses(q.scratch)
 		if !slices.Equal(q.scratch, t.counts) {
 			t.plain = t.weighted(q.shareOf(q.scratch))
@@ -201,7 +199,7 @@ func (t *team) rescale(neediest *team) {
 	t.counts = t.counts[:0]
 	for _, k := range t.kids {
 		if neediest == nil || k.dominant == neediest.dominant || k.now <= max(neediest.now, 0) {
-			t.counts.addTimes(k.counts, 1)
+			t.counts.AddTimes(k.counts, 1)
 			continue
 		}
 		t.rescaled = true
@@ -210,7 +208,7 @@ func (t *team) rescale(neediest *team) {
 			ratio = 1
 		}
 		for r, amount := range k.counts {
-			t.counts.add(r, int64(float64(amount)*ratio))
+			t.counts.Add(r, int64(float64(amount)*ratio))
 		}
 	}
 }
@@ -233,7 +231,8 @@ func (t *team) eachLeaf(needy bool, yield func(*team) bool) bool {
 			if left == 0 {
 				break
 			}
-			if left -= k.needy; k.needy == 0 {
+			left -= k.needy
+			if k.needy == 0 {
 				continue
 			}
 		}

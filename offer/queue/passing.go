@@ -2,101 +2,139 @@ package queue
 
 import "slices"
 
-// This file tells the claims about jobs that start and end.
+// This file tells the keeper about jobs that come, start and end.
 
-// noteEnd is called after the room of r has become free.
-func (q *Queue) noteEnd(r *run) {
-	k := &q.kept
-	k.again = true
-	for t := r.job.leaf.parent; t != q.root; t = t.parent {
-		for _, c := range t.claims {
-			q.doubt(c)
+// enqueued is called when j has entered its lane.
+func (k *keeper) enqueued(j *job) {
+	k.wanted.Add(j.class.id)
+	for _, c := range j.leaf.holders {
+		c.rival = max(c.rival, j.priority)
+		if j.priority > c.job.priority && c.place != onAgents {
+			k.doubt(c)
 		}
 	}
-	for _, c := range q.root.claims {
-		c.eased = true
+}
+
+// dequeued is called before j leaves its lane.
+func (k *keeper) dequeued(j *job) {
+	k.drop(j.claim)
+	if j.late {
+		j.late, k.late = false, remove(k.late, j)
+	}
+	if t := j.leaf; t.head == j {
+		t.head, j.seniority = nil, k.q.starts-t.headSince
+	}
+}
+
+// resetPassing forgets what has happened to j while it waited, except that this many jobs have passed it.
+func (k *keeper) resetPassing(j *job, passed uint8) { j.passed, j.missed, j.displaced = passed, 0, 0 }
+
+// displace is called when the room on g goes to j, for which others are stopped.
+func (k *keeper) displace(g *agent, j *job) {
+	if c := g.claim; c != nil && c.job != j {
+		k.doubt(c)
+		if c.displacedAt != k.q.now+1 && c.job.displaced < maxDisplaced {
+			c.displacedAt, c.job.displaced = k.q.now+1, c.job.displaced+1
+		}
+	}
+}
+
+// removed is called when g has left the cluster.
+func (k *keeper) removed(g *agent) {
+	if c := g.claim; c != nil {
+		c.agents, g.claim = remove(c.agents, g), nil
+	}
+}
+
+// ended is called after the room of r has become free.
+func (k *keeper) ended(r *run) {
+	k.again = true
+	for t := r.job.leaf.parent; t != k.q.root; t = t.parent {
+		k.doubt(t.claims...)
+	}
+	for _, c := range k.q.root.claims {
+		c.freshness = max(c.freshness, planEased)
 	}
 	for _, p := range r.places {
 		switch {
 		case p.agent.claim != nil:
-			q.doubt(p.agent.claim)
-		case len(k.onAgents) == 0:
-		case len(k.freed) < maxClaims:
+			k.doubt(p.agent.claim)
+		case len(k.freed) >= maxClaims:
+			k.doubt(k.onAgents...)
+		case len(k.onAgents) > 0:
 			k.freed = append(k.freed, p.agent)
-		default:
-			for _, c := range k.onAgents {
-				q.doubt(c)
-			}
 		}
 	}
 }
 
 // lookAtFreed finds the claims whose jobs may start earlier, because jobs have ended on agents that are not theirs.
-func (q *Queue) lookAtFreed() {
-	for _, c := range q.kept.onAgents {
-		if c.awake && (c.timed || !c.binding) {
-			c.stale = c.stale || slices.ContainsFunc(q.kept.freed, func(g *agent) bool { return q.couldHelp(g, c) })
+func (k *keeper) lookAtFreed() {
+	for _, c := range k.onAgents {
+		mayMove := c.isAwake() && c.force != binds && c.freshness != planStale
+		if mayMove && slices.ContainsFunc(k.freed, func(g *agent) bool { return k.q.couldHelp(g, c) }) {
+			c.freshness = planStale
 		}
 	}
-	q.kept.freed = q.kept.freed[:0]
+	k.freed = k.freed[:0]
 }
 
-// noteStart is called for a run that has taken its room, before it is booked.
-func (q *Queue) noteStart(a *ask, r *run) {
+// started is called for a run that has taken its room, before it is booked.
+func (k *keeper) started(a *query, r *run) {
 	for _, p := range r.places {
 		g, c := p.agent, p.agent.claim
 		switch {
-		case c == nil || !c.binding || c.job == r.job:
+		case !c.isBinding() || c.job == r.job:
 		case !a.obeys(c):
-			q.doubt(c)
-		case !c.isOverAfter(q.now, a.demand):
+			k.doubt(c)
+		case !c.isOverAfter(k.q.now, a.demand):
 			g.later.give(p.parts, -1)
 			left := g.unitsOf(&g.later, c.job, g.members)
-			if left < g.members && c.cut {
-				q.doubt(c)
+			if left < g.members && c.extent == partial {
+				k.doubt(c)
 			}
 			c.spare, g.members = c.spare-(g.members-left), left
 		}
 	}
 	for t := r.job.leaf.parent; t != nil; t = t.parent {
 		for _, c := range t.claims {
-			q.useSpares(a, c, t)
+			k.useSpares(a, c, t)
 		}
-		for _, c := range t.keepers {
+		for _, c := range t.waiters {
 			if a.demand.total(c.resource) > 0 {
-				q.pass(c, r)
+				k.pass(c, r)
 			}
 		}
 	}
-	for _, c := range q.kept.onAgents {
-		if q.competes(r, c) {
-			q.pass(c, r)
+	for _, c := range k.onAgents {
+		if k.competes(r, c) {
+			k.pass(c, r)
 		}
 	}
 }
 
 // useSpares subtracts a job that starts from what c leaves of the allowances of t.
-func (q *Queue) useSpares(a *ask, c *claim, t *team) {
-	if c.job == a.job || !c.binding || c.isOverAfter(q.now, a.demand) {
+func (k *keeper) useSpares(a *query, c *claim, t *team) {
+	if c.job == a.job || !c.isBinding() || c.isOverAfter(k.q.now, a.demand) {
 		return
 	}
-	for i := range c.spares {
-		if k := &c.spares[i]; k.team == t {
-			if k.amount -= max(a.demand.total(k.resource)-q.ownPart(a, c, *k), 0); k.amount < 0 {
-				k.amount = 0
-				q.doubt(c)
+	for i, spare := range c.spares {
+		if spare.team == t {
+			left := spare.amount - max(a.demand.total(spare.resource)-k.q.ownPart(a, c, spare), 0)
+			c.spares[i].amount = max(left, 0)
+			if left < 0 {
+				k.doubt(c)
 			}
 		}
 	}
 }
 
 // competes reports whether r takes something that the job of a claim on agents could use.
-func (q *Queue) competes(r *run, c *claim) bool {
-	if c.firm && (c.timed || c.job.passed >= patience) {
+func (k *keeper) competes(r *run, c *claim) bool {
+	if c.isFirm() && (c.force == bindsInTime || c.job.passed >= patience) {
 		return false // it no longer matters
 	}
-	return q.cfg.Behind == Wait || slices.ContainsFunc(r.places, func(p place) bool { return p.agent.couldHold(c.job) }) ||
-		slices.ContainsFunc(c.spares, func(k allowance) bool { return k.team == q.root && r.job.needs().get(k.resource) > 0 })
+	return k.q.cfg.Behind == Wait || slices.ContainsFunc(r.places, func(p place) bool { return p.agent.couldHold(c.job) }) ||
+		slices.ContainsFunc(c.spares, func(a allowance) bool { return a.team == k.q.root && r.job.needs().At(a.resource) > 0 })
 }
 
 // couldHold reports whether a member of j fits on g if no job runs there.
@@ -105,19 +143,26 @@ func (g *agent) couldHold(j *job) bool {
 }
 
 // pass records that r starts before the job of c.
-func (q *Queue) pass(c *claim, r *run) {
+func (k *keeper) pass(c *claim, r *run) {
 	j := c.job
 	if j == r.job {
 		return
 	}
-	if j.passed < patience {
-		if j.passed++; j.passed == patience && !c.binding {
-			q.doubt(c)
-		}
+	if j.passed == patience-1 && !c.isBinding() {
+		k.doubt(c)
 	}
-	if !c.firm && (q.cfg.Behind == Backfill || j.passed >= patience) {
-		if c.firm = true; !c.awake {
-			q.doubt(c)
-		}
+	j.passed = min(j.passed+1, patience)
+	if k.hasEarnedFirm(j) {
+		k.makeFirm(c)
+	}
+}
+
+func (k *keeper) makeFirm(c *claim) {
+	switch c.state {
+	case claimLoose:
+		c.state = claimFirm
+	case claimSuspended:
+		c.state = claimRecalled
+		k.doubt(c)
 	}
 }

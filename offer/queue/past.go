@@ -72,7 +72,8 @@ func (q *Queue) remember(now offer.Time) {
 func (q *Queue) currentPast(t *team, stale bool) past {
 	p := t.past
 	p.sumUntil(q.now)
-	if p.stale = false; stale {
+	p.stale = false
+	if stale {
 		q.scratch = t.held(q.scratch)
 		p.rate = q.shareOf(q.scratch)
 	}
@@ -98,7 +99,8 @@ func (p *past) advance(now, tick offer.Time) {
 			gap = float64(gap * kept)
 		}
 	}
-	if p.mean = p.rate + gap; gap > -settled && gap < settled {
+	p.mean = p.rate + gap
+	if gap > -settled && gap < settled {
 		p.mean = p.rate
 	}
 	p.sum, p.at = 0, now/tick*tick
@@ -161,7 +163,8 @@ func (q *Queue) SetPastUse(now offer.Time, list ...PastUse) error {
 		case seen[u.Role]:
 			err = role.ErrDuplicate
 		}
-		if seen[u.Role] = true; err != nil {
+		seen[u.Role] = true
+		if err != nil {
 			return fmt.Errorf("set past use of role %q: %w", u.Role, err)
 		}
 	}

@@ -1,5 +1,7 @@
 package queue
 
+import "github.com/proffer-go/proffer/offer/queue/internal/vector"
+
 // This file decides whether one job fits, and on which agents.
 
 // passing says whose kept room a job may use.
@@ -11,8 +13,8 @@ const (
 	passesAll
 )
 
-// ask is the question whether a job fits. Without job, it is about the least values of several jobs.
-type ask struct {
+// query is the question whether a job fits. Without job, it is about the least values of several jobs.
+type query struct {
 	job    *job
 	leaf   *team
 	class  *class
@@ -23,33 +25,33 @@ type ask struct {
 	among  []*agent // if not nil: only on these agents
 }
 
-func (q *Queue) askFor(j *job, p passing) ask {
-	return ask{job: j, leaf: j.leaf, class: j.class, demand: j.demand(), passes: p}
+func (q *Queue) queryFor(j *job, p passing) query {
+	return query{job: j, leaf: j.leaf, class: j.class, demand: j.demand(), passes: p}
 }
 
-func (q *Queue) askOfLane(l *lane, p passing) ask {
+func (q *Queue) queryOfLane(l *lane, p passing) query {
 	for _, c := range l.leaf.holders {
 		if c.job.lane == l {
 			p = passesAll // one of its jobs may use some kept room
 		}
 	}
-	return ask{leaf: l.leaf, class: l.class, demand: l.least, passes: p}
+	return query{leaf: l.leaf, class: l.class, demand: l.least, passes: p}
 }
 
 // obeys reports whether the job must leave the room of c alone.
-func (a *ask) obeys(c *claim) bool {
+func (a *query) obeys(c *claim) bool {
 	switch {
-	case !c.binding || a.passes == passesAll || c.job == a.job:
+	case !c.isBinding() || a.passes == passesAll || c.job == a.job:
 		return false
-	case c.limit != nil && a.job != nil && a.job.late: // or each could wait for the other
+	case c.place != onAgents && a.job != nil && a.job.late: // or each could wait for the other
 		return false
 	case a.passes == passesUnguaranteed && c.job.leaf != a.leaf && !c.isGuaranteed():
 		return false
 	}
-	return a.job == nil || a.job.claim == nil || !a.job.claim.binding || !a.job.claim.outranks(c)
+	return a.job == nil || !a.job.claim.isBinding() || !a.job.claim.outranks(c)
 }
 
-func (a *ask) ledger() ledger {
+func (a *query) ledger() ledger {
 	if a.empty {
 		return idle
 	}
@@ -58,10 +60,11 @@ func (a *ask) ledger() ledger {
 
 // refusal returns the allowance that is too small for the job, and the claim that keeps the rest of it. Both are zero
 // if quota allows the job. For a role with reservations, gather checks the free resources of the cluster.
-func (q *Queue) refusal(a *ask) (short allowance, by *claim) {
+func (q *Queue) refusal(a *query) (short allowance, by *claim) {
 	if q.quota.Len() > 0 {
-		reserved := q.reservers > 0 && a.leaf.reserver() != nil
-		if short = q.shortage(a.leaf, a.class, a.demand, a.ledger()); short.team != nil && (short.team != q.root || !reserved) {
+		reserved := q.hasReservations(a.leaf)
+		short = q.shortage(a.leaf, a.class, a.demand, a.ledger())
+		if short.team != nil && (short.team != q.root || !reserved) {
 			return short, nil
 		}
 		for t := a.leaf.parent; t != nil && (t != q.root || !reserved); t = t.parent {
@@ -77,14 +80,14 @@ func (q *Queue) refusal(a *ask) (short allowance, by *claim) {
 			}
 		}
 	}
-	if c := q.kept.gate; c != nil && a.obeys(c) {
+	if c := q.kept.barrier; c != nil && a.obeys(c) {
 		return allowance{}, c
 	}
 	return allowance{}, nil
 }
 
 // ownPart returns how much the job can take without using up k, which is one of the spares of c.
-func (q *Queue) ownPart(a *ask, c *claim, k allowance) (sum int64) {
+func (q *Queue) ownPart(a *query, c *claim, k allowance) (sum int64) {
 	switch {
 	case !k.guarantee:
 		return 0
@@ -107,20 +110,22 @@ type slot struct {
 type gathering struct {
 	found   *job // the job for which slots has room; nil if the last one did not fit
 	slots   []slot
-	missing int      // members without room
-	blocker *claim   // a claim that has kept the job from an agent
-	tight   []*agent // agents that have more room if a claim loses some of its spare members
-	budget  vec      // the unreserved resources that it may still take; empty: any
-	plenty  bool     // more agents could be added to slots, without regard to the others
-	owned   bool     // the agents with reservations for the role are enough
+	missing int            // members without room
+	blocker *claim         // a claim that has kept the job from an agent
+	tight   []*agent       // agents that have more room if a claim loses some of its spare members
+	lost    map[*claim]int // the spare members that claims have lost
+	budget  vec            // the unreserved resources that it may still take; empty: any
+	plenty  bool           // more agents could be added to slots, without regard to the others
+	owned   bool           // the agents with reservations for the role are enough
 }
 
 // fits reports whether the job of a can start. If so, search.slots has room for it.
-func (q *Queue) fits(a *ask) bool {
+func (q *Queue) fits(a *query) bool {
 	s := &q.search
 	s.found, s.blocker = nil, nil
 	short, by := q.refusal(a)
-	if s.blocker = by; short.team != nil || by != nil || !q.gather(a) {
+	s.blocker = by
+	if short.team != nil || by != nil || !q.gather(a) {
 		return false
 	}
 	if !a.empty && a.among == nil {
@@ -131,14 +136,14 @@ func (q *Queue) fits(a *ask) bool {
 
 // isNever reports whether j could not start even if no job ran.
 func (q *Queue) isNever(j *job) bool {
-	a := q.askFor(j, passesAll)
+	a := q.queryFor(j, passesAll)
 	a.empty = true
 	return !q.fits(&a)
 }
 
 // gather looks for agents, in the order of filling. It uses the reservations of the role first, and the spare members
 // of claims last.
-func (q *Queue) gather(a *ask) bool {
+func (q *Queue) gather(a *query) bool {
 	q.reindex()
 	q.stamp++
 	s := &q.search
@@ -147,10 +152,11 @@ func (q *Queue) gather(a *ask) bool {
 		q.consider(a, g, s.missing, false)
 		return s.missing > 0
 	}
-	s.plenty, s.owned = true, q.reservers > 0 && a.leaf.reserver() != nil
+	s.plenty, s.owned = true, q.hasReservations(a.leaf)
 	if s.owned {
-		s.budget.widen(len(a.demand.needs()))
-		if q.eachAgent(a, true, take); s.missing <= 0 {
+		s.budget.Widen(len(a.demand.needs()))
+		q.eachAgent(a, true, take)
+		if s.missing <= 0 {
 			return true
 		}
 		s.plenty = q.setBudget(a)
@@ -160,15 +166,15 @@ func (q *Queue) gather(a *ask) bool {
 		}
 		s.owned, s.plenty = false, s.plenty && len(s.slots) == 0
 	}
-	if q.eachAgent(a, false, take); s.missing <= 0 {
+	q.eachAgent(a, false, take)
+	if s.missing <= 0 {
 		return true
 	}
 	s.plenty = false
+	clear(s.lost)
 	for _, g := range s.tight {
-		g.claim.lost = 0
-	}
-	for _, g := range s.tight {
-		if q.consider(a, g, s.missing, true); s.missing <= 0 {
+		q.consider(a, g, s.missing, true)
+		if s.missing <= 0 {
 			return true
 		}
 	}
@@ -176,13 +182,9 @@ func (q *Queue) gather(a *ask) bool {
 }
 
 // usesReservation reports whether the job would get some reserved resource on g.
-func (a *ask) usesReservation(g *agent) bool {
-	m := &g.room
-	if a.empty {
-		m = &g.empty
-	}
+func (a *query) usesReservation(g *agent) bool {
 	for r, need := range a.demand.needs() {
-		if reserved, _ := g.usable(m, a.leaf, r); need > 0 && reserved > 0 {
+		if reserved, _ := g.usable(g.roomOf(a.empty), a.leaf, r); need > 0 && reserved > 0 {
 			return true
 		}
 	}
@@ -191,7 +193,7 @@ func (a *ask) usesReservation(g *agent) bool {
 
 // setBudget sets the unreserved resources that a job of a role with reservations may take, and reports whether they
 // are enough for all of it.
-func (q *Queue) setBudget(a *ask) (enough bool) {
+func (q *Queue) setBudget(a *query) (enough bool) {
 	var buffer [4]allowance
 	budget := q.search.budget
 	enough = true
@@ -207,7 +209,8 @@ func (q *Queue) setBudget(a *ask) (enough bool) {
 				if k.team != q.root || k.resource != r || !a.obeys(c) || c.isOverAfter(q.now, a.demand) {
 					continue
 				}
-				if budget[r] = min(budget[r], k.amount+q.ownPart(a, c, k)); budget[r] < a.demand.total(r) {
+				budget[r] = min(budget[r], k.amount+q.ownPart(a, c, k))
+				if budget[r] < a.demand.total(r) {
 					q.search.blocker = c
 				}
 			}
@@ -222,7 +225,7 @@ func (q *Queue) setBudget(a *ask) (enough bool) {
 
 // eachAgent calls yield for the agents that may have room for a member, in the order of filling, until it returns
 // false. Agents with reservations for the role come first, and may come again. If owned is set, only they come.
-func (q *Queue) eachAgent(a *ask, owned bool, yield func(*agent) bool) {
+func (q *Queue) eachAgent(a *query, owned bool, yield func(*agent) bool) {
 	if a.among != nil {
 		for _, g := range a.among {
 			if !yield(g) {
@@ -232,26 +235,20 @@ func (q *Queue) eachAgent(a *ask, owned bool, yield func(*agent) bool) {
 		return
 	}
 	for t := a.leaf.parent; t != nil && (t != q.root || !owned); t = t.parent {
-		x := &t.agents
-		if a.empty {
-			x = &t.emptyAgents
-		}
-		if len(x.shelves) > 0 && !x.inOrder(a.demand.needs(), yield) {
+		x := t.indexOf(a.empty)
+		if len(x.buckets) > 0 && !x.inOrder(a.demand.needs(), yield) {
 			return
 		}
 	}
 }
 
 // consider adds up to most members on g to search.slots. If spare is set, a claim may lose its spare members.
-func (q *Queue) consider(a *ask, g *agent, most int, spare bool) {
-	s, j, m := &q.search, a.job, &g.room
-	if a.empty {
-		m = &g.empty
-	}
+func (q *Queue) consider(a *query, g *agent, most int, spare bool) {
+	s, j, m := &q.search, a.job, g.roomOf(a.empty)
 	switch {
 	case !g.active || !a.class.match.admits(g) || a.claim != nil && !a.claim.mayGet(g):
 		return
-	case g.isDown(q.now, a.demand.takes()) && (!a.empty || g.end.key[0] == int64(never)):
+	case g.isDown(q.now, q.now, a.demand.takes()) && (!a.empty || g.isEndless()):
 		return
 	case g.seen != q.stamp:
 		g.seen, g.slot, g.tight = q.stamp, -1, false
@@ -264,7 +261,7 @@ func (q *Queue) consider(a *ask, g *agent, most int, spare bool) {
 	for r, budget := range s.budget {
 		if need := j.needs()[r]; need > 0 {
 			reserved, _ := g.usable(m, j.leaf, r)
-			n = often(max(reserved, need*int64(have))+budget, need, n)
+			n = vector.Often(max(reserved, need*int64(have))+budget, need, n)
 		}
 	}
 	if c := g.claim; n > have && c != nil && a.obeys(c) && !c.isOverAfter(q.now, a.demand) {
@@ -288,7 +285,7 @@ func (q *Queue) consider(a *ask, g *agent, most int, spare bool) {
 func (q *Queue) besideClaim(g *agent, j *job, n int, spare bool) int {
 	s, c, lose := &q.search, g.claim, 0
 	if spare {
-		lose = c.spare - c.lost
+		lose = c.spare - s.lost[c]
 	}
 	m := g.unitsBeside(j.needs(), lose, n)
 	if m > 0 && (j.class.gpus != noDevices || len(g.owners) > 0) { // the amounts alone do not tell
@@ -308,7 +305,7 @@ func (q *Queue) besideClaim(g *agent, j *job, n int, spare bool) int {
 		}
 	}
 	if spare && m > 0 {
-		c.lost += g.lossBy(j, m)
+		s.lost[c] += g.lossBy(j, m)
 	}
 	return m
 }
@@ -318,8 +315,8 @@ func (q *Queue) besideClaim(g *agent, j *job, n int, spare bool) int {
 func (g *agent) unitsBeside(needs vec, lose, most int) int {
 	keep, kept := g.members-lose, g.claim.job.needs()
 	for r, need := range needs {
-		if need > 0 && keep > 0 && kept.get(r) > 0 && len(g.owners) == 0 {
-			most = often(g.later.free.get(r)-int64(keep)*kept[r], need, most)
+		if need > 0 && keep > 0 && kept.At(r) > 0 && len(g.owners) == 0 {
+			most = vector.Often(g.later.free.At(r)-int64(keep)*kept[r], need, most)
 		}
 	}
 	return most
@@ -333,4 +330,9 @@ func (g *agent) lossBy(j *job, n int) int {
 	left := g.unitsOf(&g.later, g.claim.job, g.members)
 	g.later.give(parts, 1)
 	return g.members - left
+}
+
+func (q *Queue) fitsNow(j *job, p passing) bool {
+	a := q.queryFor(j, p)
+	return q.fits(&a)
 }

@@ -22,28 +22,28 @@ func (q *Queue) Poll(now offer.Time, out *Batch) {
 // decide starts and stops jobs until nothing more can be done at this time.
 func (q *Queue) decide() {
 	// 1. See what the time has changed. Room that was kept only for the last Poll is open again.
-	q.search.pass++
+	q.invalidate()
 	q.endWindows()
-	q.beginStops()
-	q.suspendClaims()
+	q.stops.beginStops()
+	q.kept.beginPoll()
 
 	// 2. Start the jobs for which others were stopped.
-	q.keepPromises()
+	q.stops.keepPromises()
 
 	for progress := true; progress; {
 		// 3. Start the jobs whose kept room has come free, and the jobs that have waited for too long.
-		q.tendClaims()
+		q.kept.tendAll()
 
 		// 4. Start the first job that fits, after keeping room for the jobs before it. If there is none:
 		// 5. start a job within its guarantee in room that is kept for others. If there is none:
 		// 6. stop jobs for one that waits.
-		progress = q.startNext() || q.startGuaranteed() || q.reclaim() || q.handOverClaims()
+		progress = q.startNext() || q.startGuaranteed() || q.stops.reclaim() || q.kept.handOverAgain()
 	}
 
 	// 7. Prepare the next Poll.
-	q.dropSuspended()
+	q.kept.endPoll()
 	q.unblockAll()
-	q.review()
+	q.kept.review()
 }
 
 // report writes the decisions of a Poll to out.
@@ -74,7 +74,7 @@ func (q *Queue) NextDeadline() (offer.Time, bool) {
 	if len(q.jobs) == q.running {
 		return 0, false
 	}
-	at := min(q.kept.due.time(), q.windows.time(), q.stops.young.time(), q.stops.retry, q.nextTick())
+	at := min(firstTime(&q.kept.due), firstTime(&q.windows), firstTime(&q.stops.young), q.stops.retry, q.nextTick())
 	if at == never {
 		return 0, false
 	}
@@ -83,7 +83,7 @@ func (q *Queue) NextDeadline() (offer.Time, bool) {
 
 // startNext starts the first job that fits, or keeps room for a job before it. It reports whether it did either.
 func (q *Queue) startNext() bool {
-	if q.root.waiting == 0 || q.kept.gate != nil {
+	if q.root.waiting == 0 || q.kept.barrier != nil {
 		return false
 	}
 	for st := range stages {
@@ -91,8 +91,8 @@ func (q *Queue) startNext() bool {
 		if j == nil {
 			continue
 		}
-		if !q.keepAhead(j, st) && !(st == byShares && q.blockFailed(j.leaf)) {
-			q.start(q.askFor(j, obeysAll))
+		if !q.kept.keepAhead(j, st) && !(st == byShares && q.blockFailed(j.leaf)) {
+			q.start(q.queryFor(j, obeysAll))
 		}
 		return true
 	}
@@ -101,7 +101,7 @@ func (q *Queue) startNext() bool {
 
 // startGuaranteed starts a job that is within its role's guarantee, in room that is kept for a job that is not.
 func (q *Queue) startGuaranteed() bool {
-	if q.root.needy == 0 || !q.keepsUnguaranteed() {
+	if q.root.needy == 0 || !q.kept.keepsUnguaranteed() {
 		return false
 	}
 	var j *job
@@ -110,13 +110,13 @@ func (q *Queue) startGuaranteed() bool {
 		return j == nil
 	})
 	if j != nil {
-		q.start(q.askFor(j, passesUnguaranteed))
+		q.start(q.queryFor(j, passesUnguaranteed))
 	}
 	return j != nil
 }
 
 // start starts a job that fits.
-func (q *Queue) start(a ask) {
+func (q *Queue) start(a query) {
 	if q.search.found != a.job {
 		q.fits(&a)
 	}
@@ -124,18 +124,28 @@ func (q *Queue) start(a ask) {
 }
 
 // launch starts a job on these agents.
-func (q *Queue) launch(a *ask, slots []slot) {
+func (q *Queue) launch(a *query, slots []slot) {
 	j := a.job
 	r := newRun(j)
 	r.wasLate, r.before = j.late, waited{j.front, j.passed}
 	for _, s := range slots {
 		q.occupy(r, s.agent, s.count, nil)
 	}
-	q.noteStart(a, r)
+	q.kept.started(a, r)
 	if j.lane != nil {
 		q.dequeue(j)
 	}
 	j.attempt++
 	q.begin(r, q.now)
-	r.fresh, q.begun, q.search.found = true, append(q.begun, r), nil
+	r.fresh, q.begun = true, append(q.begun, r)
+}
+
+// startIfFits starts j out of turn, if it fits.
+func (q *Queue) startIfFits(j *job) bool {
+	q.reindex()
+	fits := (q.probe(j.class, j.demand(), false) || j.leaf.mayUseReservations(j.needs())) && q.fitsNow(j, obeysAll)
+	if fits {
+		q.start(q.queryFor(j, obeysAll))
+	}
+	return fits
 }

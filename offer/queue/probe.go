@@ -30,17 +30,8 @@ func (c *class) welcome(j *job) {
 	if c.least == nil {
 		c.least = slices.Clone(j.demand())
 	}
-	for i, v := range j.node.own {
-		c.least[i] = min(c.least[i], v)
-	}
+	vec(c.least).Lower(j.node.Own)
 	j.lane.revive()
-}
-
-// leave records that j no longer waits.
-func (c *class) leave(j *job) {
-	if c.witness == j {
-		c.witness = nil
-	}
 }
 
 // isExhausted reports whether it is known that there is no room for any job of c.
@@ -53,7 +44,8 @@ func (q *Queue) isExhausted(c *class) bool {
 		c.grew = q.grew
 	}
 	for i, l := range c.newcomers {
-		if c.newcomers[i] = nil; c.exhausted && l.jobs.root != nil {
+		c.newcomers[i] = nil
+		if c.exhausted && l.jobs.Root != nil {
 			c.exhausted = !q.findWitness(l)
 		}
 	}
@@ -72,9 +64,7 @@ func (q *Queue) hasWitness(c *class) bool {
 		}
 		copy(c.least, c.lanes[0].least)
 		for _, l := range c.lanes[1:] {
-			for i, v := range l.least {
-				c.least[i] = min(c.least[i], v)
-			}
+			vec(c.least).Lower(vec(l.least))
 		}
 	}
 	c.exhausted, c.grew, c.witness = true, q.grew, nil
@@ -87,9 +77,9 @@ func (q *Queue) findWitness(l *lane) bool {
 	if l.refuser != nil || !pass(vec(l.least)) || !q.isLive(l) {
 		return false
 	}
-	n := l.jobs.root.find(pass)
+	n := l.jobs.Root.Find(pass)
 	if n != nil {
-		l.class.witness = n.job
+		l.class.witness = n.Item
 	}
 	return n != nil
 }
@@ -117,10 +107,10 @@ func (q *Queue) atMost(g *agent, c *class, d demand, kept bool, most int) (n int
 		return 0, false
 	case !kept:
 		return n, false
-	case g.isDown(q.now, d.takes()):
+	case g.isDown(q.now, q.now, d.takes()):
 		return 0, true
 	}
-	if h := g.claim; h != nil && h.binding && !h.isOverAfter(q.now, d) {
+	if h := g.claim; h.isBinding() && !h.isOverAfter(q.now, d) {
 		m := g.unitsBeside(d.needs(), h.spare, n)
 		return m, m < n
 	}
@@ -133,7 +123,7 @@ func (q *Queue) probe(c *class, d demand, kept bool) bool {
 	count := d.count()
 	for i := range c.misses {
 		m := &c.misses[i]
-		if m.at == nil || i == 1 && (!kept || d.takes() < m.at.takes()) || m.fit >= count || !d.needs().holds(m.at.needs()) {
+		if m.at == nil || i == 1 && (!kept || d.takes() < m.at.takes()) || m.fit >= count || !d.needs().Holds(m.at.needs()) {
 			continue
 		}
 		if m.grew != q.grew {
@@ -155,7 +145,8 @@ func (q *Queue) probe(c *class, d demand, kept bool) bool {
 		if lowered {
 			which = 1
 		}
-		if fit += n; n == count {
+		fit += n
+		if n == count {
 			c.hit = g
 		}
 		return fit < count

@@ -5,8 +5,8 @@ import "slices"
 // A job for which others are stopped gets a promise: a run that has its agents, but has not begun. It takes the part
 // of its room that is free at once. It gets the rest from the jobs that stop, which no other job ever sees as free.
 
-// ties connects promises with the stopping jobs that they wait for.
-type ties struct {
+// links connects promises with the stopping jobs that they wait for.
+type links struct {
 	others  []*run   // of a promise: the stopping jobs; of a stopping job: the promises
 	credits []credit // of a promise
 }
@@ -23,74 +23,68 @@ func (c credit) asPart() (*agent, []part) {
 	return p.agent, []part{{p.parts[c.part].source, p.parts[c.part].at, c.amount}}
 }
 
-// promise stops the jobs that a hunt has chosen, and keeps their room for j.
-func (q *Queue) promise(j *job, h *hunt) {
+// promise stops the jobs that a search has chosen, and keeps their room for j.
+func (s *stopper) promise(j *job, h *stopSearch) {
 	var waits []*run
 	for _, r := range h.chosen {
 		switch {
 		case r.stopping:
 			waits = append(waits, r)
 		case r.fresh:
-			q.takeBack(r)
+			s.takeBack(r)
 		default:
-			q.stop(r, j)
+			s.stop(r, j)
 			waits = append(waits, r)
 		}
 	}
-	for _, s := range h.slots {
-		if c := s.agent.claim; c != nil && c.job != j {
-			if q.doubt(c); c.upsetAt != q.now+1 && c.job.upset < maxUpsets {
-				c.upsetAt = q.now + 1
-				c.job.upset++
-			}
-		}
+	for _, slot := range h.slots {
+		s.q.kept.displace(slot.agent, j)
 	}
-	a := q.askFor(j, passesAll)
+	a := s.q.queryFor(j, passesAll)
 	if len(waits) == 0 {
-		q.launch(&a, h.slots)
+		s.q.launch(&a, h.slots)
 		return
 	}
 	p := newRun(j)
-	p.promised, p.ties = true, &ties{others: waits}
-	q.giveLeft(waits, 1)
-	for _, s := range h.slots {
-		q.occupy(p, s.agent, s.count, nil)
+	p.promised, p.links = true, &links{others: waits}
+	s.q.giveLeft(waits, 1)
+	for _, slot := range h.slots {
+		s.q.occupy(p, slot.agent, slot.count, nil)
 	}
 	p.borrow()
-	q.giveLeft(waits, -1)
-	q.noteStart(&a, p)
-	q.dequeue(j)
-	q.list(p)
-	j.promise, q.stops.promises = p, append(q.stops.promises, p)
-	q.search.found = nil
+	s.q.giveLeft(waits, -1)
+	s.q.kept.started(&a, p)
+	s.q.dequeue(j)
+	s.q.list(p)
+	j.promise, s.promises = p, append(s.promises, p)
 }
 
 // takeBack lets a job wait again whose start the program has not seen yet.
-func (q *Queue) takeBack(r *run) {
-	j := r.job
+func (s *stopper) takeBack(r *run) {
+	q, j := s.q, r.job
 	q.end(r)
 	j.attempt--
-	j.front, j.passed, j.spared = r.before.front, r.before.passed, q.input
+	j.front, j.spared = r.before.front, q.input
+	q.kept.resetPassing(j, r.before.passed)
 	q.enqueue(j)
 }
 
 // stop names r in Batch.Stop.
-func (q *Queue) stop(r *run, j *job) {
-	k := r.job
-	q.dropVictim(r)
+func (s *stopper) stop(r *run, j *job) {
+	q, k := s.q, r.job
+	s.dropVictim(r)
 	q.book(r, -1)
-	r.stopping, r.stopFor, r.ties, k.spared = true, j.id, &ties{}, q.input
+	r.stopping, r.stopFor, r.links, k.spared = true, j.id, &links{}, q.input
 	q.book(r, 1)
 	q.shareChanged(k.leaf)
 	for i := range r.places {
 		p := &r.places[i]
-		if p.left = slices.Clone(p.parts); p.agent.claim != nil {
-			q.doubt(p.agent.claim)
-		}
+		p.left = slices.Clone(p.parts)
+		q.kept.doubt(p.agent.claim)
 	}
-	q.stops.stopping = append(q.stops.stopping, r)
-	q.stops.named = append(q.stops.named, Stop{Job: k.id, For: j.id, Attempt: k.attempt})
-	q.search.pass++
+	s.stopping = append(s.stopping, r)
+	s.named = append(s.named, Stop{Job: k.id, For: j.id, Attempt: k.attempt})
+	q.invalidate()
 	if k.leaf == j.leaf {
 		return
 	}
@@ -132,15 +126,15 @@ func (p *run) borrow() {
 			needed[spot{place.agent, part.source, part.at}] += part.amount
 		}
 	}
-	for _, r := range slices.Backward(p.ties.others) { // its own come last
-		r.ties.others = append(r.ties.others, p)
+	for _, r := range slices.Backward(p.links.others) { // its own come last
+		r.links.others = append(r.links.others, p)
 		for i, place := range r.places {
 			for k, part := range place.left {
 				at := spot{place.agent, part.source, part.at}
 				if amount := min(needed[at], part.amount); amount > 0 {
 					needed[at] -= amount
 					place.left[k].amount -= amount
-					p.ties.credits = append(p.ties.credits, credit{r, i, k, amount})
+					p.links.credits = append(p.links.credits, credit{r, i, k, amount})
 				}
 			}
 		}
@@ -148,40 +142,31 @@ func (p *run) borrow() {
 }
 
 // stopped is called when a stopping job has ended.
-func (q *Queue) stopped(r *run) {
-	for _, p := range r.ties.others {
-		p.ties.others = removeRun(p.ties.others, r)
-		p.ties.credits = slices.DeleteFunc(p.ties.credits, func(c credit) bool { return c.from == r })
+func (s *stopper) stopped(r *run) {
+	for _, p := range r.links.others {
+		p.links.others = remove(p.links.others, r)
+		p.links.credits = slices.DeleteFunc(p.links.credits, func(c credit) bool { return c.from == r })
 	}
-	q.stops.stopping = removeRun(q.stops.stopping, r)
-}
-
-func removeRun(list []*run, r *run) []*run {
-	i := slices.Index(list, r)
-	if i == 0 { // the usual case
-		list[0] = nil
-		return list[1:]
-	}
-	return slices.Delete(list, i, i+1)
+	s.stopping = remove(s.stopping, r)
 }
 
 // withdraw ends a promise. Its job is in no lane.
-func (q *Queue) withdraw(p *run) {
-	for _, c := range p.ties.credits {
+func (s *stopper) withdraw(p *run) {
+	for _, c := range p.links.credits {
 		g, parts := c.asPart()
 		g.room.give(parts, -1)
 		c.from.places[c.place].left[c.part].amount += c.amount
 	}
-	for _, r := range p.ties.others {
-		r.ties.others = removeRun(r.ties.others, p)
+	for _, r := range p.links.others {
+		r.links.others = remove(r.links.others, p)
 	}
-	q.unlist(p)
-	p.job.promise, q.stops.promises = nil, removeRun(q.stops.promises, p)
+	s.q.unlist(p)
+	p.job.promise, s.promises = nil, remove(s.promises, p)
 }
 
 // release makes the room free that a promise has already if sign is 1, and takes it again if sign is -1.
 func (q *Queue) release(p *run, sign int64) {
-	for _, c := range p.ties.credits {
+	for _, c := range p.links.credits {
 		g, parts := c.asPart()
 		g.room.give(parts, -sign)
 	}
@@ -193,12 +178,11 @@ func (q *Queue) release(p *run, sign int64) {
 
 // isReady reports whether all jobs that were stopped for p have ended, and its room is free.
 func (p *run) isReady() bool {
-	return len(p.ties.credits) == 0 && !slices.ContainsFunc(p.ties.others, func(r *run) bool { return r.stopFor == p.job.id })
+	return len(p.links.credits) == 0 && !slices.ContainsFunc(p.links.others, func(r *run) bool { return r.stopFor == p.job.id })
 }
 
 // keepPromises starts the jobs with a promise that fit.
-func (q *Queue) keepPromises() {
-	s := &q.stops
+func (s *stopper) keepPromises() {
 	if len(s.promises) == 0 {
 		return
 	}
@@ -206,33 +190,35 @@ func (q *Queue) keepPromises() {
 	list := slices.Clone(s.promises)
 	if slices.ContainsFunc(list, (*run).isReady) {
 		for _, p := range list {
-			q.book(p, -1)
+			s.q.book(p, -1)
 		}
 		for _, p := range list {
 			if p.isReady() {
-				q.redeem(p)
+				s.redeem(p)
 			}
 		}
 		for _, p := range s.promises {
-			q.book(p, 1)
+			s.q.book(p, 1)
 		}
 	}
 	for _, p := range slices.Clone(s.promises) {
-		if q.book(p, -1); q.redeem(p) {
+		s.q.book(p, -1)
+		if s.redeem(p) {
 			continue
 		}
-		if q.book(p, 1); p.doubted || len(p.ties.others) == 0 {
-			q.withdraw(p)
-			q.enqueue(p.job)
-			q.stopByAnyRule(p.job, false)
+		s.q.book(p, 1)
+		if p.doubted || len(p.links.others) == 0 {
+			s.withdraw(p)
+			s.q.enqueue(p.job)
+			s.stopByAnyRule(p.job, false)
 		}
 	}
 }
 
 // redeem starts the job of a promise that is off the books, if it fits. Its own agents come first.
-func (q *Queue) redeem(p *run) bool {
-	j := p.job
-	a := q.askFor(j, passesAll)
+func (s *stopper) redeem(p *run) bool {
+	q, j := s.q, p.job
+	a := q.queryFor(j, passesAll)
 	for _, place := range p.places {
 		a.among = append(a.among, place.agent)
 	}
@@ -243,11 +229,11 @@ func (q *Queue) redeem(p *run) bool {
 		ok = q.fits(&a)
 	}
 	q.release(p, -1)
-	if q.search.found = nil; !ok {
+	if !ok {
 		return false
 	}
 	q.book(p, 1)
-	q.withdraw(p)
+	s.withdraw(p)
 	q.launch(&a, q.search.slots)
 	j.spared = q.input
 	return true

@@ -3,10 +3,10 @@ package queue
 import (
 	"errors"
 	"fmt"
-	"math"
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
@@ -78,7 +78,7 @@ type Config struct {
 type Queue struct {
 	cfg     Config
 	now     offer.Time
-	names   names
+	names   vector.Names
 	weights role.Weights
 	quota   quota.Tree
 	changed bool   // the next Poll has something to look at
@@ -89,17 +89,15 @@ type Queue struct {
 	roles
 	lines
 	runs
-	kept      kept
-	stops     stops
-	waste     waste
-	search    search
-	trial     trial
-	keyed     []keyed  // memory for sorted
-	marks     [16]mark // memory for lastRunUpTo
-	sources   []victim // memory for hunts
-	cursors   []cursor
-	contested bool            // a plan has met an agent that another claim has
-	ids       []offer.AgentID // memory for Start.On
+	kept    keeper
+	stops   stopper
+	waste   waste
+	search  search
+	trial   trial
+	keyed   []keyed  // memory for sorted
+	sources []victim // memory for stop searches
+	cursors []cursor
+	ids     []offer.AgentID // memory for Start.On
 }
 
 // Start names a job that starts now.
@@ -121,9 +119,6 @@ type Batch struct {
 	Lost  []Lost
 	Stop  []Stop // only with Config.Reclaim
 }
-
-// never is a time that does not come.
-const never = offer.Time(math.MaxInt64)
 
 // New returns a queue without agents and jobs.
 func New(cfg Config) (*Queue, error) {
@@ -153,16 +148,17 @@ func New(cfg Config) (*Queue, error) {
 }
 
 func newQueue(cfg Config) *Queue {
-	q := &Queue{cfg: cfg, names: newNames(), input: 1}
+	q := &Queue{cfg: cfg, input: 1}
+	q.names = vector.Names{Index: map[string]int{"cpus": cpus, "mem": mem, "gpus": gpus}, List: []string{"cpus", "mem", "gpus"}}
 	q.agentOf, q.sizeOf, q.teamOf = map[offer.AgentID]*agent{}, map[string]*size{}, map[role.Name]*team{}
 	q.jobs, q.classOf, q.matchOf = map[JobID]*job{}, map[classKey]*class{}, map[string]*match{}
 	q.root = &team{weight: 1}
 	q.stranger = &team{parent: q.root}
-	q.lasts, q.kept.version, q.search.pass = lastsUnderBackfill, 1, 1
+	q.lasts, q.kept, q.stops, q.search.pass = lastsUnderBackfill, keeper{q: q, version: 1}, stopper{q: q}, 1
 	if cfg.Behind == Wait {
 		q.lasts = lastsUnderWait
 	}
-	q.ends.onlySorts, q.tidyAt = true, 1000
+	q.ends.OnlySorts, q.tidyAt, q.search.lost = true, 1000, map[*claim]int{}
 	q.stops.refill()
 	q.waste = waste{q: q, kindOf: map[kindKey]*kind{}}
 	return q
@@ -197,7 +193,7 @@ func (q *Queue) Submit(now offer.Time, j Job) error {
 	q.change(now)
 	k := q.add(&j, m)
 	q.enqueue(k)
-	q.stops.welcome(q, k)
+	q.stops.welcome(k)
 	return nil
 }
 
@@ -284,7 +280,7 @@ func (q *Queue) Cancel(now offer.Time, id JobID) error {
 	case j.run != nil:
 		q.end(j.run)
 	case j.promise != nil:
-		q.withdraw(j.promise)
+		q.stops.withdraw(j.promise)
 	default:
 		q.dequeue(j)
 	}
@@ -298,7 +294,7 @@ func (q *Queue) Held(r role.Name) resource.Quantities {
 	if t == nil {
 		return resource.Quantities{}
 	}
-	return q.names.quantities(t.held(nil))
+	return q.names.Quantities(t.held(nil))
 }
 
 // Counts returns the number of waiting and of running jobs. A job that is being stopped still runs.

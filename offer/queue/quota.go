@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
 	"github.com/proffer-go/proffer/role/quota"
 )
 
@@ -29,8 +30,6 @@ type account struct {
 	unmet   [ledgers]vec // what is missing to meet its guarantee, and those below it
 	below   [ledgers]vec // the sum of unmet of the children
 	refused []*lane      // its limit allows no job of these lanes
-	claims  []*claim     // those that keep a part of its limit; in the root: a part of the free resources
-	keepers []*claim     // the claims of jobs that wait for its limit
 }
 
 // SetQuota sets guarantees and limits of roles. An empty quota.Config removes a role's quota. If one quota is invalid,
@@ -48,7 +47,8 @@ func (q *Queue) SetQuota(now offer.Time, cs ...quota.Config) error {
 		}
 	}
 	next, invalid := q.quota.Update(cs, quota.Facts{Force: true})
-	if err = cmp.Or(err, invalid, q.names.roomFor(slices.Values(list))); err != nil {
+	err = cmp.Or(err, invalid, q.roomForNames(list))
+	if err != nil {
 		return fmt.Errorf("set quota: %w", err)
 	}
 	q.change(now)
@@ -67,8 +67,7 @@ func (q *Queue) SetQuota(now offer.Time, cs ...quota.Config) error {
 	for _, p := range q.stops.promises {
 		p.doubted = true
 	}
-	q.doubtClaims()
-	q.hopeAgain()
+	q.kept.reconsider()
 	return nil
 }
 
@@ -78,13 +77,13 @@ func (q *Queue) setQuota(t *team, c quota.Config) {
 	}
 	t.guarantee, t.limit = nil, nil
 	for name, amount := range c.Guarantees.All() {
-		t.guarantee.add(q.names.of(name), int64(amount))
+		t.guarantee.Add(q.names.Of(name), int64(amount))
 	}
 	if t.guarantee != nil {
 		q.guarantees++
 	}
 	for name, amount := range c.Limits.All() {
-		r := q.names.of(name)
+		r := q.names.Of(name)
 		for len(t.limit) <= r {
 			t.limit = append(t.limit, -1)
 		}
@@ -125,12 +124,12 @@ func (q *Queue) book(r *run, sign int64) {
 	j := r.job
 	needs, n := j.needs(), sign*int64(j.count())
 	for t := j.leaf; t != nil; t = t.parent {
-		t.taken.addTimes(needs, n)
+		t.taken.AddTimes(needs, n)
 		if r.stopping {
-			t.stopping.addTimes(needs, n)
+			t.stopping.AddTimes(needs, n)
 		}
 		if r.promised {
-			t.promised.addTimes(needs, n)
+			t.promised.AddTimes(needs, n)
 		}
 	}
 	if q.guarantees > 0 {
@@ -152,17 +151,18 @@ func (q *Queue) bind(r *run, sign int64) {
 			case p.source == onDevice:
 				continue
 			case p.source == unreserved && r.promised: // counts in full, even if a stopping job still holds it
-				q.free[firm].add(at, -sign*p.amount)
+				q.free[firm].Add(at, -sign*p.amount)
 			case p.source == unreserved:
-				before := max(g.empty.free.get(at)-g.bound.get(at), 0)
-				if g.bound.add(at, sign*p.amount); g.active {
-					q.free[firm].add(at, max(g.empty.free.get(at)-g.bound[at], 0)-before)
+				before := max(g.empty.free.At(at)-g.bound.At(at), 0)
+				g.bound.Add(at, sign*p.amount)
+				if g.active {
+					q.free[firm].Add(at, max(g.empty.free.At(at)-g.bound[at], 0)-before)
 				}
 			default:
 				top = g.owners[p.source-1] // from there on, the reservation itself counts
 			}
 			for t := r.job.leaf.parent; t != top; t = t.parent {
-				t.bound.add(at, sign*p.amount)
+				t.bound.Add(at, sign*p.amount)
 			}
 		}
 	}
@@ -170,13 +170,13 @@ func (q *Queue) bind(r *run, sign int64) {
 
 // countAgent adds an active agent to the ledgers if sign is 1, and removes it if sign is -1.
 func (q *Queue) countAgent(g *agent, sign int64) {
-	q.free[idle].addTimes(g.empty.free, sign)
+	q.free[idle].AddTimes(g.empty.free, sign)
 	for r, total := range g.empty.free {
-		q.free[firm].add(r, sign*max(total-g.bound.get(r), 0))
+		q.free[firm].Add(r, sign*max(total-g.bound.At(r), 0))
 	}
 	for i, owner := range g.owners {
 		for t := owner; t != q.root; t = t.parent {
-			t.reserved.addTimes(g.empty.reserved[i], sign)
+			t.reserved.AddTimes(g.empty.reserved[i], sign)
 		}
 		q.refresh(owner)
 		q.ease(owner)
@@ -189,9 +189,9 @@ func (t *team) counted(l ledger, r int) int64 {
 	case present:
 		return t.use(r)
 	case firm:
-		return t.bound.get(r) + t.reserved.get(r)
+		return t.bound.At(r) + t.reserved.At(r)
 	}
-	return t.reserved.get(r)
+	return t.reserved.At(r)
 }
 
 // refresh computes the unmet guarantees of t and the teams above it.
@@ -202,10 +202,10 @@ func (q *Queue) refresh(t *team) {
 			continue
 		}
 		for l := range ledgers {
-			t.unmet[l].widen(width)
-			t.parent.below[l].widen(width)
+			t.unmet[l].Widen(width)
+			t.parent.below[l].Widen(width)
 			for r, old := range t.unmet[l] {
-				unmet := min(max(t.guarantee.get(r)-t.counted(l, r), t.below[l].get(r)), huge)
+				unmet := min(max(t.guarantee.At(r)-t.counted(l, r), t.below[l].At(r)), huge)
 				t.unmet[l][r] = unmet
 				t.parent.below[l][r] += unmet - old
 			}
@@ -215,7 +215,7 @@ func (q *Queue) refresh(t *team) {
 }
 
 // missing returns the part of the unmet guarantee of t that any job below it may use.
-func (t *team) missing(l ledger, r int) int64 { return t.unmet[l].get(r) - t.below[l].get(r) }
+func (t *team) missing(l ledger, r int) int64 { return t.unmet[l].At(r) - t.below[l].At(r) }
 
 // checkLack updates lacks and needy.
 func (t *team) checkLack() {
@@ -227,7 +227,8 @@ func (t *team) checkLack() {
 		return
 	}
 	n := -1
-	if t.lacks = lacks; lacks {
+	t.lacks = lacks
+	if lacks {
 		n = 1
 	}
 	for ; t != nil; t = t.parent {
@@ -239,7 +240,7 @@ func (t *team) checkLack() {
 func (t *team) fillsGuarantee(needs vec) bool {
 	for ; t != nil; t = t.parent {
 		for r := range t.guarantee {
-			if needs.get(r) > 0 && t.missing(present, r) > 0 {
+			if needs.At(r) > 0 && t.missing(present, r) > 0 {
 				return true
 			}
 		}
@@ -288,12 +289,12 @@ func (q *Queue) allowances(list []allowance, t *team, r int, bound bool, l ledge
 		if r < len(t.limit) && t.limit[r] >= 0 {
 			left := t.limit[r]
 			if l != idle {
-				left -= t.taken.get(r)
+				left -= t.taken.At(r)
 			}
 			list = append(list, allowance{t, r, left, false})
-			if others := t.below[l].get(r); bound && others > mine {
+			if others := t.below[l].At(r); bound && others > mine {
 				if l != idle && q.lends() {
-					left = t.limit[r] - t.bound.get(r)
+					left = t.limit[r] - t.bound.At(r)
 				}
 				list = append(list, allowance{t, r, mine + max(left-others, 0), true})
 			}
@@ -301,8 +302,8 @@ func (q *Queue) allowances(list []allowance, t *team, r int, bound bool, l ledge
 		mine += t.missing(l, r)
 	}
 	// A promise may meet a guarantee before its room is free.
-	if others := t.below[l].get(r); bound && (others > mine || l == firm && t.promised.get(r) > 0 && t.below[idle].get(r) > 0) {
-		list = append(list, allowance{t, r, mine + max(q.free[l].get(r)-others, 0), true})
+	if others := t.below[l].At(r); bound && (others > mine || l == firm && t.promised.At(r) > 0 && t.below[idle].At(r) > 0) {
+		list = append(list, allowance{t, r, mine + max(q.free[l].At(r)-others, 0), true})
 	}
 	return list
 }
@@ -321,7 +322,7 @@ func (q *Queue) shortage(t *team, c *class, d demand, l ledger) (short allowance
 		}
 		for _, a := range q.allowances(buffer[:0], t, r, bound, l) {
 			switch {
-			case a.amount >= times(need, d.count()):
+			case a.amount >= vector.Times(need, d.count()):
 			case !a.guarantee:
 				return a
 			case short.team == nil || short.team == q.root && a.team != q.root:
@@ -331,3 +332,38 @@ func (q *Queue) shortage(t *team, c *class, d demand, l ledger) (short allowance
 	}
 	return short
 }
+
+// topLimit returns the highest team above t that has a limit, or nil.
+func (t *team) topLimit() (top *team) {
+	for ; t != nil; t = t.parent {
+		if t.limit != nil {
+			top = t
+		}
+	}
+	return top
+}
+
+// nearLimit returns an amount of cpus such that the limits allow every job of leaf t that needs at most that. It
+// returns huge if they allow all its jobs, and -1 if they may refuse any.
+func (q *Queue) nearLimit(t *team) int64 {
+	var buffer [4]allowance
+	safe := int64(huge)
+	for r, most := range t.largest {
+		for _, a := range q.allowances(buffer[:0], t, r, q.guarantees > 0, firm) {
+			switch {
+			case a.team == q.root || a.amount >= most:
+			case r == cpus:
+				safe = min(safe, a.amount)
+			default:
+				return -1
+			}
+		}
+	}
+	return safe
+}
+
+// shortageOf is shortage for j, now.
+func (q *Queue) shortageOf(j *job) allowance { return q.shortage(j.leaf, j.class, j.demand(), firm) }
+
+// isLimit reports whether a comes from the limit of a role, and not from the free resources of the cluster.
+func (a allowance) isLimit() bool { return a.team != nil && a.team.parent != nil }

@@ -10,11 +10,12 @@ func (q *Queue) isAllowed(l *lane) bool {
 	if l.refuser != nil {
 		return false
 	}
-	a := q.askOfLane(l, obeysAll)
+	a := q.queryOfLane(l, obeysAll)
 	short, _ := q.refusal(&a)
-	if t := short.team; t != nil && t != q.root {
+	if t := short.team; short.isLimit() {
 		l.refuser, l.refusedAt, t.refused = t, len(t.refused), append(t.refused, l)
-		if l.leaf.live.remove(l.class.id); l.class.witness != nil && l.class.witness.lane == l {
+		l.leaf.live.Remove(l.class.id)
+		if l.class.witness != nil && l.class.witness.lane == l {
 			l.class.witness = nil
 		}
 	}
@@ -27,10 +28,11 @@ func (q *Queue) isLive(l *lane) bool { return q.isAllowed(l) || l.refuser == nil
 // revive makes l live, and lets its class look at it again.
 func (l *lane) revive() {
 	l.leaveRefuser()
-	l.leaf.live.add(l.class.id)
+	l.leaf.live.Add(l.class.id)
 	l.leaf.floor.lower(l.least)
 	c := l.class
-	if c.exhausted = c.exhausted && len(c.newcomers) < maxNewLanes; c.exhausted {
+	c.exhausted = c.exhausted && len(c.newcomers) < maxNewLanes
+	if c.exhausted {
 		c.newcomers = append(c.newcomers, l)
 	}
 }
@@ -49,7 +51,7 @@ func (q *Queue) ease(t *team) {
 			t.refused[len(t.refused)-1].revive()
 		}
 	}
-	q.search.pass++
+	q.invalidate()
 }
 
 // floor is a demand of the resources that every queue knows.
@@ -57,9 +59,7 @@ type floor [knownNames + demandExtras]int64
 
 // lower makes sure that d has no less than f.
 func (f *floor) lower(d demand) {
-	for i := range knownNames {
-		f[i] = min(f[i], d[i])
-	}
+	vec(f[:]).Lower(vec(d[:knownNames]))
 	count, takes := &f[knownNames], &f[knownNames+1]
 	*count, *takes = min(*count, int64(d.count())), min(*takes, cmp.Or(int64(d.takes()), huge)) // no estimate is a long one
 }
@@ -84,7 +84,7 @@ func (q *Queue) areAlike(st stage) bool {
 
 // isLeftOver reports whether guarantees and claims leave enough for a job with this demand, if the roles are alike.
 func (q *Queue) isLeftOver(d demand) bool {
-	short, _ := q.refusal(&ask{leaf: q.stranger, class: &anyClass, demand: d})
+	short, _ := q.refusal(&query{leaf: q.stranger, class: &anyClass, demand: d})
 	return short.team == nil
 }
 

@@ -13,7 +13,7 @@ import (
 // roles has the tree of roles.
 type roles struct {
 	root      *team
-	stranger  *team // a leaf that has no quota and is not in the tree
+	stranger  *team // a leaf that has no quota and is not in the jobTree
 	teamOf    map[role.Name]*team
 	teams     []*team // all but the root, parents before their children
 	leaves    []*team
@@ -23,11 +23,9 @@ type roles struct {
 	scratch   vec
 	tidyAt    int // look for unused teams when there are more than this
 
-	guarantees   int          // roles with a guarantee
-	reservers    int          // the sum of team.owns
-	sharedLimits int          // claims under limits that several roles share
-	doubts       int          // changes of agents and quota since the last Poll
-	free         [ledgers]vec // the unreserved resources of active agents that each ledger counts as free
+	guarantees int          // roles with a guarantee
+	reservers  int          // the sum of team.owns
+	free       [ledgers]vec // the unreserved resources of active agents that each ledger counts as free
 
 	changedUse []*team // teams whose past.rate is outdated
 }
@@ -52,6 +50,7 @@ type team struct {
 	stopping vec // the part of taken that is being stopped
 	promised vec // the part of taken that is only promised
 	account
+	teamClaims
 	past past
 
 	stoppedBy []*team // the siblings that have stopped its jobs
@@ -73,19 +72,19 @@ func (t *team) within(top *team) bool {
 }
 
 // use returns what counts as the holdings of t: a stopping job has left already, and a promise is kept already.
-func (t *team) use(r int) int64 { return t.taken.get(r) - t.stopping.get(r) }
+func (t *team) use(r int) int64 { return t.taken.At(r) - t.stopping.At(r) }
 
 // uses returns use for all resources, in the memory of v.
 func (t *team) uses(v vec) vec {
 	v = append(v[:0], t.taken...)
-	v.addTimes(t.stopping, -1)
+	v.AddTimes(t.stopping, -1)
 	return v
 }
 
 // held returns what the running jobs of t hold, in the memory of v.
 func (t *team) held(v vec) vec {
 	v = append(v[:0], t.taken...)
-	v.addTimes(t.promised, -1)
+	v.AddTimes(t.promised, -1)
 	return v
 }
 
@@ -142,7 +141,7 @@ func (q *Queue) newTeam(parent *team, r role.Name) *team {
 	parent.kids, q.teams = append(parent.kids, t), append(q.teams, t)
 	if len(parent.kids) == 2 { // an only child has no share
 		q.shareChanged(parent.kids[0])
-		q.shareLimit(parent)
+		q.kept.shareLimit(parent)
 	}
 	q.shareChanged(t)
 	return t
@@ -244,8 +243,16 @@ func (q *Queue) Order() []role.Name {
 
 func compareNames(t, u *team) int { return strings.Compare(string(t.name), string(u.name)) }
 
-// own changes the number of agents with a reservation of t by n.
-func (q *Queue) own(t *team, n int) {
-	t.owns += n
-	q.reservers += n
+func (t *team) hasOneLeaf() bool { return len(t.kids) == 1 && t.leaf != nil }
+
+// hasReservations reports whether the jobs of leaf t may use reservations.
+func (q *Queue) hasReservations(t *team) bool { return q.reservers > 0 && t.reserver() != nil }
+
+// eachBelow calls visit for t and the teams below it. If visit returns false, it skips those below that team.
+func (t *team) eachBelow(visit func(*team) bool) {
+	if visit(t) {
+		for _, k := range t.kids {
+			k.eachBelow(visit)
+		}
+	}
 }

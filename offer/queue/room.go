@@ -1,6 +1,10 @@
 package queue
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
+)
 
 // room has the free resources of an agent. An amount is negative if the agent has shrunk below the needs of its jobs.
 type room struct {
@@ -34,9 +38,9 @@ func (m *room) of(source int) *vec {
 
 // add adds n times the amounts of o, without its devices.
 func (m *room) add(o *room, n int64) {
-	m.free.addTimes(o.free, n)
+	m.free.AddTimes(o.free, n)
 	for i, v := range o.reserved {
-		m.of(i+1).addTimes(v, n)
+		m.of(i+1).AddTimes(v, n)
 	}
 }
 
@@ -52,31 +56,31 @@ func (m *room) copy(o *room) {
 func (m *room) give(parts []part, sign int64) {
 	for _, p := range parts {
 		if p.source == onDevice {
-			m.devices.add(int(p.at), -sign*p.amount)
+			m.devices.Add(int(p.at), -sign*p.amount)
 		} else {
-			m.of(int(p.source)).add(int(p.at), sign*p.amount)
+			m.of(int(p.source)).Add(int(p.at), sign*p.amount)
 		}
 	}
 }
 
 // all returns what is free of resource r, for whichever role.
 func (m *room) all(r int) int64 {
-	sum := m.free.get(r)
+	sum := m.free.At(r)
 	for _, v := range m.reserved {
-		sum += v.get(r)
+		sum += v.At(r)
 	}
 	return sum
 }
 
 // usable returns how much of resource r in m is reserved for t, and how much more t can use. t may be nil.
 func (g *agent) usable(m *room, t *team, r int) (reserved, open int64) {
-	open = max(m.free.get(r), 0)
+	open = max(m.free.At(r), 0)
 	if len(m.reserved) == 0 {
 		return 0, open
 	}
 	for i, v := range m.reserved {
 		if t.within(g.owners[i]) {
-			reserved += max(v.get(r), 0)
+			reserved += max(v.At(r), 0)
 		}
 	}
 	all := max(m.all(r), 0) // after a change of the reservations, one source can make up for another
@@ -89,7 +93,8 @@ func (g *agent) units(m *room, t *team, needs vec, use gpuUse, most int) int {
 	for r, need := range needs {
 		if need > 0 {
 			reserved, open := g.usable(m, t, r)
-			if most = often(reserved+open, need, most); most == 0 {
+			most = vector.Often(reserved+open, need, most)
+			if most == 0 {
 				return 0
 			}
 		}
@@ -129,7 +134,7 @@ func (g *agent) take(parts []part, j *job, n int, devices [][]int) []part {
 	for r, need := range j.needs() {
 		left := need * int64(n)
 		for t := j.leaf; t != nil && left > 0 && len(g.owners) > 0; t = t.parent {
-			if i := slices.Index(g.owners, t); i >= 0 && m.reserved[i].get(r) > 0 {
+			if i := slices.Index(g.owners, t); i >= 0 && m.reserved[i].At(r) > 0 {
 				amount := min(left, m.reserved[i][r])
 				parts, left = append(parts, part{int32(i + 1), int32(r), amount}), left-amount
 			}
@@ -153,7 +158,7 @@ func (g *agent) take(parts []part, j *job, n int, devices [][]int) []part {
 		default:
 			d = m.untouchedDevice(d + 1)
 		}
-		m.devices.add(d, amount)
+		m.devices.Add(d, amount)
 		parts = append(parts, part{onDevice, int32(d), amount})
 	}
 	return parts
@@ -162,7 +167,7 @@ func (g *agent) take(parts []part, j *job, n int, devices [][]int) []part {
 // untouchedDevice returns the first device from d on that no job uses. For a restored job on an agent that has shrunk,
 // this may be a device that the agent has lost.
 func (m *room) untouchedDevice(d int) int {
-	for m.devices.get(d) > 0 {
+	for m.devices.At(d) > 0 {
 		d++
 	}
 	return d

@@ -15,8 +15,8 @@ type runs struct {
 	starts           int64 // counts runs and promises
 	begun            []*run
 	lost             []JobID
-	ends             tree // the jobs with an estimate, by their expected end
-	updates          int  // how many of them updateEnds may move
+	ends             jobTree // the jobs with an estimate, by their expected end
+	updates          int     // how many of them updateEnds may move
 
 	// A job that has run this long, and twice its estimate, is expected to run for ever. No job waits for its room.
 	// It is at least twice the longest run that has ended, of the runs that no estimate explains.
@@ -48,7 +48,7 @@ type run struct {
 	young    bool // victim is in stops.young
 	victim   *node
 	stopFor  JobID
-	ties     *ties
+	links    *links
 
 	onePlace [1]place // memory for the usual case
 	twoParts [2]part
@@ -111,19 +111,21 @@ func (q *Queue) unlist(r *run) {
 		g.places[len(g.places)-1].at = p.at
 		g.places = without(g.places, int(p.at))
 		g.room.give(p.left, 1)
-		q.gained(g)
+		q.touch(g)
+		q.invalidate(g)
 	}
 	q.book(r, -1)
 	q.shareChanged(r.job.leaf)
 	q.ease(r.job.leaf)
-	q.noteEnd(r)
+	q.kept.ended(r)
 }
 
 // begin records that a job runs. Its room is taken already.
 func (q *Queue) begin(r *run, since offer.Time) {
 	j := r.job
 	r.since = since
-	j.front, j.passed, j.missed, j.upset = false, 0, 0, 0
+	j.front = false
+	q.kept.resetPassing(j, 0)
 	q.list(r)
 	q.link(r, q.expectedEnd(r))
 	q.updates = min(q.updates+updatesPerStart, maxUpdates)
@@ -135,7 +137,8 @@ func (q *Queue) link(r *run, end offer.Time) {
 	j := r.job
 	j.run = r
 	q.running++
-	if r.prev = q.youngest; r.prev != nil {
+	r.prev = q.youngest
+	if r.prev != nil {
 		r.prev.next = r
 	} else {
 		q.oldest = r
@@ -149,7 +152,7 @@ func (q *Queue) link(r *run, end offer.Time) {
 	if q.tracksEnd(j) {
 		q.expect(r, end)
 	}
-	q.addVictim(r)
+	q.stops.addVictim(r)
 }
 
 func (q *Queue) tracksEnd(j *job) bool { return j.class.estimated && q.cfg.Behind == Backfill }
@@ -159,12 +162,12 @@ func (q *Queue) end(r *run) {
 	j, t := r.job, r.job.leaf
 	q.unlist(r)
 	q.useChanged(t)
-	q.dropVictim(r)
+	q.stops.dropVictim(r)
 	if r.stopping {
-		q.stopped(r)
+		q.stops.stopped(r)
 	}
 	if q.tracksEnd(j) {
-		q.ends.remove(&j.node)
+		q.ends.Remove(&j.node)
 	}
 	t.runs[len(t.runs)-1].run.at = r.at
 	t.runs = without(t.runs, r.at)
@@ -183,8 +186,7 @@ func (q *Queue) end(r *run) {
 	takes := j.demand().takes()
 	for r.since.Add(q.lasts/2) < q.now && r.since.Add(takes).Add(takes) <= q.now && q.lasts <= math.MaxInt64/2 {
 		q.lasts *= 2
-		q.hopeAgain()
-		q.doubtClaims()
+		q.kept.reconsider()
 	}
 }
 
@@ -198,7 +200,8 @@ func (q *Queue) expectedEnd(r *run) offer.Time {
 	due := r.since.Add(takes)
 	end := due
 	for late := takes/overdue + 1; takes > 0 && end <= q.now; late *= 2 {
-		if end = due.Add(late); late > math.MaxInt64/2 {
+		end = due.Add(late)
+		if late > math.MaxInt64/2 {
 			return never
 		}
 	}
@@ -208,8 +211,8 @@ func (q *Queue) expectedEnd(r *run) offer.Time {
 // expect puts r into Queue.ends.
 func (q *Queue) expect(r *run, end offer.Time) {
 	n := &r.job.node
-	n.key = key{int64(end), r.seq}
-	q.ends.insert(n)
+	n.Key = key{int64(end), r.seq}
+	q.ends.Insert(n)
 }
 
 // If most jobs of a large cluster are overdue, moving all of them in Queue.ends would cost more than all else. So each
@@ -220,20 +223,13 @@ const (
 )
 
 // updateEnds moves the jobs in Queue.ends that should have ended, and returns the first one that is still to end.
-func (q *Queue) updateEnds() (next *node) {
-	for ; q.ends.due(q.now) && (q.updates > 0 || q.running <= maxUpdates); q.updates = max(q.updates-1, 0) {
-		n := q.ends.first
-		q.ends.remove(n)
-		q.expect(n.job.run, q.expectedEnd(n.job.run))
+func (q *Queue) updateEnds() *node {
+	for ; isDue(&q.ends, q.now) && (q.updates > 0 || q.running <= maxUpdates); q.updates = max(q.updates-1, 0) {
+		n := q.ends.First
+		q.ends.Remove(n)
+		q.expect(n.Item.run, q.expectedEnd(n.Item.run))
 	}
-	for n := q.ends.root; n != nil; {
-		if offer.Time(n.key[0]) > q.now {
-			next, n = n, n.left
-		} else {
-			n = n.right
-		}
-	}
-	return next
+	return q.ends.After(int64(q.now))
 }
 
 // lastsFrom returns the time from which r is expected to run for ever.

@@ -34,18 +34,21 @@ func (q *Queue) firstFit(st stage) (found *job) {
 	misses, swept, nested := 0, false, len(q.teams) > 2*len(q.root.kids)
 	q.eachLeaf(st == byGuarantees, func(t *team) bool {
 		if t.failed[st] != s.pass {
-			open := s.sweptAt[st] != s.pass || t.live.meets(s.open[st]) || q.reservers > 0 && t.reserver() != nil
+			open := s.sweptAt[st] != s.pass || t.live.Meets(s.open[st]) || q.hasReservations(t)
 			if open && (!alike || q.isLeftOver(t.floor[:])) {
-				if found = q.firstOf(t, st); found != nil {
+				found = q.firstOf(t, st)
+				if found != nil {
 					return false
 				}
 				// If one role has no job that fits, then often no role has one. The classes tell that sooner.
 				// A role that is at its limit says little about the others.
-				if misses++; q.quota.Len() == 0 || q.nearLimit(t) > 4*whole {
+				misses++
+				if q.quota.Len() == 0 || q.nearLimit(t) > 4*whole {
 					misses += 7
 				}
 				if misses >= 16 && !swept && q.root.waiting > t.waiting {
-					if swept = true; !q.sweep(st) && q.reservers == 0 {
+					swept = true
+					if !q.sweep(st) && q.reservers == 0 {
 						return false
 					}
 				}
@@ -89,19 +92,20 @@ func (q *Queue) sweep(st stage) (some bool) {
 	open := &s.open[st]
 	if s.sweptAt[st] != s.pass {
 		s.sweptAt[st] = s.pass
-		if open.fill(len(q.classes)); st == byGuarantees {
+		open.Fill(len(q.classes))
+		if st == byGuarantees {
 			clear(*open)
 			q.root.eachLeaf(true, func(t *team) bool {
-				open.join(t.live)
+				open.Join(t.live)
 				return true
 			})
 		}
 	}
 	alike := q.areAlike(st)
-	for id := range open.all {
+	for id := range open.All {
 		c := q.classes[id]
 		if c == nil || len(c.lanes) == 0 || q.isExhausted(c) || alike && !q.isLeftOver(c.least) || !q.hasWitness(c) {
-			open.remove(id)
+			open.Remove(id)
 		} else {
 			some = true
 		}
@@ -123,14 +127,14 @@ func (t *team) mayUseReservations(needs vec) (found bool) {
 // firstOf returns the first job of a leaf that fits, or nil.
 func (q *Queue) firstOf(t *team, st stage) (best *job) {
 	s := &q.search
-	reserved := q.reservers > 0 && t.reserver() != nil
+	reserved := q.hasReservations(t)
 	lacks := false // the guarantees of others leave too little for a lane
 	for _, l := range t.lanes {
-		if best != nil && !l.head.before(&best.node.key) {
+		if best != nil && !l.head.Before(&best.node.Key) {
 			break
 		}
 		c := l.class
-		closed := s.sweptAt[st] == s.pass && !s.open[st].has(c.id)
+		closed := s.sweptAt[st] == s.pass && !s.open[st].Has(c.id)
 		if l.refuser != nil || !reserved && (closed || q.isExhausted(c)) {
 			continue
 		}
@@ -156,11 +160,11 @@ func (q *Queue) firstGuaranteed(t *team) (best *job) {
 	q.reindex()
 	top := t.topLimit()
 	alone := top == nil || top.hasOneLeaf() // then it passes no claim under a limit
-	if alone && t.live.isEmpty() {
+	if alone && t.live.IsEmpty() {
 		return nil
 	}
 	for _, l := range t.lanes {
-		if best != nil && !l.head.before(&best.node.key) {
+		if best != nil && !l.head.Before(&best.node.Key) {
 			break
 		}
 		if alone && !q.isLive(l) {
@@ -178,20 +182,30 @@ func (q *Queue) firstGuaranteed(t *team) (best *job) {
 
 // firstIn returns the first job of l that fits and comes before best, or else best. hasRoom excludes jobs quickly.
 func (q *Queue) firstIn(l *lane, best *job, p passing, hasRoom func(demand) bool) *job {
-	a := q.askOfLane(l, p)
+	a := q.queryOfLane(l, p)
 	pass := func(v vec) bool {
 		a.demand = demand(v)
 		short, by := q.refusal(&a)
 		return short.team == nil && by == nil && hasRoom(a.demand)
 	}
-	n := l.jobs.first
-	if !pass(n.own) {
-		n = l.jobs.root.find(pass)
+	n := l.jobs.First
+	if !pass(n.Own) {
+		n = l.jobs.Root.Find(pass)
 	}
-	for ; n != nil && (best == nil || n.job.before(best)); n = n.findAfter(pass) {
-		if a := q.askFor(n.job, p); q.fits(&a) {
-			return n.job
+	for ; n != nil && (best == nil || n.Item.before(best)); n = n.FindAfter(pass) {
+		if q.fitsNow(n.Item, p) {
+			return n.Item
 		}
 	}
 	return best
+}
+
+// invalidate is the one place that outdates the memory of searches. Call it whenever a job may fit that did not fit
+// before, with the agents on which more may fit.
+func (q *Queue) invalidate(agents ...*agent) {
+	q.search.pass++
+	for _, g := range agents {
+		q.grown[q.grew%uint64(len(q.grown))] = g
+		q.grew++
+	}
 }

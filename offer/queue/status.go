@@ -3,9 +3,11 @@ package queue
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -62,17 +64,7 @@ func (q *Queue) Jobs() []Status {
 
 // waitingJobs returns all waiting jobs, in the order of submission.
 func (q *Queue) waitingJobs() []*job {
-	list := make([]*job, 0, len(q.jobs)-q.running)
-	for _, t := range q.leaves {
-		for _, l := range t.lanes {
-			for n := l.jobs.first; n != nil; n = n.next() {
-				list = append(list, n.job)
-			}
-		}
-	}
-	for _, p := range q.stops.promises {
-		list = append(list, p.job)
-	}
+	list := slices.DeleteFunc(slices.Collect(maps.Values(q.jobs)), func(j *job) bool { return j.run != nil })
 	slices.SortFunc(list, func(j, k *job) int { return cmp.Compare(j.seq, k.seq) })
 	return list
 }
@@ -86,7 +78,7 @@ func (q *Queue) statusOf(j *job) Status {
 			continue
 		}
 		for left := resource.Scalar(amount); left > 0; left -= resource.MaxScalar { // only a sum can be larger
-			needs = append(needs, resource.Resource{Name: q.names.list[i], Kind: resource.KindScalar, Scalar: min(left, resource.MaxScalar)})
+			needs = append(needs, resource.Resource{Name: q.names.List[i], Kind: resource.KindScalar, Scalar: min(left, resource.MaxScalar)})
 		}
 	}
 	spec.Needs, _ = resource.Build([]resource.Option{resource.ForeignNames(), resource.Stored()}, needs...) // they were valid before
@@ -155,7 +147,7 @@ func (q *Queue) RestoreStatus(now offer.Time, s Status) error {
 	}
 	j.attempt = max(j.attempt, 1)
 	q.begin(r, s.Started)
-	q.doubtClaims()
+	q.kept.doubtAll()
 	return nil
 }
 
@@ -178,9 +170,9 @@ func (q *Queue) checkStatus(s *Status) error {
 		}
 	}
 	for name, need := range s.Job.Needs.ScalarQuantities().All() {
-		sum := times(int64(need), count)
-		if i, known := q.names.index[name]; known {
-			sum += q.root.taken.get(i)
+		sum := vector.Times(int64(need), count)
+		if i, known := q.names.Index[name]; known {
+			sum += q.root.taken.At(i)
 		}
 		if sum >= huge {
 			return fmt.Errorf("needs %d times %s:%s: %w", count, name, need, offer.ErrClusterTotal)
@@ -212,7 +204,8 @@ func (q *Queue) checkDevices(s *Status) error {
 			if n < 0 || n >= max(g.gpus, maxDevices) {
 				return fmt.Errorf("agent %q has no device %d: %w", g.spec.ID, n, ErrJob)
 			}
-			if added[device{g, n}] += min(amount, whole); added[device{g, n}]+g.room.devices.get(n) > whole {
+			added[device{g, n}] += min(amount, whole)
+			if added[device{g, n}]+g.room.devices.At(n) > whole {
 				return fmt.Errorf("device %d of agent %q would be overbooked; check the devices of its jobs: %w", n, g.spec.ID, ErrJob)
 			}
 		}

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -34,13 +35,14 @@ type Stop struct {
 	Attempt int   // of Job
 }
 
-// stops has what a queue knows about stops.
-type stops struct {
+// stopper stops running jobs for waiting ones.
+type stopper struct {
+	q        *Queue
 	stopping []*run
 	promises []*run
-	named    []Stop // in this Poll
-	young    tree   // running jobs before the end of MinRun, by that time
-	victims  int    // jobs in line.victims
+	named    []Stop  // in this Poll
+	young    jobTree // running jobs before the end of MinRun, by that time
+	victims  int     // jobs in line.victims
 
 	rounds     [rules + 1]round // the last one has only the credit of the newcomers
 	polls      int64            // counts the Polls that need a new round
@@ -69,7 +71,7 @@ const (
 	retryAfter   = time.Second
 )
 
-func (s *stops) earn() {
+func (s *stopper) earn() {
 	for i := range s.rounds {
 		s.rounds[i].credit = min(s.rounds[i].credit+earned, maxCredit)
 	}
@@ -77,21 +79,21 @@ func (s *stops) earn() {
 
 func (r *round) pay(steps int) { r.credit = max(r.credit-max(steps, 0), -maxCredit) }
 
-func (s *stops) refill() {
+func (s *stopper) refill() {
 	for i := range s.rounds {
 		s.rounds[i].credit = maxCredit
 	}
 	s.retry = never
 }
 
-func (q *Queue) hasCredit(rule int) bool {
-	return len(q.jobs) <= smallQueue || q.stops.rounds[rule].credit > 0
+func (s *stopper) hasCredit(rule int) bool {
+	return len(s.q.jobs) <= smallQueue || s.rounds[rule].credit > 0
 }
 
 // welcome records that j waits.
-func (s *stops) welcome(q *Queue, j *job) {
+func (s *stopper) welcome(j *job) {
 	switch {
-	case q.cfg.Reclaim == 0:
+	case s.q.cfg.Reclaim == 0:
 	case len(s.newcomers) < maxNewcomers:
 		s.newcomers = append(s.newcomers, j)
 	default:
@@ -100,94 +102,90 @@ func (s *stops) welcome(q *Queue, j *job) {
 }
 
 // addVictim records that r can be stopped, now or later.
-func (q *Queue) addVictim(r *run) {
-	if q.cfg.Reclaim == 0 || r.job.class.protected || r.stopping {
+func (s *stopper) addVictim(r *run) {
+	if s.q.cfg.Reclaim == 0 || r.job.class.protected || r.stopping {
 		return
 	}
 	if r.victim == nil {
-		r.victim = &node{job: r.job}
+		r.victim = &node{Item: r.job}
 	}
-	ripe := r.since.Add(q.cfg.MinRun)
-	if r.young = q.cfg.MinRun > 0 && ripe > q.now; r.young {
-		r.victim.key = key{int64(ripe), r.seq}
-		q.stops.young.insert(r.victim)
+	ripe := r.since.Add(s.q.cfg.MinRun)
+	r.young = s.q.cfg.MinRun > 0 && ripe > s.q.now
+	if r.young {
+		r.victim.Key = key{int64(ripe), r.seq}
+		s.young.Insert(r.victim)
 		return
 	}
-	r.victim.key = r.victimKey()
-	r.job.leaf.victims.insert(r.victim)
-	q.stops.victims++
+	r.victim.Key = r.victimKey()
+	r.job.leaf.victims.Insert(r.victim)
+	s.victims++
 }
 
 func (r *run) victimKey() key { return key{int64(r.job.priority), ^int64(r.since), -r.seq} }
 
-func (q *Queue) dropVictim(r *run) {
+func (s *stopper) dropVictim(r *run) {
 	switch {
 	case r.victim == nil:
 	case r.young:
-		q.stops.young.remove(r.victim)
+		s.young.Remove(r.victim)
 	default:
-		r.job.leaf.victims.remove(r.victim)
-		q.stops.victims--
+		r.job.leaf.victims.Remove(r.victim)
+		s.victims--
 	}
 	r.victim = nil
 }
 
-// ripen lets the jobs be stopped that have run for MinRun.
-func (q *Queue) ripen() {
-	for s := &q.stops; s.young.due(q.now); {
-		n := s.young.first
-		s.young.remove(n)
-		q.addVictim(n.job.run)
-	}
-}
-
 // beginStops begins a Poll.
-func (q *Queue) beginStops() {
-	s := &q.stops
-	if q.changed || !s.unfinished || s.young.due(q.now) || q.doubts > 0 {
+func (s *stopper) beginStops() {
+	if s.q.changed || !s.unfinished || isDue(&s.young, s.q.now) || s.q.kept.allStale {
 		s.polls++
 	}
-	if !q.changed { // the program has time
+	if !s.q.changed { // the program has time
 		s.refill()
 	}
 	s.retry, s.unfinished = never, false
-	q.ripen()
+	for isDue(&s.young, s.q.now) { // these jobs have run for MinRun
+		n := s.young.First
+		s.young.Remove(n)
+		s.addVictim(n.Item.run)
+	}
 }
 
 // reclaim stops jobs for one waiting job, and reports whether it found one.
-func (q *Queue) reclaim() bool {
-	s := &q.stops
-	if q.root.waiting == 0 || s.victims == 0 {
+func (s *stopper) reclaim() bool {
+	if s.q.root.waiting == 0 || s.victims == 0 {
 		s.newcomers = s.newcomers[:0]
 		return false
 	}
 	complete := true
 	for rule := range rules {
-		if q.cfg.Reclaim&(1<<rule) == 0 {
+		if s.q.cfg.Reclaim&(1<<rule) == 0 {
 			continue
 		}
 		r := &s.rounds[rule]
-		for (r.open || r.began != s.polls+q.starts) && q.hasCredit(rule) {
-			if q.continueRound(rule) {
+		for (r.open || r.began != s.polls+s.q.starts) && s.hasCredit(rule) {
+			if s.continueRound(rule) {
 				return true
 			}
 		}
-		complete = complete && !r.open && r.began == s.polls+q.starts
+		complete = complete && !r.open && r.began == s.polls+s.q.starts
 	}
 	for !complete && len(s.newcomers) > 0 {
 		j := s.newcomers[0]
 		s.newcomers = slices.Delete(s.newcomers, 0, 1)
-		if j.lane == nil || q.cfg.Behind == Wait && j != j.leaf.lanes[0].first() || !q.hasCredit(rules) {
+		if j.lane == nil || s.q.cfg.Behind == Wait && j != j.leaf.lanes[0].first() || !s.hasCredit(rules) {
 			continue
 		}
 		before := s.steps
-		stopped := q.stopByAnyRule(j, false)
-		if s.rounds[rules].pay(s.steps - before); stopped {
+		stopped := s.stopByAnyRule(j, false)
+		s.rounds[rules].pay(s.steps - before)
+		if stopped {
 			return true
 		}
 	}
-	if s.newcomers = s.newcomers[:0]; !complete {
-		s.retry = q.now.Add(retryAfter)
+	s.newcomers = s.newcomers[:0]
+	if !complete {
+		s.retry = s.q.now.Add(retryAfter)
 	}
 	s.unfinished = !complete
 	return false
@@ -195,23 +193,24 @@ func (q *Queue) reclaim() bool {
 
 // continueRound looks at roles until a job stops others, the round is complete or the credit is spent. It reports the
 // first case.
-func (q *Queue) continueRound(rule int) (stopped bool) {
-	s := &q.stops
+func (s *stopper) continueRound(rule int) (stopped bool) {
 	r := &s.rounds[rule]
 	if !r.open {
-		r.number, r.began = r.number+1, s.polls+q.starts
+		r.number, r.began = r.number+1, s.polls+s.q.starts
 	}
 	r.open = false
-	q.eachLeaf(1<<rule == ForGuarantees, func(t *team) bool {
+	s.q.eachLeaf(1<<rule == ForGuarantees, func(t *team) bool {
 		if t.looked[rule] == r.number {
 			return true
 		}
 		before := s.steps
-		if r.open = !q.hasCredit(rule); r.open {
+		r.open = !s.hasCredit(rule)
+		if r.open {
 			return false
 		}
-		stopped = q.stopInRole(t, 1<<rule)
-		if r.pay(1 + s.steps - before); !stopped {
+		stopped = s.stopInRole(t, 1<<rule)
+		r.pay(1 + s.steps - before)
+		if !stopped {
 			t.looked[rule] = r.number
 		}
 		r.open = stopped
@@ -221,38 +220,38 @@ func (q *Queue) continueRound(rule int) (stopped bool) {
 }
 
 // stopInRole stops jobs for the first job of a leaf for which a rule allows that, and reports whether there is one.
-func (q *Queue) stopInRole(t *team, rule Reclaim) bool {
-	if q.cfg.Behind == Wait {
+func (s *stopper) stopInRole(t *team, rule Reclaim) bool {
+	if s.q.cfg.Behind == Wait {
 		first, next := t.lanes[0].first(), t.firstHopeful(nil, anyLane, anyJob)
-		return q.stopBy(first, rule) == madeRoom || next != nil && next != first && q.stopBy(next, rule) == madeRoom
+		return s.stopBy(first, rule) == madeRoom || next != nil && next != first && s.stopBy(next, rule) == madeRoom
 	}
-	lowest, most := t.victims.first, q.stops.steps+maxCredit/4
+	lowest, most := t.victims.First, s.steps+maxCredit/4
 	var failed []*job // a job that needs more than one of them fails, too
 	for _, heads := range []bool{true, false} {
 		for _, l := range t.lanes {
-			outranks := func(j *job) bool { return rule != ForPriority || lowest != nil && j.priority > lowest.job.priority }
+			outranks := func(j *job) bool { return rule != ForPriority || lowest != nil && j.priority > lowest.Item.priority }
 			if !outranks(l.first()) {
 				break
 			}
 			pass := func(v vec) bool {
-				q.stops.steps++
-				return !slices.ContainsFunc(failed, func(f *job) bool { return f.failsFor(l, demand(v), q.windows.root != nil) }) &&
-					q.isEntitled(t, l.class, demand(v), rule)
+				s.steps++
+				return !slices.ContainsFunc(failed, func(f *job) bool { return f.failsFor(l, demand(v), s.q.windows.Root != nil) }) &&
+					s.q.isEntitled(t, l.class, demand(v), rule)
 			}
-			n := l.jobs.first
+			n := l.jobs.First
 			if !heads {
-				n = n.findAfter(pass)
-			} else if !pass(n.own) {
+				n = n.FindAfter(pass)
+			} else if !pass(n.Own) {
 				continue
 			}
-			for ; n != nil && outranks(n.job); n = n.findAfter(pass) {
-				switch q.stopBy(n.job, rule) {
+			for ; n != nil && outranks(n.Item); n = n.FindAfter(pass) {
+				switch s.stopBy(n.Item, rule) {
 				case madeRoom:
 					return true
 				case noRoom:
-					failed = append(failed, n.job)
+					failed = append(failed, n.Item)
 				}
-				if q.stops.steps > most && len(q.jobs) > smallQueue {
+				if s.steps > most && len(s.q.jobs) > smallQueue {
 					return false
 				}
 				if heads {
@@ -272,16 +271,15 @@ func (f *job) failsFor(l *lane, d demand, long bool) bool {
 }
 
 // stopFor stops jobs for j, if that is allowed and the credit is enough.
-func (q *Queue) stopFor(j *job) bool { return q.stops.victims > 0 && q.stopByAnyRule(j, true) }
+func (s *stopper) stopFor(j *job) bool { return s.victims > 0 && s.stopByAnyRule(j, true) }
 
-func (q *Queue) stopByAnyRule(j *job, onCredit bool) bool {
-	s := &q.stops
+func (s *stopper) stopByAnyRule(j *job, onCredit bool) bool {
 	for rule := range rules {
-		if q.cfg.Reclaim&(1<<rule) == 0 || onCredit && !q.hasCredit(rule) {
+		if s.q.cfg.Reclaim&(1<<rule) == 0 || onCredit && !s.hasCredit(rule) {
 			continue
 		}
 		before := s.steps
-		result := q.stopBy(j, 1<<rule)
+		result := s.stopBy(j, 1<<rule)
 		if onCredit {
 			s.rounds[rule].pay(s.steps - before)
 		}
@@ -302,20 +300,20 @@ const (
 )
 
 // stopBy stops jobs for j by one rule.
-func (q *Queue) stopBy(j *job, rule Reclaim) outcome {
-	q.settle()
-	if !q.isEntitled(j.leaf, j.class, j.demand(), rule) || q.isNever(j) {
+func (s *stopper) stopBy(j *job, rule Reclaim) outcome {
+	s.q.settle()
+	if !s.q.isEntitled(j.leaf, j.class, j.demand(), rule) || s.q.isNever(j) {
 		return noRoom
 	}
-	h := hunt{rule: rule}
-	result := h.run(q, j)
+	h := stopSearch{rule: rule}
+	result := h.run(s.q, j)
 	// An earlier stop of this Poll may be needed only because of a start. Then that start must not be taken back.
-	if result == madeRoom && len(q.stops.named) > 0 && slices.ContainsFunc(h.chosen, func(r *run) bool { return r.fresh }) {
-		q.stops.retry, result = q.now.Add(retryAfter), noRoom
+	if result == madeRoom && len(s.named) > 0 && slices.ContainsFunc(h.chosen, func(r *run) bool { return r.fresh }) {
+		s.retry, result = s.q.now.Add(retryAfter), noRoom
 	}
 	if result == madeRoom {
-		q.stops.steps -= 8 * len(h.chosen) // only the work that was in vain counts
-		q.promise(j, &h)
+		s.steps -= 8 * len(h.chosen) // only the work that was in vain counts
+		s.promise(j, &h)
 	}
 	return result
 }
@@ -325,7 +323,7 @@ func (q *Queue) isEntitled(t *team, c *class, d demand, rule Reclaim) bool {
 	if rule == ForPriority {
 		return true
 	}
-	if short := q.shortage(t, c, d, firm); short.team != nil && short.team != q.root && short.team.hasOneLeaf() {
+	if short := q.shortage(t, c, d, firm); short.isLimit() && short.team.hasOneLeaf() {
 		return false // the jobs of other roles do not count under this limit
 	}
 	if rule == ForGuarantees {
@@ -342,12 +340,7 @@ func (q *Queue) isEntitled(t *team, c *class, d demand, rule Reclaim) bool {
 // richestKid returns the largest share of the children of t.
 func (t *team) richestKid() float64 {
 	if !t.richestKnown {
-		t.richest, t.richestKnown = t.kids[0].plain, true
-		for _, k := range t.kids[1:] {
-			if k.plain > t.richest {
-				t.richest = k.plain
-			}
-		}
+		t.richest, t.richestKnown = slices.MaxFunc(t.kids, func(a, b *team) int { return cmp.Compare(a.plain, b.plain) }).plain, true
 	}
 	return t.richest
 }
@@ -356,7 +349,7 @@ func (t *team) richestKid() float64 {
 func (q *Queue) shareWith(t *team, d demand, sign int64) float64 {
 	q.scratch = t.uses(q.scratch)
 	for r := range d.needs() {
-		q.scratch.add(r, sign*d.total(r))
+		q.scratch.Add(r, sign*d.total(r))
 	}
 	return t.weighted(q.shareOf(q.scratch))
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
 )
 
 // tally counts the agents by the reason why a job cannot use them.
@@ -25,14 +27,12 @@ func (q *Queue) tally(j *job, empty bool) tally {
 		if g == nil {
 			continue
 		}
-		m := &g.room
-		if empty {
-			m = &g.empty
-		}
+		m := g.roomOf(empty)
 		n, allowed := g.unitsOf(m, j, t.count), j.class.match.admits(g)
 		switch {
 		case !g.active:
-			if t.inactive++; allowed {
+			t.inactive++
+			if allowed {
 				t.fitInactive += n
 			}
 			continue
@@ -43,7 +43,7 @@ func (q *Queue) tally(j *job, empty bool) tally {
 			t.tooSmall++
 		case n == 0:
 			t.tooFull++
-		case g.isDown(q.now, j.demand().takes()) && (!empty || g.end.key[0] == int64(never)):
+		case g.isDown(q.now, q.now, j.demand().takes()) && (!empty || g.isEndless()):
 			t.down, t.fitDown = t.down+1, t.fitDown+n
 		default:
 			t.fit += n
@@ -52,7 +52,7 @@ func (q *Queue) tally(j *job, empty bool) tally {
 		for r, need := range j.needs() {
 			reserved, open := g.usable(m, j.leaf, r)
 			t.largest[r] = max(t.largest[r], reserved+open)
-			if counts && (reserved+open < times(need, n+1) || r == gpus && j.class.gpus != noDevices && g.deviceUnits(m, need) <= n) {
+			if counts && (reserved+open < vector.Times(need, n+1) || r == gpus && j.class.gpus != noDevices && g.deviceUnits(m, need) <= n) {
 				t.lacking[r]++
 			}
 		}
@@ -68,7 +68,7 @@ func (t *tally) text(q *Queue) string {
 	var short []string
 	for r, n := range t.lacking {
 		if n > 0 {
-			short = append(short, q.names.list[r])
+			short = append(short, q.names.List[r])
 		}
 	}
 	lack := ""
@@ -84,7 +84,8 @@ func (t *tally) text(q *Queue) string {
 			parts = append(parts, fmt.Sprintf("%d are %s", n, what))
 		}
 	}
-	if add(t.tooFull, "too full"+lack); t.tooFull > 0 {
+	add(t.tooFull, "too full"+lack)
+	if t.tooFull > 0 {
 		lack = ""
 	}
 	add(t.down, "down for maintenance before it would end")

@@ -11,7 +11,7 @@ type trial struct {
 	number uint64
 	fit    int      // the members that fit on seen
 	seen   []*agent // the agents that it has looked at and may use
-	cut    bool     // there may be other agents with room
+	extent extent
 	lifted []*run
 }
 
@@ -32,11 +32,13 @@ func (q *Queue) newTrial(j *job, allows func(*agent) bool, quota bool) *trial {
 	t.quota = quota && (j.leaf.topLimit() != nil || q.isBound(j.class))
 	t.books = t.quota
 	if allows != nil {
-		a := q.askFor(j, passesAll)
+		a := q.queryFor(j, passesAll)
 		q.eachAgent(&a, false, func(g *agent) bool {
 			t.count(g)
-			t.cut = t.fit >= j.count() && len(t.seen) > j.count()+maxTies
-			return !t.cut
+			if t.fit >= j.count() && len(t.seen) > j.count()+maxSameEnd {
+				t.extent = partial
+			}
+			return t.extent == complete
 		})
 	}
 	return t
@@ -92,7 +94,8 @@ func (t *trial) lift(r *run) {
 // putBack undoes all but the first n lifts.
 func (t *trial) putBack(n int) {
 	for i, r := range t.lifted[n:] {
-		if t.lifted[n+i] = nil; r.lifted {
+		t.lifted[n+i] = nil
+		if r.lifted {
 			t.move(r, -1)
 		}
 	}
@@ -105,7 +108,7 @@ func (t *trial) short() allowance {
 		return allowance{}
 	}
 	q, j := t.q, t.job
-	short := q.shortage(j.leaf, j.class, j.demand(), firm)
+	short := q.shortageOf(j)
 	if short.team == q.root && (t.allows == nil || j.leaf.reserver() != nil && t.fitsWithReservations()) {
 		return allowance{}
 	}
@@ -113,7 +116,7 @@ func (t *trial) short() allowance {
 }
 
 func (t *trial) fitsWithReservations() bool {
-	a := t.q.askFor(t.job, passesAll)
+	a := t.q.queryFor(t.job, passesAll)
 	a.among = t.seen
 	return t.fit >= t.job.count() && t.q.fits(&a)
 }
@@ -129,7 +132,7 @@ func (q *Queue) couldHelp(g *agent, c *claim) bool {
 		return false
 	}
 	by := never
-	if c.timed {
+	if c.force == bindsInTime {
 		by = c.at
 	}
 	move := func(sign int64) {

@@ -3,17 +3,20 @@ package queue
 import (
 	"iter"
 	"slices"
+
+	"github.com/proffer-go/proffer/offer/queue/internal/tree"
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
 )
 
-// hunt looks for the running jobs that one rule lets a waiting job stop, so that it can start.
-type hunt struct {
+// stopSearch looks for the running jobs that one rule lets a waiting job stop, so that it can start.
+type stopSearch struct {
 	*trial
 	rule    Reclaim
 	sources []victim // the leaves whose jobs may be stopped
 	cross   bool     // a job may be stopped although its role then holds less than its guarantee
 
 	// For Explain: also look at the jobs that are too young, or protected. It sets found if there is a job to stop.
-	young, protected, asks, found bool
+	young, protected, explains, found bool
 
 	// The jobs are tried agent by agent. Those of an agent count only when together they make room for a member.
 	open    *agent // the agent whose pending jobs are lifted
@@ -32,17 +35,18 @@ type victim struct {
 	share float64 // the share that the waiting job's branch would have
 }
 
-// maxUpsets is how often stops may take room that is kept for another job. Then they leave its agents alone.
-const maxUpsets = 10
+// maxDisplaced is how often stops may take room that is kept for another job. Then they leave its agents alone.
+const maxDisplaced = 10
 
-// run does the hunt for j. It leaves all books as they were.
-func (h *hunt) run(q *Queue, j *job) outcome {
-	if h.findSources(q, j); len(h.sources) == 0 {
+// run does the search for j. It leaves all books as they were.
+func (h *stopSearch) run(q *Queue, j *job) outcome {
+	h.findSources(q, j)
+	if len(h.sources) == 0 {
 		return noRoom
 	}
 	h.trial = q.newTrial(j, func(g *agent) bool {
 		c := g.claim
-		return !g.isDown(q.now, j.demand().takes()) && (c == nil || c.job.upset < maxUpsets || c.job == j || h.rule == ForGuarantees)
+		return !g.isDown(q.now, q.now, j.demand().takes()) && (c == nil || c.job.displaced < maxDisplaced || c.job == j || h.rule == ForGuarantees)
 	}, true)
 	h.books = true
 	defer h.putBack(0)
@@ -61,18 +65,21 @@ func (h *hunt) run(q *Queue, j *job) outcome {
 	if h.fit < j.count() {
 		return noRoom
 	}
-	if h.eachVictim(h.done, h.tryForQuota); !h.done() {
+	h.eachVictim(h.done, h.tryForQuota)
+	if !h.done() {
 		return noRoom
 	}
 	for _, r := range slices.Backward(h.lifted) { // spare the jobs that are not needed
-		if h.move(r, -1); !h.done() {
+		h.move(r, -1)
+		if !h.done() {
 			h.move(r, 1)
 			h.chosen = append(h.chosen, r)
 		}
 	}
 	slices.Reverse(h.chosen)
-	a := q.askFor(j, passesAll)
-	if a.among = h.seen; !q.fits(&a) {
+	a := q.queryFor(j, passesAll)
+	a.among = h.seen
+	if !q.fits(&a) {
 		return noRoom
 	}
 	h.slots = slices.Clone(q.search.slots)
@@ -87,13 +94,13 @@ func (r *run) hasLeft() bool {
 }
 
 // findSources finds the leaves whose jobs the rule lets j stop.
-func (h *hunt) findSources(q *Queue, j *job) {
+func (h *stopSearch) findSources(q *Queue, j *job) {
 	h.sources = q.sources[:0]
 	defer func() { q.sources = h.sources }()
 	from := j.leaf
 	switch h.rule {
 	case ForPriority:
-		if first := from.victims.first; h.asks || first != nil && first.job.priority < j.priority {
+		if first := from.victims.First; h.explains || first != nil && first.Item.priority < j.priority {
 			h.sources = append(h.sources, victim{leaf: from, side: from})
 		}
 		return
@@ -114,7 +121,7 @@ func (h *hunt) findSources(q *Queue, j *job) {
 				continue // two roles do not take turns
 			}
 			side.eachBelow(func(t *team) bool {
-				if t.victims.first != nil || h.asks && len(t.runs) > 0 {
+				if t.victims.First != nil || h.explains && len(t.runs) > 0 {
 					h.sources = append(h.sources, victim{leaf: t, side: side, share: share})
 					q.stops.steps++
 				}
@@ -135,7 +142,7 @@ func (t *team) exceedsGuarantee() bool {
 
 // eachVictim calls try for the jobs of the sources, the one to stop first first, until done returns true. Under
 // ForGuarantees it goes through them again, with cross set.
-func (h *hunt) eachVictim(done func() bool, try func(victim)) {
+func (h *stopSearch) eachVictim(done func() bool, try func(victim)) {
 	for _, h.cross = range []bool{false, true} {
 		if done() || h.cross && h.rule != ForGuarantees {
 			return
@@ -152,7 +159,8 @@ func (h *hunt) eachVictim(done func() bool, try func(victim)) {
 				continue
 			}
 			if !v.run.lifted {
-				if try(v); done() {
+				try(v)
+				if done() {
 					return
 				}
 			}
@@ -160,8 +168,8 @@ func (h *hunt) eachVictim(done func() bool, try func(victim)) {
 	}
 }
 
-func (h *hunt) victims() iter.Seq[victim] {
-	if h.asks {
+func (h *stopSearch) victims() iter.Seq[victim] {
+	if h.explains {
 		var list []victim
 		for _, v := range h.sources {
 			for _, k := range v.leaf.runs {
@@ -181,20 +189,22 @@ func (h *hunt) victims() iter.Seq[victim] {
 	return func(yield func(victim) bool) {
 		cursors := h.q.cursors[:0]
 		for i, v := range h.sources {
-			cursors = append(cursors, cursor{v.leaf.victims.first, i})
+			cursors = append(cursors, cursor{v.leaf.victims.First, i})
 		}
 		h.q.cursors = cursors
-		next := newHeap(cursors, func(a, b *cursor) bool { return a.node.key.before(&b.node.key) })
-		for len(next.items) > 0 {
-			c := &next.items[0]
+		next := tree.NewHeap(cursors, func(a, b *cursor) bool { return a.node.Key.Before(&b.node.Key) })
+		for len(next.Items) > 0 {
+			c := &next.Items[0]
 			v := h.sources[c.source]
-			if v.run = c.node.job.run; !yield(v) {
+			v.run = c.node.Item.run
+			if !yield(v) {
 				return
 			}
-			if c.node = c.node.next(); c.node == nil {
-				next.pop()
+			c.node = c.node.Next()
+			if c.node == nil {
+				next.Pop()
 			} else {
-				next.sink(0)
+				next.Sink(0)
 			}
 		}
 	}
@@ -207,7 +217,7 @@ type cursor struct {
 }
 
 // may reports whether the rule allows to stop v in addition to the lifted jobs.
-func (h *hunt) may(v victim) bool {
+func (h *stopSearch) may(v victim) bool {
 	d := v.run.job.demand()
 	if h.rule == ForShares && (v.run.wasLate || h.q.shareWith(v.side, d, -1) < v.share) {
 		return false
@@ -227,31 +237,33 @@ func (h *hunt) may(v victim) bool {
 }
 
 // commit lets all lifts count.
-func (h *hunt) commit() {
-	if h.sure, h.sureFit = len(h.lifted), h.fit; h.open != nil {
+func (h *stopSearch) commit() {
+	h.sure, h.sureFit = len(h.lifted), h.fit
+	if h.open != nil {
 		h.open.trial.pending = nil
 	}
 }
 
 // close puts the jobs back that do not count.
-func (h *hunt) close() {
+func (h *stopSearch) close() {
 	h.putBack(h.sure)
 	h.open = nil
 }
 
 // reopen lifts the pending jobs of g.
-func (h *hunt) reopen(g *agent) {
+func (h *stopSearch) reopen(g *agent) {
 	h.close()
 	h.open = g
 	for _, v := range g.trial.pending {
-		if h.q.stops.steps++; !v.run.lifted && h.may(v) {
+		h.q.stops.steps++
+		if !v.run.lifted && h.may(v) {
 			h.lift(v.run)
 		}
 	}
 }
 
 // tryOnAgents looks whether v makes room on one of its agents, together with the jobs that are pending there.
-func (h *hunt) tryOnAgents(v victim) {
+func (h *stopSearch) tryOnAgents(v victim) {
 	for i := range v.run.places {
 		g := v.run.places[i].agent
 		if !h.mayUse(g) {
@@ -274,7 +286,7 @@ func (h *hunt) tryOnAgents(v victim) {
 }
 
 // add lifts v as one more pending job of g. If the rule allows no more, it tries v in place of the smaller ones.
-func (h *hunt) add(g *agent, v victim) {
+func (h *stopSearch) add(g *agent, v victim) {
 	if h.may(v) {
 		h.lift(v.run)
 		g.trial.pending = append(g.trial.pending, v)
@@ -284,7 +296,8 @@ func (h *hunt) add(g *agent, v victim) {
 	if last < h.sure || h.lifted[last].job.demand().atLeast(v.run.job.demand(), false) {
 		return
 	}
-	if h.close(); !h.may(v) {
+	h.close()
+	if !h.may(v) {
 		return
 	}
 	h.lift(v.run)
@@ -300,14 +313,14 @@ func (h *hunt) add(g *agent, v victim) {
 }
 
 // lacks reports whether k holds a resource that g lacks for one more member.
-func (h *hunt) lacks(g *agent, k *job) bool {
+func (h *stopSearch) lacks(g *agent, k *job) bool {
 	j := h.job
 	for r, need := range j.needs() {
-		if need == 0 || k.needs().get(r) == 0 {
+		if need == 0 || k.needs().At(r) == 0 {
 			continue
 		}
 		reserved, open := g.usable(&g.room, j.leaf, r)
-		if reserved+open < times(need, g.trial.units+1) || r == gpus && j.class.gpus != noDevices && g.deviceUnits(&g.room, need) <= g.trial.units {
+		if reserved+open < vector.Times(need, g.trial.units+1) || r == gpus && j.class.gpus != noDevices && g.deviceUnits(&g.room, need) <= g.trial.units {
 			return true
 		}
 	}
@@ -315,11 +328,11 @@ func (h *hunt) lacks(g *agent, k *job) bool {
 }
 
 // tryForQuota lifts v if it holds something of an allowance that is too small.
-func (h *hunt) tryForQuota(v victim) {
+func (h *stopSearch) tryForQuota(v victim) {
 	j, k := h.job, v.run.job
 	var buffer [4]allowance
 	for r, need := range j.needs() {
-		if need == 0 || k.needs().get(r) == 0 {
+		if need == 0 || k.needs().At(r) == 0 {
 			continue
 		}
 		for _, a := range h.q.allowances(buffer[:0], j.leaf, r, h.q.isBound(j.class), firm) {

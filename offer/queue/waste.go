@@ -3,6 +3,8 @@ package queue
 import (
 	"cmp"
 	"slices"
+
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
 )
 
 // waste has what LeastWaste knows: the kinds of GPU jobs that were submitted, and what room for each kind is worth.
@@ -73,7 +75,7 @@ func (w *waste) see(j *job) {
 	needs := j.needs()
 	key := kindKey{match: j.class.match, gpus: needs[gpus]}
 	if key.gpus > whole {
-		key.cpus, key.mem = leading(needs[cpus], 3), leading(needs[mem], 3)
+		key.cpus, key.mem = vector.Leading(needs[cpus], 3), vector.Leading(needs[mem], 3)
 	}
 	k := w.kindOf[key]
 	if k == nil && len(w.kinds) < maxKinds {
@@ -83,7 +85,8 @@ func (w *waste) see(j *job) {
 	if k != nil {
 		k.jobs, k.cpus, k.mem = k.jobs+1, k.cpus+float64(needs[cpus]), k.mem+float64(needs[mem])
 	}
-	if w.seen++; w.seen%forgetAfter == 0 || k == nil && w.seen%weighEvery == 0 {
+	w.seen++
+	if w.seen%forgetAfter == 0 || k == nil && w.seen%weighEvery == 0 {
 		w.forget()
 	}
 }
@@ -97,7 +100,8 @@ func (w *waste) add(k *kind) {
 func (w *waste) forget() {
 	w.kinds = slices.DeleteFunc(w.kinds, func(k *kind) bool {
 		kept := float64(k.jobs/2) / float64(k.jobs)
-		if k.jobs, k.cpus, k.mem = k.jobs/2, float64(k.cpus*kept), float64(k.mem*kept); k.jobs == 0 {
+		k.jobs, k.cpus, k.mem = k.jobs/2, float64(k.cpus*kept), float64(k.mem*kept)
+		if k.jobs == 0 {
 			delete(w.kindOf, k.kindKey)
 			w.q.useMatch(k.match, -1)
 		}
@@ -156,7 +160,8 @@ func (g *agent) freeForGPUs(rests []uint32) gpuRoom {
 	free := gpuRoom{cpus: max(g.room.all(cpus), 0), mem: max(g.room.all(mem), 0), untouched: int64(g.gpus), rests: rests}
 	for _, used := range g.room.devices[:min(len(g.room.devices), g.gpus)] {
 		if used > 0 {
-			if free.untouched--; used < whole {
+			free.untouched--
+			if used < whole {
 				free.rests = append(free.rests, uint32(whole-used))
 			}
 		}
@@ -229,7 +234,8 @@ func (w *waste) rank(g *agent, j *job) key {
 		if !a.known {
 			a.known, a.sum = true, w.worthOf(g)
 		}
-		if loss = a.sum; loss > 0 {
+		loss = a.sum
+		if loss > 0 {
 			parts := g.take(make([]part, 0, 16), j, 1, nil)
 			loss -= w.worthOf(g)
 			g.room.give(parts, 1)

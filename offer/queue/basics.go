@@ -1,0 +1,77 @@
+package queue
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue/internal/tree"
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
+)
+
+// Short names for what all files use.
+type (
+	vec     = vector.Vec
+	set     = vector.Set
+	key     = tree.Key
+	node    = tree.Node[*job]
+	jobTree = tree.Tree[*job]
+)
+
+// The indices of the resource names that every queue knows.
+const (
+	cpus = iota
+	mem
+	gpus
+	knownNames
+)
+
+const (
+	whole    = 1000 // one cpu, or one device
+	huge     = vector.Huge
+	maxNames = 256 // different resource names of agents, jobs and quota
+
+	never = offer.Time(math.MaxInt64) // a time that does not come
+)
+
+// roomForNames returns an error if these resource names would be too many.
+func (q *Queue) roomForNames(list []string) error {
+	fresh := map[string]bool{}
+	for _, name := range list {
+		if _, known := q.names.Index[name]; !known {
+			fresh[name] = true
+		}
+	}
+	if len(q.names.List)+len(fresh) > maxNames {
+		return fmt.Errorf("the queue has %d resource names, and %d is the maximum: %w", len(q.names.List), maxNames, ErrTooMany)
+	}
+	return nil
+}
+
+// firstTime returns the first key of a tree that is sorted by time, or never.
+func firstTime[T any](t *tree.Tree[T]) offer.Time {
+	if t.First == nil {
+		return never
+	}
+	return offer.Time(t.First.Key[0])
+}
+
+func isDue[T any](t *tree.Tree[T], now offer.Time) bool { return firstTime(t) <= min(now, never-1) }
+
+// without removes element i of list. The last element takes its place.
+func without[T any](list []T, i int) []T {
+	last := len(list) - 1
+	list[i] = list[last]
+	clear(list[last:])
+	return list[:last]
+}
+
+// remove removes x from list, and keeps the order.
+func remove[T any](list []*T, x *T) []*T {
+	if len(list) > 0 && list[0] == x { // the usual case
+		list[0] = nil
+		return list[1:]
+	}
+	return slices.DeleteFunc(list, func(y *T) bool { return y == x })
+}

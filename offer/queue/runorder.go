@@ -1,0 +1,77 @@
+package queue
+
+import (
+	"iter"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue/internal/tree"
+)
+
+// This file lists running jobs in the orders in which plans wait for them.
+
+// byEnds yields the running jobs with estimates below top, or all if top is nil, by their expected ends.
+func (q *Queue) byEnds(top *team) iter.Seq[*run] {
+	if top != nil {
+		return q.sorted(top, func(k *keyed) (key, bool) {
+			if due := offer.Time(k.key[0]); due <= q.now && due != never {
+				k.key[0] = int64(q.expectedEnd(k.run))
+			}
+			return k.key, k.key[0] != int64(never)
+		})
+	}
+	return func(yield func(*run) bool) {
+		for n := q.updateEnds(); n != nil && yield(n.Item.run); n = n.Next() {
+		}
+	}
+}
+
+// byAge yields the promises, and then the running jobs below top, the youngest first. None has a seq above last. A job
+// that waits for long asks for the same seq many times, so *mark remembers where the running jobs begin.
+func (q *Queue) byAge(top *team, last int64, mark **run) iter.Seq[*run] {
+	return func(yield func(*run) bool) {
+		for _, p := range q.stops.promises {
+			if p.seq <= last && !yield(p) {
+				return
+			}
+		}
+		if top != nil {
+			q.sorted(top, func(k *keyed) (key, bool) { return key{-k.key[1]}, k.key[1] <= last })(yield)
+			return
+		}
+		r := *mark
+		if r == nil || r.job.run != r {
+			r = q.youngest
+		}
+		for r != nil && r.seq > last {
+			r = r.prev
+		}
+		for *mark = r; r != nil && yield(r); r = r.prev {
+		}
+	}
+}
+
+// keyed is a run with its place in some order.
+type keyed struct {
+	key key
+	run *run
+}
+
+// sorted yields the running jobs below top that pass, in the order of the keys. pass gets an element of line.runs, and
+// returns its key.
+func (q *Queue) sorted(top *team, pass func(*keyed) (key, bool)) iter.Seq[*run] {
+	return func(yield func(*run) bool) {
+		q.keyed = q.keyed[:0]
+		top.eachBelow(func(t *team) bool {
+			for i := range t.runs {
+				if key, ok := pass(&t.runs[i]); ok {
+					q.keyed = append(q.keyed, keyed{key, t.runs[i].run})
+				}
+			}
+			return true
+		})
+		h := tree.NewHeap(q.keyed, func(a, b *keyed) bool { return a.key.Before(&b.key) })
+		for len(h.Items) > 0 && yield(h.Items[0].run) {
+			h.Pop()
+		}
+	}
+}

@@ -4,7 +4,9 @@
 // master; the checkpoint and the tape of one of its agents, which was killed; the tapes of a scheduler and of an executor. The
 // text file beside each lists what that code read from it. The names in it are strange, but were legal.
 //
-// testdata/f9617c6 was written by that commit: the registry and the work directory of a real cluster that was killed, and tapes.
+// testdata/f9617c6 and testdata/08cd624 were written by those commits. Each has the registry and the work directory of a real
+// cluster that was killed, and tapes. In the work directory of 08cd624 the boot id is replaced by zeros, so that no machine takes
+// the process ids in it for its own.
 package released_test
 
 import (

@@ -13,10 +13,10 @@ import (
 	"github.com/proffer-go/proffer/offer/replay"
 )
 
-// archived returns the entries of an archive that commit f9617c6 wrote. Archives keep what git does not: modes, pipes and links.
+// archived returns the entries of an archive in testdata. Archives keep what git does not: modes, pipes and links.
 func archived(t *testing.T, name string) iter.Seq2[*tar.Header, io.Reader] {
 	return func(yield func(*tar.Header, io.Reader) bool) {
-		f, err := os.Open("testdata/f9617c6/" + name)
+		f, err := os.Open("testdata/" + name)
 		require.NoError(t, err)
 		defer f.Close()
 		z, err := gzip.NewReader(f)
@@ -36,9 +36,16 @@ func archived(t *testing.T, name string) iter.Seq2[*tar.Header, io.Reader] {
 
 // docs/design.md §7: tapes with digest form 2 replay without a difference, although faults of the machines were corrected since. They
 // are from proffer demo, and from a simulated cluster with random faults.
-func TestTapesOfForm2Replay(t *testing.T) {
+func TestTapesOfForm2Replay(t *testing.T) { replayAll(t, "f9617c6/tapes.tar.gz") }
+
+// docs/design.md §7: tapes of revision 2 replay without a difference. They are from proffer demo, from a simulated cluster with random
+// faults and pauses, and from an agent with GPUs that restarts.
+func TestTapesOfRevision2Replay(t *testing.T) { replayAll(t, "08cd624/tapes.tar.gz") }
+
+// replayAll plays each tape of an archive to its end.
+func replayAll(t *testing.T, archive string) {
 	steps := map[string]int{}
-	for h, text := range archived(t, "tapes.tar.gz") {
+	for h, text := range archived(t, archive) {
 		if h.Typeflag != tar.TypeReg {
 			continue
 		}

@@ -29,6 +29,8 @@ func (*Store) Contend(ctx context.Context, self msg.Node, c transport.Candidate)
 	panic(0)
 }
 
+func (*Store) Health(ctx context.Context) error { panic(0) }
+
 func (*Store) Close() error { panic(0) }
 
 func (*Store) Load(ctx context.Context, each func(registry.Op) error) (registry.Revision, error) {

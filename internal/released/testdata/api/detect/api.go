@@ -17,6 +17,8 @@ func CheckSources(r resource.Resources) error { panic(0) }
 
 func CheckSourcesIn(workDir string, r resource.Resources) error { panic(0) }
 
+func Devices(n int, visible string) ([]string, error) { panic(0) }
+
 var ErrDevices error
 
 var ErrNotMountPoint error
@@ -101,6 +103,7 @@ type Options struct {
 	GPUs                 GPUs
 	ClampToCgroup        bool
 	StatedAttributesOnly bool
+	VisibleGPUs          string
 }
 
 const ProbeCPUs = "cpus"

@@ -117,6 +117,8 @@ func (*Sorter) Update(c Client, from *Vec, to *Vec) error { panic(0) }
 
 func (*Sorter) SetTotals(t *Vec, version uint64) error { panic(0) }
 
+func (*Sorter) SetShare(share func(held Vec, total Vec) float64) { panic(0) }
+
 func (*Sorter) BeginAgent(run uint64, agent uint64) { panic(0) }
 
 func (*Sorter) Ascend(yield func(Client) bool) { panic(0) }

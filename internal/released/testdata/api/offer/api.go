@@ -285,9 +285,18 @@ func (Client) Role() role.Name { panic(0) }
 
 func (Client) Out() int { panic(0) }
 
+func (Client) Held() resource.Quantities { panic(0) }
+
+func (Client) Weight() float64 { panic(0) }
+
+func (Client) Share() float64 { panic(0) }
+
+func (Client) Hint() (Hint, bool) { panic(0) }
+
 type ClientMetrics struct {
 	Listed      bool
 	Suppressed  bool
+	Hinted      bool
 	Outstanding int
 	Filters     int
 	Offers      uint64
@@ -310,8 +319,10 @@ type Config struct {
 	Region     string
 	AgentOrder Order
 	Policy     Policy
+	Share      func(held resource.Quantities, total resource.Quantities) float64
 	NewOrderer func(seed uint64, flat bool) drf.Orderer
 	PieceOrder Order
+	Revision   int
 }
 
 type Constraint struct {

@@ -28,6 +28,8 @@ var ErrNoLink error
 
 var ErrNobody error
 
+var ErrPermanent error
+
 type Inbox interface {
 	Deliver(e msg.Envelope)
 	Down(l msg.Link, cause error)

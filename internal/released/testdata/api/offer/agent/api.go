@@ -4,6 +4,7 @@ import context "context"
 import offer "github.com/proffer-go/proffer/offer"
 import msg "github.com/proffer-go/proffer/offer/msg"
 import resource "github.com/proffer-go/proffer/resource"
+import role "github.com/proffer-go/proffer/role"
 import time "time"
 
 type Adopt struct{ Containers []msg.ContainerID }
@@ -39,8 +40,10 @@ type Config struct {
 	WorkDir    string
 	Checkpoint bool
 	BootID     string
+	GPUs       []string "json:\",omitempty\""
 	Timeouts   Timeouts
 	Bounds     Bounds
+	Revision   int
 }
 
 func DefaultBounds() Bounds { panic(0) }
@@ -170,6 +173,10 @@ func (*Machine) Ready(rd *Ready) bool { panic(0) }
 
 func (*Machine) Info() msg.AgentInfo { panic(0) }
 
+func (*Machine) Runs() []Start { panic(0) }
+
+func (*Machine) EndedTasks() map[msg.TaskState]int { panic(0) }
+
 const MaxKey = 2048
 
 const MaxValue = 16777216
@@ -222,8 +229,10 @@ type Start struct {
 	Framework       msg.FrameworkInfo
 	Executor        msg.ExecutorInfo
 	Command         bool
+	Task            msg.TaskInfo "digest:\"-\""
 	Agent           msg.Node
 	Directory       string
+	Role            role.Name "digest:\"-\""
 	AgentID         offer.AgentID
 	Allowance       Allowance
 	ShutdownGrace   time.Duration
@@ -266,6 +275,7 @@ type Volume struct {
 	Path     string
 	Target   string
 	ReadOnly bool
+	Shared   bool "digest:\"-\""
 	Mount    bool
 }
 

@@ -115,6 +115,12 @@ type GroupHandler interface {
 	LaunchGroup(d ExecutorDriver, tasks []msg.TaskInfo)
 }
 
+type HostDriver interface {
+	After(d time.Duration, f func())
+	Framework() msg.FrameworkInfo
+	Driver
+}
+
 type InverseOfferHandler interface {
 	InverseOfferRescinded(d Driver, id msg.OfferID)
 	InverseOffers(d Driver, offers []msg.InverseOffer)
@@ -354,6 +360,7 @@ type SchedulerConfig struct {
 	SubscribeBackoff    time.Duration
 	SubscribeBackoffCap time.Duration
 	MissedHeartbeats    int
+	Revision            int
 }
 
 type SchedulerReady struct {

@@ -10,6 +10,8 @@ import role "github.com/proffer-go/proffer/role"
 import quota "github.com/proffer-go/proffer/role/quota"
 import time "time"
 
+const AccessSandbox Action = "ACCESS_SANDBOX"
+
 type Action string
 
 type AgentAdded struct{ Agent AgentReport }
@@ -210,6 +212,8 @@ var ErrTaken error
 var ErrTooLarge error
 
 var ErrUnauthorized error
+
+var ErrUnconfirmed error
 
 type Event interface {
 	apply(s *Snapshot)
@@ -679,6 +683,8 @@ type TaskReport struct {
 	Killing     bool
 	Unreachable offer.Time
 	Details     *TaskDetails
+	User        string "digest:\"-\""
+	Command     string "digest:\"-\""
 }
 
 func (TaskReport) String() string { panic(0) }
@@ -724,6 +730,19 @@ type VersionResult struct{ Version string }
 func (VersionResult) isResult() { panic(0) }
 
 const View Action = "VIEW"
+
+type WaitingResult struct{ Frameworks []WaitingRow }
+
+func (WaitingResult) isResult() { panic(0) }
+
+type WaitingRow struct {
+	Framework offer.FrameworkID
+	Role      role.Name
+	Unit      resource.Quantities
+	Count     int
+	Reason    string
+	Never     bool
+}
 
 type WeightsChanged struct{ Weights []role.Weight }
 

@@ -121,6 +121,7 @@ func (Change) isAction() { panic(0) }
 type ChangeAgent struct {
 	Agent offer.AgentID
 	Op    reservation.Op
+	Wait  bool
 }
 
 func (ChangeAgent) isOperatorCall() { panic(0) }
@@ -158,6 +159,10 @@ func (*CheckStatus) Validate() error { panic(0) }
 const CheckTCP CheckKind = 3
 
 const CheckUnknown CheckKind = 0
+
+type CloseAgent struct{ Now bool }
+
+func (CloseAgent) isInput() { panic(0) }
 
 type CodecBounds struct {
 	Bytes   int
@@ -481,6 +486,13 @@ type GetVersion struct{}
 
 func (GetVersion) isOperatorCall() { panic(0) }
 
+type GetWaiting struct {
+	Framework offer.FrameworkID
+	Unit      *resource.Quantities
+}
+
+func (GetWaiting) isOperatorCall() { panic(0) }
+
 type GetWeights struct{}
 
 func (GetWeights) isOperatorCall() { panic(0) }
@@ -543,6 +555,7 @@ type KeptExecutor struct {
 	Container ContainerID
 	Command   bool
 	Used      bool
+	Devices   []string
 }
 
 func (KeptExecutor) isKept() { panic(0) }
@@ -561,6 +574,7 @@ type KeptTask struct {
 	Executor  ExecutorID
 	Container ContainerID
 	Info      TaskInfo
+	Devices   []string
 }
 
 func (KeptTask) isKept() { panic(0) }
@@ -1192,7 +1206,7 @@ type TeardownFramework struct{ Framework offer.FrameworkID }
 
 func (TeardownFramework) isOperatorCall() { panic(0) }
 
-type Tick struct{}
+type Tick struct{ Paused time.Duration }
 
 func (Tick) isInput() { panic(0) }
 

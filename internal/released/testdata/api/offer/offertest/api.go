@@ -24,6 +24,8 @@ type AgentState struct {
 
 func Agents() *rapid.Generator[offer.AgentSpec] { panic(0) }
 
+const BottleneckFairness Property = "bottleneck fairness"
+
 type Call struct {
 	Do         string
 	Agent      offer.AgentID
@@ -48,15 +50,23 @@ type Call struct {
 
 func (Call) String() string { panic(0) }
 
+const CallFlood Mistake = "CallFlood"
+
 func Calls() *rapid.Generator[Script] { panic(0) }
 
 func CheckConfig(t TB, newConfig func() offer.Config, except ...Property) { panic(0) }
 
+func CheckFairness(t TB, newConfig func() offer.Config, except ...Property) { panic(0) }
+
 func CheckPolicy(t TB, newPolicy func() offer.Policy, except ...Property) { panic(0) }
+
+func CheckScheduler(t TB, start func(c *Cluster) (want func() error), opts ...Option) { panic(0) }
 
 type Cluster struct{ _ [0]func() }
 
 func (*Cluster) CheckBooks() { panic(0) }
+
+func (*Cluster) AllowRestart(frameworkName string, next func() framework.Scheduler) { panic(0) }
 
 func (*Cluster) CheckAllocated(framework string, r role.Name, want string) { panic(0) }
 
@@ -92,6 +102,8 @@ func (*Cluster) HealCommits() { panic(0) }
 
 func (*Cluster) StartMaster() { panic(0) }
 
+func (*Cluster) startMaster(name msg.Node) { panic(0) }
+
 func (*Cluster) KillScheduler(framework string) { panic(0) }
 
 func (*Cluster) StopScheduler(framework string, failover bool) msg.DriverStatus { panic(0) }
@@ -109,6 +121,10 @@ func (*Cluster) AddAgent(name msg.Node, resources string) { panic(0) }
 func (*Cluster) Scheduler(info msg.FrameworkInfo, s framework.Scheduler) framework.Driver { panic(0) }
 
 func (*Cluster) SchedulerOf(cfg framework.SchedulerConfig, s framework.Scheduler) framework.Driver {
+	panic(0)
+}
+
+func (*Cluster) startScheduler(name msg.Node, cfg framework.SchedulerConfig, s framework.Scheduler) (framework.Driver, error) {
 	panic(0)
 }
 
@@ -136,6 +152,8 @@ func (*Cluster) Dump() string { panic(0) }
 
 func (*Cluster) Task(id msg.TaskID) *Task { panic(0) }
 
+func (*Cluster) Tasks() []*Task { panic(0) }
+
 func (*Cluster) Finish(id msg.TaskID) { panic(0) }
 
 func (*Cluster) Fail(id msg.TaskID, why string) { panic(0) }
@@ -148,9 +166,15 @@ const DefaultAgent = "cpus:4;mem:4096;disk:10240;ports:[31000-32000]"
 
 const Deterministic Property = "P12 determinism"
 
+const EnvyFreeness Property = "envy-freeness"
+
 var ErrScript error
 
 const Fair Property = "bounded unfairness"
+
+func Fairness(policy string, newConfig func() offer.Config) (Verdicts, error) { panic(0) }
+
+const ForgottenKill Mistake = "ForgottenKill"
 
 func Frameworks() *rapid.Generator[offer.FrameworkSpec] { panic(0) }
 
@@ -166,11 +190,21 @@ const Limits Property = "P2 limit"
 
 func Live(t TB, opts ...Option) *Cluster { panic(0) }
 
+type Mistake string
+
 func New(t TB, opts ...Option) *Cluster { panic(0) }
+
+const NoReconciliation Mistake = "NoReconciliation"
+
+const NoRest Mistake = "NoRest"
 
 type Option func(*config)
 
+const ParetoEfficiency Property = "Pareto efficiency"
+
 func ParseScript(s string) (Script, error) { panic(0) }
+
+const PopulationMonotonicity Property = "population monotonicity"
 
 func Properties() []Property { panic(0) }
 
@@ -178,11 +212,17 @@ type Property string
 
 func Quotas() *rapid.Generator[quota.Config] { panic(0) }
 
+func ReplayConfig(t TB, newConfig func() offer.Config, script string, except ...Property) { panic(0) }
+
 func ReplayPolicy(t TB, newPolicy func() offer.Policy, script string, except ...Property) { panic(0) }
 
 const Reservations Property = "P3 reservation"
 
+const ResourceMonotonicity Property = "resource monotonicity"
+
 func Resources() *rapid.Generator[resource.Resources] { panic(0) }
+
+const ReusedTaskID Mistake = "ReusedTaskID"
 
 func Roles() *rapid.Generator[role.Name] { panic(0) }
 
@@ -197,6 +237,8 @@ func (Script) String() string { panic(0) }
 const Settled Property = "rest"
 
 const Shape Property = "P4 offer shape"
+
+const SharingIncentive Property = "sharing incentive"
 
 type Snapshot struct {
 	Elapsed        time.Duration
@@ -215,6 +257,8 @@ type Snapshot struct {
 func (Snapshot) Allocated(f master.FrameworkReport, r role.Name) (sum resource.Resources) { panic(0) }
 
 func (Snapshot) String() string { panic(0) }
+
+const StrategyProofness Property = "strategy-proofness"
 
 type TB interface {
 	Cleanup(func())
@@ -249,7 +293,24 @@ func (*Task) After(d time.Duration, f func()) { panic(0) }
 
 const Turns Property = "P10 turn"
 
+const UnacknowledgedUpdate Mistake = "UnacknowledgedUpdate"
+
+const UnansweredOffer Mistake = "UnansweredOffer"
+
+const UnknownTask Mistake = "UnknownTask"
+
 func UntilTold(t *Task) { panic(0) }
+
+type Verdict struct {
+	Policy   string
+	Property Property
+	Holds    bool
+	Case     string
+}
+
+type Verdicts []Verdict
+
+func (Verdicts) String() string { panic(0) }
 
 func WithAgent(name msg.Node, info msg.AgentInfo) Option { panic(0) }
 
@@ -259,6 +320,8 @@ func WithEvents(n int) Option { panic(0) }
 
 func WithExecutor(key string, newExecutor func(host.StartInfo) framework.Executor) Option { panic(0) }
 
+func WithFaults(lines string) Option { panic(0) }
+
 func WithLatency(latency time.Duration, jitter time.Duration) Option { panic(0) }
 
 func WithMaster(adjust func(*master.Config)) Option { panic(0) }
@@ -267,11 +330,15 @@ func WithPolicy(newPolicy func() offer.Policy) Option { panic(0) }
 
 func WithRules(r offer.Rules) Option { panic(0) }
 
+func WithRuns(n int) Option { panic(0) }
+
 func WithSeed(seed uint64) Option { panic(0) }
 
 func WithStandbys(n int) Option { panic(0) }
 
 func WithTasks(play func(*Task)) Option { panic(0) }
+
+func WithoutChecks(accepted ...Mistake) Option { panic(0) }
 
 type agentSpec struct{ _ [0]func() }
 

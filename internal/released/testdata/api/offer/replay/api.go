@@ -7,6 +7,7 @@ import agent "github.com/proffer-go/proffer/offer/agent"
 import framework "github.com/proffer-go/proffer/offer/framework"
 import master "github.com/proffer-go/proffer/offer/master"
 import msg "github.com/proffer-go/proffer/offer/msg"
+import resource "github.com/proffer-go/proffer/resource"
 import io "io"
 
 type Bounds struct {
@@ -66,6 +67,7 @@ type Header struct {
 	Policy     string
 	Orderer    string
 	Authorizer string
+	Share      string
 }
 
 func (Header) Machine() string { panic(0) }
@@ -76,6 +78,7 @@ type Known struct {
 	Policies    map[string]offer.Policy
 	Orderers    map[string]func(seed uint64, flat bool) drf.Orderer
 	Authorizers map[string]func(master.Request) error
+	Shares      map[string]func(held resource.Quantities, total resource.Quantities) float64
 }
 
 type Line struct {

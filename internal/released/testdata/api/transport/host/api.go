@@ -38,6 +38,8 @@ func (*AgentNode) Run(ctx context.Context) error { panic(0) }
 
 func (*AgentNode) Stop() { panic(0) }
 
+func (*AgentNode) CloseAfter(endTasks func()) { panic(0) }
+
 func (*AgentNode) SetRevocable(r resource.Resources) error { panic(0) }
 
 func (*AgentNode) Machine() *agent.Machine { panic(0) }

@@ -50,6 +50,8 @@ type Transport struct{ _ [0]func() }
 
 func (*Transport) Handler(principal func(*http.Request) string) http.Handler { panic(0) }
 
+func (*Transport) SetSecret(secret string) { panic(0) }
+
 func (*Transport) Open(ctx context.Context, self msg.Node, in transport.Inbox) (transport.Port, error) {
 	panic(0)
 }

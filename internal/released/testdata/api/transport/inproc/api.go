@@ -175,6 +175,8 @@ var ErrStands error
 
 var ErrUnsettled error
 
+const FailTask Kind = "fail-task"
+
 type Fault struct {
 	At     time.Duration
 	Kind   Kind
@@ -249,6 +251,8 @@ func ParseFault(line string) (f Fault, err error) { panic(0) }
 
 func ParseSchedule(text string) (Schedule, error) { panic(0) }
 
+const Pause Kind = "pause"
+
 type Player struct{ _ [0]func() }
 
 func (*Player) Injected() map[Kind]int { panic(0) }
@@ -259,6 +263,8 @@ func (*Player) Heal() { panic(0) }
 
 func RandomSchedule(seed uint64, n int, t Targets) Schedule { panic(0) }
 
+const Reboot Kind = "reboot"
+
 const RecordLate Kind = "record-late"
 
 const RecordLost Kind = "record-lost"
@@ -268,6 +274,8 @@ const RecordRefused Kind = "record-refused"
 const RecordSlow Kind = "record-slow"
 
 const RecordUnsure Kind = "record-unsure"
+
+const Rescind Kind = "rescind"
 
 type Schedule []Fault
 

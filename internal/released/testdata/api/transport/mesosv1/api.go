@@ -9,6 +9,7 @@ import master "github.com/proffer-go/proffer/offer/master"
 import msg "github.com/proffer-go/proffer/offer/msg"
 import transport "github.com/proffer-go/proffer/transport"
 import host "github.com/proffer-go/proffer/transport/host"
+import io "io"
 import fs "io/fs"
 import http "net/http"
 import time "time"
@@ -22,10 +23,11 @@ type Access struct {
 func (Access) Protect(next http.Handler) http.Handler { panic(0) }
 
 type AgentAPI struct {
-	Files   Sandboxes
-	Version string
-	MayRead func(ctx context.Context, principal string, f offer.FrameworkID) error
-	Do      func(ctx context.Context, f func(*agent.Machine)) error
+	Files     Sandboxes
+	Version   string
+	Authorize func(master.Request) error
+	MayRead   func(ctx context.Context, principal string, f offer.FrameworkID) error
+	Do        func(ctx context.Context, f func(*agent.Machine)) error
 }
 
 func (AgentAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) { panic(0) }
@@ -35,9 +37,14 @@ type AgentClient struct {
 	HTTP     Doer
 	User     string
 	Password string
+	Timeout  time.Duration
 }
 
 func (*AgentClient) ReadFile(ctx context.Context, name string, offset int64) (data []byte, size int64, err error) {
+	panic(0)
+}
+
+func (*AgentClient) Copy(ctx context.Context, w io.Writer, name string, ended <-chan struct{}) error {
 	panic(0)
 }
 
@@ -47,6 +54,7 @@ type Client struct {
 	User     string
 	Password string
 	Protobuf bool
+	Timeout  time.Duration
 }
 
 func (*Client) Subscribe(ctx context.Context, sub msg.Subscribe) (*Stream, error) { panic(0) }
@@ -115,6 +123,13 @@ type FileInfo struct {
 
 const MaxRead = 1048576
 
+type MissingError struct {
+	Replaced int64
+	Dropped  int64
+}
+
+func (*MissingError) Error() string { panic(0) }
+
 type Options struct {
 	Leading      func() bool
 	Leader       func() string
@@ -158,6 +173,13 @@ func (*Server) Open(ctx context.Context, self msg.Node, in transport.Inbox) (tra
 }
 
 func (*Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { panic(0) }
+
+type StatusError struct {
+	Code int
+	Text string
+}
+
+func (*StatusError) Error() string { panic(0) }
 
 type Stream struct {
 	Subscribed msg.Subscribed

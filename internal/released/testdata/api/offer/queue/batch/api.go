@@ -4,11 +4,15 @@ import offer "github.com/proffer-go/proffer/offer"
 import framework "github.com/proffer-go/proffer/offer/framework"
 import msg "github.com/proffer-go/proffer/offer/msg"
 import queue "github.com/proffer-go/proffer/offer/queue"
+import time "time"
 
 type Config struct {
-	Now   func() offer.Time
-	Ended func(id queue.JobID, last msg.TaskStatus)
-	Queue queue.Config
+	Now              func() offer.Time
+	Ended            func(id queue.JobID, last msg.TaskStatus)
+	Queue            queue.Config
+	AtMostOnce       bool
+	AwaitUnreachable time.Duration
+	Launch           func(id queue.JobID, task *msg.TaskInfo, on msg.Offer)
 }
 
 var ErrConfig error
@@ -30,6 +34,16 @@ func (*Scheduler) Registered(d framework.Driver, _ offer.FrameworkID, _ msg.Mast
 
 func (*Scheduler) Reregistered(d framework.Driver, _ msg.MasterInfo) { panic(0) }
 
+func (*Scheduler) Disconnected(framework.Driver) { panic(0) }
+
+func (*Scheduler) Error(framework.Driver, error) { panic(0) }
+
 func (*Scheduler) ResourceOffers(d framework.Driver, offers []msg.Offer) { panic(0) }
 
+func (*Scheduler) OfferRescinded(_ framework.Driver, id msg.OfferID) { panic(0) }
+
 func (*Scheduler) StatusUpdate(d framework.Driver, t msg.TaskStatus) { panic(0) }
+
+func (*Scheduler) AgentLost(_ framework.Driver, id offer.AgentID) { panic(0) }
+
+func (*Scheduler) ExecutorLost(_ framework.Driver, e msg.ExecutorRef, _ int) { panic(0) }

@@ -9,6 +9,8 @@ const DefaultCompactAt = 4194304
 
 var ErrBroken error
 
+var ErrFull error
+
 var ErrLocked error
 
 func Kind(word string) Option { panic(0) }
@@ -16,6 +18,8 @@ func Kind(word string) Option { panic(0) }
 func Open(dir string, opts ...Option) (*Store, error) { panic(0) }
 
 type Option func(*Store)
+
+func Reserve(size int64) Option { panic(0) }
 
 func Salvage(dir string, to string, opts ...Option) (lost []string, err error) { panic(0) }
 

@@ -25,6 +25,7 @@ type Config struct {
 	Work       int
 	Faults     int
 	Kinds      []inproc.Kind
+	Pauses     int
 }
 
 const Deactivate Task = "deactivate"

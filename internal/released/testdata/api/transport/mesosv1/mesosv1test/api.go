@@ -1,10 +1,17 @@
 package mesosv1test
 
+import context "context"
 import msg "github.com/proffer-go/proffer/offer/msg"
 import offertest "github.com/proffer-go/proffer/offer/offertest"
 import time "time"
 
+func CheckScheduler(t offertest.TB, start func(ctx context.Context, c *Cluster) (want func() error), opts ...offertest.Option) {
+	panic(0)
+}
+
 type Cluster struct{ _ struct{} }
+
+func (*Cluster) Advance(d time.Duration) { panic(0) }
 
 func (*Cluster) URL() string { panic(0) }
 
@@ -12,7 +19,7 @@ func (*Cluster) Do(f func(o *offertest.Cluster)) { panic(0) }
 
 func (*Cluster) AwaitTask(id msg.TaskID, want msg.TaskState) { panic(0) }
 
-func (*Cluster) Advance(d time.Duration) { panic(0) }
+func (*Cluster) Tasks() (tasks []*offertest.Task) { panic(0) }
 
 func (*Cluster) AddAgent(name msg.Node, resources string) { panic(0) }
 

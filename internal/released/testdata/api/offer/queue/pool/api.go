@@ -1,0 +1,48 @@
+package pool
+
+import context "context"
+import offer "github.com/proffer-go/proffer/offer"
+import queue "github.com/proffer-go/proffer/offer/queue"
+import resource "github.com/proffer-go/proffer/resource"
+import role "github.com/proffer-go/proffer/role"
+import quota "github.com/proffer-go/proffer/role/quota"
+
+var ErrAgentRemoved error
+
+func New(cfg queue.Config) (*Pool, error) { panic(0) }
+
+type Pool struct{ _ [0]func() }
+
+func (*Pool) AddAgent(s offer.AgentSpec) error { panic(0) }
+
+func (*Pool) RemoveAgent(id offer.AgentID) error { panic(0) }
+
+func (*Pool) UpdateAgent(id offer.AgentID, total resource.Resources) error { panic(0) }
+
+func (*Pool) SetAgentActive(id offer.AgentID, on bool) error { panic(0) }
+
+func (*Pool) SetWindow(id offer.AgentID, w offer.Window) error { panic(0) }
+
+func (*Pool) Do(ctx context.Context, j queue.Job, f func(ctx context.Context, s queue.Start) error) error {
+	panic(0)
+}
+
+func (*Pool) SetWeights(ws ...role.Weight) error { panic(0) }
+
+func (*Pool) SetQuota(cs ...quota.Config) error { panic(0) }
+
+func (*Pool) SetPastUse(us ...queue.PastUse) error { panic(0) }
+
+func (*Pool) PastUse() []queue.PastUse { panic(0) }
+
+func (*Pool) Held(r role.Name) resource.Quantities { panic(0) }
+
+func (*Pool) Explain(id queue.JobID) string { panic(0) }
+
+func (*Pool) Why(id queue.JobID) queue.Reason { panic(0) }
+
+func (*Pool) Jobs() []queue.Status { panic(0) }
+
+type StopError struct{ For queue.JobID }
+
+func (StopError) Error() string { panic(0) }

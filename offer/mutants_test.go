@@ -57,6 +57,7 @@ func TestMutants(t *testing.T) {
 	for name, changed := range faults {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			long.IfTimeIsLeft(t)
 			out, err := runMutant(t, changed)
 			require.Error(t, err, "this mutant survives")
 			require.Contains(t, out, "--- FAIL: Test", "not by a test that failed: %v\n%s", err, out)
@@ -88,7 +89,7 @@ func runMutant(t *testing.T, changed map[string]string) (output string, err erro
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(temp, "overlay.json"), overlay, 0o600))
 	binary := filepath.Join(temp, "suite.test")
-	build := exec.Command("go", "test", "-c", "-ldflags=-s -w", "-overlay", filepath.Join(temp, "overlay.json"), "-o", binary, ".")
+	build := exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-overlay", filepath.Join(temp, "overlay.json"), "-o", binary, ".")
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "building: %s", out)
 

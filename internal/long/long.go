@@ -1,12 +1,17 @@
 // Package long keeps the default test run short. `go test ./...` tests every rule, and every property with a few cases.
 // PROFFER_TESTS=long adds the slow tests: more cases of each property, faults built into the code, and large clusters. .ci/run sets it.
 // PROFFER_TESTS=long-and-more adds tests that are too slow even for .ci/run. Only tests import this package.
+//
+// On a slow machine .ci/run must still end in time, so it sets PROFFER_DEADLINE, in seconds since 1970. The tests of a package that
+// begins after that time all run, but with the few cases of the default run.
 package long
 
 import (
 	"flag"
 	"os"
+	"strconv"
 	"testing"
+	"time"
 
 	_ "pgregory.net/rapid" // its flags are set here
 )
@@ -14,7 +19,7 @@ import (
 // Tests that import this package check each property with 20 cases instead of rapid's 100. The flag -rapid.checks and the variable
 // RAPID_CHECKS override this.
 func init() {
-	if os.Getenv("PROFFER_TESTS") != "" || os.Getenv("RAPID_CHECKS") != "" {
+	if os.Getenv("PROFFER_TESTS") != "" && !beganLate || os.Getenv("RAPID_CHECKS") != "" {
 		return
 	}
 	if err := flag.Set("rapid.checks", "20"); err != nil {
@@ -33,7 +38,7 @@ func Only(t testing.TB, why string) {
 // Or returns the number of cases to try: all if long tests are enabled, and some otherwise.
 func Or(t testing.TB, all, some int) int {
 	t.Helper()
-	if asked(t) {
+	if asked(t) && !beganLate {
 		return all
 	}
 	return some
@@ -46,6 +51,22 @@ func OrMore(t testing.TB, all, some int) int {
 		return all
 	}
 	return some
+}
+
+// IfTimeIsLeft skips a test after PROFFER_DEADLINE. It is for one of many slow cases of the same kind.
+func IfTimeIsLeft(t testing.TB) {
+	t.Helper()
+	if late() {
+		t.Skip("PROFFER_DEADLINE has passed")
+	}
+}
+
+// beganLate is decided once, so that the numbers of one test fit together.
+var beganLate = late()
+
+func late() bool {
+	deadline, err := strconv.ParseInt(os.Getenv("PROFFER_DEADLINE"), 10, 64)
+	return err == nil && time.Now().Unix() >= deadline
 }
 
 const more = "long-and-more"

@@ -31,6 +31,7 @@ func TestMutants(t *testing.T) {
 	for _, path := range mutants(t) {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".patch"), func(t *testing.T) {
 			t.Parallel() // building takes most of the time
+			long.IfTimeIsLeft(t)
 			text, changed := mutate(t, path)
 			out, status := soak(t, text, changed)
 			require.Equal(t, 1, status, "this mutant survives:\n%s", out)
@@ -82,9 +83,13 @@ func buildAndRun(t *testing.T, program string, changed map[string]string, args .
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(temp, "overlay.json"), overlay, 0o600))
 	binary := filepath.Join(temp, "soak")
-	// Building takes longer than the soak, so nothing is inlined.
-	build := exec.Command("go", "build", "-ldflags=-s -w", "-gcflags=./...=-l -dwarf=false",
-		"-overlay", filepath.Join(temp, "overlay.json"), "-o", binary, program)
+	// Building takes longer than the soak, so nothing is inlined in the packages that mutants change. The packages below them
+	// keep their flags, and come from the cache.
+	flags := []string{"build", "-ldflags=-s -w", "-overlay", filepath.Join(temp, "overlay.json"), "-o", binary}
+	for _, packages := range []string{"./offer/master/...", "./offer/agent/...", "./offer/framework", "./offer/replay", "./transport/...", "./internal/command/..."} {
+		flags = append(flags, "-gcflags="+packages+"=-l -dwarf=false")
+	}
+	build := exec.Command("go", append(flags, program)...)
 	build.Dir = top
 	built, err := build.CombinedOutput()
 	require.NoError(t, err, "building: %s", built)

@@ -71,3 +71,11 @@ type Inbox interface {
 	// Down reports, exactly once, that a link ended or a dial failed. cause says why.
 	Down(l msg.Link, cause error)
 }
+
+// Pacer is an [Inbox] that can slow a sender down. A host ends a link if too many of its messages wait. A transport that stops reading
+// in time avoids that, so a peer that is merely fast keeps its link. The inboxes of package host are Pacers.
+type Pacer interface {
+	// Room returns nil if the link's next message is welcome now. Otherwise it returns a channel that is closed when it is, or when
+	// the link has ended. It may be called at any time, from any goroutine.
+	Room(l msg.Link) <-chan struct{}
+}

@@ -122,7 +122,8 @@ func WithSandboxAge(d time.Duration) Option { return func(o *options) { o.sandbo
 // except an AdoptingLauncher: the caller uses that one again and closes it.
 func WithLauncher(l Launcher) Option { return func(o *options) { o.launcher = l } }
 
-// Inbound limits the messages of one link that wait for the node's machine. One message more ends the link. The limit also holds
+// Inbound limits the messages of one link that wait for the node's machine. One message more ends the link, but the HTTP
+// transports stop reading before that (transport.Pacer). The limit also holds
 // for an agent's in-process executors. 0 means DefaultInbound. A host counts messages and not bytes, because they are not encoded
 // here; transports know their size (docs/design.md §4).
 func Inbound(messages int) Option { return func(o *options) { o.inbound = messages } }

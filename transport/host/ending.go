@@ -47,6 +47,9 @@ func (n *node) end(err error) {
 		n.err = err
 	}
 	n.queue = nil
+	for l := range n.rooms {
+		n.makeRoom(l)
+	}
 	unfollow := n.unfollow
 	n.mu.Unlock()
 	if !first {

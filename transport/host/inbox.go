@@ -10,7 +10,10 @@ import (
 // inbox receives the events of a node's transport and queues them.
 type inbox struct{ *node }
 
-var _ transport.Inbox = inbox{}
+var (
+	_ transport.Inbox = inbox{}
+	_ transport.Pacer = inbox{}
+)
 
 // Up queues a link event.
 func (n inbox) Up(l msg.Link, peer msg.Node, principal string) {
@@ -23,6 +26,24 @@ func (n inbox) Up(l msg.Link, peer msg.Node, principal string) {
 
 // Deliver queues a message.
 func (n inbox) Deliver(e msg.Envelope) { _ = n.deliver(e, item{in: e}) }
+
+// Room asks the transport to wait when half of the link's bound is used. node.account ends the wait at a quarter.
+func (n inbox) Room(l msg.Link) <-chan struct{} {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.rooms[l] == nil && n.waiting[l] > 0 && n.waiting[l] >= n.opts.inbound/2 && !n.ended {
+		n.rooms[l] = make(chan struct{})
+	}
+	return n.rooms[l]
+}
+
+// makeRoom ends the wait of a link's transport, if it waits. The caller holds the lock.
+func (n *node) makeRoom(l msg.Link) {
+	if room := n.rooms[l]; room != nil {
+		close(room)
+		delete(n.rooms, l)
+	}
+}
 
 // Down queues a link event.
 func (n inbox) Down(l msg.Link, cause error) {

@@ -39,11 +39,12 @@ type node struct {
 	mu      sync.Mutex
 	queue   []item
 	spare   []item
-	peers   map[msg.Link]msg.Node // links that are up
-	dialing map[msg.Link]msg.Node // pending dials
-	failed  map[msg.Link]string   // dials whose Down came before Dial returned, with the cause
-	waiting map[msg.Link]int      // messages in the queue
-	cut     map[msg.Link]bool     // links that exceeded the bound: their messages are dropped until their Down
+	peers   map[msg.Link]msg.Node      // links that are up
+	dialing map[msg.Link]msg.Node      // pending dials
+	failed  map[msg.Link]string        // dials whose Down came before Dial returned, with the cause
+	waiting map[msg.Link]int           // messages in the queue
+	cut     map[msg.Link]bool          // links that exceeded the bound: their messages are dropped until their Down
+	rooms   map[msg.Link]chan struct{} // links whose transport waits; see inbox.Room
 	ended   bool
 	err     error // why it ended
 
@@ -64,7 +65,8 @@ func newNode(o options, m machine) *node {
 		o.inbound = DefaultInbound
 	}
 	return &node{opts: o, self: o.self, m: m, wake: make(chan struct{}, 1), gone: make(chan struct{}), peers: map[msg.Link]msg.Node{},
-		dialing: map[msg.Link]msg.Node{}, failed: map[msg.Link]string{}, waiting: map[msg.Link]int{}, cut: map[msg.Link]bool{}}
+		dialing: map[msg.Link]msg.Node{}, failed: map[msg.Link]string{}, waiting: map[msg.Link]int{}, cut: map[msg.Link]bool{},
+		rooms: map[msg.Link]chan struct{}{}}
 }
 
 // open opens the node's port. drain must be set before.
@@ -256,6 +258,9 @@ func (n *node) account(in msg.Input) {
 		if n.waiting[in.Link]--; n.waiting[in.Link] <= 0 { // it can be below zero if a message was handed in after its link's end
 			delete(n.waiting, in.Link)
 		}
+		if len(n.rooms) > 0 && n.waiting[in.Link] <= n.opts.inbound/4 {
+			n.makeRoom(in.Link)
+		}
 		from := n.peers[in.Link]
 		n.mu.Unlock()
 		tell(n, Delivered{From: from, Link: in.Link, Body: in.Body})
@@ -269,6 +274,7 @@ func (n *node) account(in msg.Input) {
 		delete(n.peers, in.Link)
 		delete(n.waiting, in.Link)
 		delete(n.cut, in.Link)
+		n.makeRoom(in.Link)
 		n.mu.Unlock()
 		tell(n, LinkDown{Peer: in.Peer, Link: in.Link, Cause: in.Cause})
 	}

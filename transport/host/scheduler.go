@@ -111,6 +111,8 @@ type schedulerInbox struct {
 	node *SchedulerNode
 }
 
+func (in schedulerInbox) Room(l msg.Link) <-chan struct{} { return inbox{in.node.node}.Room(l) }
+
 func (in schedulerInbox) Down(l msg.Link, cause error) {
 	if errors.Is(cause, transport.ErrPermanent) {
 		in.node.permanent.CompareAndSwap(nil, &cause)

@@ -84,12 +84,21 @@ func (l *link) open(local bool) {
 	})
 }
 
+// deliver hands a message to the Inbox, and waits until the next one is welcome.
 func (l *link) deliver(body msg.Message) {
 	l.port.tell(func(in transport.Inbox) {
 		if !l.over {
 			in.Deliver(msg.Envelope{Link: l.id, Body: body})
 		}
 	})
+	if pacer, ok := l.port.in.(transport.Pacer); ok {
+		if room := pacer.Room(l.id); room != nil {
+			select {
+			case <-room:
+			case <-l.ctx.Done():
+			}
+		}
+	}
 }
 
 // down tells the Inbox that the link ended, once.
@@ -121,16 +130,28 @@ func (l *link) read(conn io.Reader) error {
 		case int64(size) > int64(msg.DefaultCodecBounds().Bytes):
 			return fmt.Errorf("httplink: the peer announced a message of %d bytes; %d are allowed", size, msg.DefaultCodecBounds().Bytes)
 		}
-		var text bytes.Buffer // grows with the received bytes, not with the announced length
-		if _, err := io.CopyN(&text, r, int64(size)); err != nil {
+		text, err := readText(r, int(size))
+		if err != nil {
 			return fmt.Errorf("httplink: the connection broke within a message: %w", err)
 		}
-		body, err := msg.Unmarshal(text.Bytes())
+		body, err := msg.Unmarshal(text)
 		if err != nil {
 			return fmt.Errorf("httplink: the peer sent a message that cannot be read: %w", err)
 		}
 		l.deliver(body)
 	}
+}
+
+// readText reads the text of a message. It is valid until the next read.
+func readText(r *bufio.Reader, size int) ([]byte, error) {
+	if size <= r.Size() {
+		text, err := r.Peek(size)
+		_, _ = r.Discard(len(text)) // they are in the buffer
+		return text, err
+	}
+	var text bytes.Buffer // grows with the received bytes, not with the announced length
+	_, err := io.CopyN(&text, r, int64(size))
+	return text.Bytes(), err
 }
 
 // watched runs a timer only while a Read waits, so a slow Inbox causes no timeout.

@@ -92,7 +92,7 @@ func TestBrokenFrames(t *testing.T) {
 	}
 }
 
-// A peer that does not read gets no more than 10,000 messages or 64 MiB to wait for it, and at the end 5 s.
+// A peer that does not read gets no more than 100,000 messages or 64 MiB to wait for it, and at the end 5 s.
 // docs/design.md §4 queue of one link
 func TestQueueIsBounded(t *testing.T) {
 	for name, x := range map[string]struct {
@@ -100,8 +100,8 @@ func TestQueueIsBounded(t *testing.T) {
 		least int // messages that fit
 		most  int
 	}{
-		"messages": {1, 10_000, 10_100}, // some are in the buffer of the connection
-		"bytes":    {3 << 20, 15, 17},   // 4 MiB each, in base64
+		"messages": {1, 100_000, 100_100}, // some are in the buffer of the connection
+		"bytes":    {3 << 20, 15, 17},     // 4 MiB each, in base64
 	} {
 		t.Run(name, func(t *testing.T) {
 			linked(t, func(t *testing.T, p transport.Port, l msg.Link, in inbox, _ net.Conn) {

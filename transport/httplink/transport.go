@@ -7,7 +7,7 @@
 //   - An authenticated principal owns its own name and all names that begin with it and a slash: agent-1 may be the nodes agent-1 and
 //     agent-1/blue, and no other principal may. Without authentication names are not protected.
 //   - Peers agree on a version of the protocol when they link. Without a common version, the Down says what to update.
-//   - A link ends if its peer is silent for 30 s. It also ends if the peer does not read and 10,000 messages or 64 MiB wait.
+//   - A link ends if its peer is silent for 30 s. It also ends if the peer does not read and 100,000 messages or 64 MiB wait.
 package httplink
 
 import (
@@ -31,7 +31,7 @@ import (
 const Path = "/api/proffer/link"
 
 const (
-	maxMessages = 10_000   // queued on one link (docs/design.md §4)
+	maxMessages = 100_000  // queued on one link (docs/design.md §4)
 	maxBytes    = 64 << 20 // total size of the queued messages
 
 	connectTime  = 10 * time.Second // for a dial, from the name's look-up to the peer's answer

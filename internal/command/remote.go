@@ -113,7 +113,7 @@ func httpClient(cfg *tls.Config) *http.Client {
 		return http.DefaultClient
 	}
 	t := http.DefaultTransport.(*http.Transport).Clone()
-	t.TLSClientConfig = cfg
+	t.TLSClientConfig, t.MaxIdleConnsPerHost = cfg, 32 // see mesosv1.Client.Open
 	return &http.Client{Transport: t}
 }
 

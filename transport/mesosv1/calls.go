@@ -128,6 +128,9 @@ func (s *Server) call(p *port, w http.ResponseWriter, r *http.Request, c wire.Sc
 	if err != nil {
 		return err
 	}
+	if !p.in.awaitRoom(r.Context(), stream.link) {
+		return refuse(http.StatusServiceUnavailable, "The master is busy")
+	}
 	if m, ok := c.Body.(msg.UpdateFramework); ok {
 		return s.update(p, w, r, c, stream, m)
 	}

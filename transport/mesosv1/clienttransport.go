@@ -1,6 +1,7 @@
 package mesosv1
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,13 +17,34 @@ import (
 // Open makes c the transport of a scheduler: host.RunScheduler(ctx, &client, info, scheduler) runs a scheduler over HTTP in the same way as
 // inside the master's program. Every dialed node is the leading master. A link ends with an error that wraps transport.ErrPermanent if the
 // master refuses the subscription, or if no master's certificate has ever been trusted.
+//
+// Up to 32 calls are under way at once, where their order does not matter. So an [http.Transport] in c.HTTP should have a
+// MaxIdleConnsPerHost of 32. If the link breaks, a call may be lost although a later one has arrived. But an acknowledgement never
+// overtakes a launch, a kill or a message.
 func (c *Client) Open(_ context.Context, _ msg.Node, in transport.Inbox) (transport.Port, error) {
 	masters, err := splitMasters(c.URL)
 	if err != nil {
 		return nil, err
 	}
-	d := &schedulerDialer{client: c, masters: masters, turn: make(chan struct{}, 1)}
-	return newConnectingPort(in, d.connect), nil
+	d := &schedulerDialer{masters: masters, turn: make(chan struct{}, 1)}
+	p := newConnectingPort(in, d.connect)
+	d.client, p.closed = c.withConnections()
+	return p, nil
+}
+
+// withConnections returns c. If c uses http.DefaultTransport, it returns a copy with a transport of its own, and a function that closes
+// its connections. The default keeps only two idle ones, so most calls would need a new one.
+func (c *Client) withConnections() (own *Client, closeIdle func()) {
+	client, plain := cmp.Or[Doer](c.HTTP, http.DefaultClient).(*http.Client)
+	shared, known := http.DefaultTransport.(*http.Transport)
+	if !plain || !known || client != nil && client.Transport != nil {
+		return c, nil
+	}
+	t := shared.Clone()
+	t.MaxIdleConnsPerHost = maxConnections
+	own, client = new(*c), new(*cmp.Or(client, http.DefaultClient))
+	own.HTTP, client.Transport = client, t
+	return own, t.CloseIdleConnections
 }
 
 // schedulerDialer opens the links of one scheduler.

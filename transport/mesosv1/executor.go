@@ -95,7 +95,7 @@ func (a *ExecutorAPI) serve(w http.ResponseWriter, r *http.Request, secured bool
 	}
 	if c.Body != nil {
 		s := p.executor(c.Framework, c.Executor)
-		if s == nil || !p.deliver(s, func() { p.in.to.Deliver(msg.Envelope{Link: s.link, Body: c.Body}) }) {
+		if s == nil || !p.in.awaitRoom(r.Context(), s.link) || !p.deliver(s, func() { p.in.to.Deliver(msg.Envelope{Link: s.link, Body: c.Body}) }) {
 			return refuse(http.StatusForbidden, "Executor %.80q of framework %.80q is not subscribed: SUBSCRIBE first", c.Executor, c.Framework)
 		}
 	}

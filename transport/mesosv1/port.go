@@ -1,6 +1,7 @@
 package mesosv1
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -54,6 +55,33 @@ type inbox struct {
 	mu     sync.Mutex
 	to     transport.Inbox
 	closed bool
+
+	pacer transport.Pacer // nil: the host is none
+}
+
+func newInbox(host transport.Inbox) *inbox {
+	pacer, _ := host.(transport.Pacer)
+	return &inbox{to: host, pacer: pacer}
+}
+
+// Room implements transport.Pacer.
+func (b *inbox) Room(l msg.Link) <-chan struct{} {
+	if b.pacer == nil {
+		return nil
+	}
+	return b.pacer.Room(l)
+}
+
+// awaitRoom waits while too many messages of a link wait for the host. It reports whether ctx is still alive.
+func (b *inbox) awaitRoom(ctx context.Context, l msg.Link) bool {
+	if room := b.Room(l); room != nil {
+		select {
+		case <-room:
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
 }
 
 func (b *inbox) Up(l msg.Link, peer msg.Node, principal string) {
@@ -75,7 +103,7 @@ func (b *inbox) Down(l msg.Link, cause error) {
 }
 
 func newPort(s *Server, in transport.Inbox) *port {
-	return &port{server: s, in: &inbox{to: in}, streams: map[msg.Link]*stream{}, frameworks: map[offer.FrameworkID]*subscriber{},
+	return &port{server: s, in: newInbox(in), streams: map[msg.Link]*stream{}, frameworks: map[offer.FrameworkID]*subscriber{},
 		executors: map[msg.ExecutorRef]*stream{}, last: firstLink - 1}
 }
 

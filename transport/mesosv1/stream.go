@@ -15,9 +15,10 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
-// Limits of the queue of a subscriber. A subscriber that is too slow is disconnected.
+// Limits of the queue of a subscriber. A subscriber that is too slow is disconnected. The limits allow for bursts: when a rack fails or
+// returns, a framework gets an update of each of its tasks there at once.
 const (
-	maxQueued      = 10_000
+	maxQueued      = 100_000
 	maxQueuedBytes = 64 << 20
 )
 
@@ -145,7 +146,9 @@ func (s *stream) allow(d time.Duration) {
 
 // take returns the queued events. If no more events will follow, the error says why.
 func (s *stream) take(old []event) ([]event, error) {
-	clear(old)
+	if clear(old); cap(old) > 1000 { // do not keep the memory of a burst
+		old = nil
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	list := s.queue

@@ -1,0 +1,140 @@
+package mesosv1
+
+import (
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/transport"
+)
+
+// maxCalls limits the calls of a link that have no answer yet. A framework may have as many tasks, and may kill them all at once.
+const maxCalls = 1_000_000
+
+// callQueue has the calls of a link until they are answered, and decides which of them may be under way; see topicsOf. It does no
+// I/O, and is not safe for concurrent use.
+type callQueue struct {
+	size   int                    // calls without an answer
+	ready  []*queuedCall          // they wait for no other call; oldest first
+	latest map[subject]*callGroup // of each subject that has calls without an answer
+
+	acks   map[msg.UUID]msg.Message // acknowledgements without an answer
+	others []*queuedCall            // all other calls, from the oldest one without an answer on
+}
+
+type queuedCall struct {
+	body     msg.Message
+	groups   []*callGroup
+	awaits   int // number of groups and calls that it waits for
+	answered bool
+	acks     []*queuedCall // acknowledgements that wait for this call and all before it
+}
+
+// callGroup is a series of calls about one subject that need no order among themselves. They all wait for the group before.
+type callGroup struct {
+	topic
+	open    int           // calls without an answer
+	last    *queuedCall   // the latest one
+	blocked bool          // the group before has calls without an answer
+	waiting []*queuedCall // its calls, while it is blocked
+	next    *callGroup
+}
+
+// ackOf returns the uuid that a call acknowledges, and false for other calls.
+func ackOf(call msg.Message) (msg.UUID, bool) {
+	switch c := call.(type) {
+	case msg.Acknowledge:
+		return c.UUID, true
+	case msg.AcknowledgeOperation:
+		return c.UUID, true
+	}
+	return msg.UUID{}, false
+}
+
+// add queues a call. It drops an acknowledgement if the same one has no answer yet: agents repeat updates while they wait.
+func (q *callQueue) add(body msg.Message) error {
+	if q.latest == nil {
+		q.latest, q.acks = map[subject]*callGroup{}, map[msg.UUID]msg.Message{}
+	}
+	uuid, isAck := ackOf(body)
+	switch {
+	case isAck && q.acks[uuid] == body:
+		return nil
+	case q.size >= maxCalls:
+		return transport.ErrFull
+	}
+	q.size++
+	c := &queuedCall{body: body, awaits: 1}
+	for _, t := range topicsOf(body) {
+		q.join(c, t)
+	}
+	if !isAck {
+		q.others = append(q.others, c)
+	} else if q.acks[uuid] = body; len(q.others) > 0 {
+		before := q.others[len(q.others)-1]
+		before.acks = append(before.acks, c)
+		c.awaits++
+	}
+	q.release(c)
+	return nil
+}
+
+// join adds c to the latest group of a subject, or begins a new group.
+func (q *callQueue) join(c *queuedCall, t topic) {
+	g := q.latest[t.subject]
+	if g != nil && g.last == c { // c names the subject twice
+		return
+	}
+	if g == nil || t.company == alone || t.company != g.company {
+		before := g
+		if g = (&callGroup{topic: t, blocked: before != nil}); before != nil {
+			before.next = g
+		}
+		q.latest[t.subject] = g
+	}
+	g.open, g.last, c.groups = g.open+1, c, append(c.groups, g)
+	if g.blocked {
+		g.waiting = append(g.waiting, c)
+		c.awaits++
+	}
+}
+
+// release notes that each of the calls waits for one thing less.
+func (q *callQueue) release(calls ...*queuedCall) {
+	for _, c := range calls {
+		if c.awaits--; c.awaits == 0 {
+			q.ready = append(q.ready, c)
+		}
+	}
+}
+
+// take returns a call that may be sent now, or nil. Call done when it is answered.
+func (q *callQueue) take() *queuedCall {
+	if len(q.ready) == 0 {
+		return nil
+	}
+	c := q.ready[0]
+	q.ready[0], q.ready = nil, q.ready[1:]
+	return c
+}
+
+// done removes a call that was answered.
+func (q *callQueue) done(c *queuedCall) {
+	q.size--
+	for _, g := range c.groups {
+		if g.open--; g.open > 0 {
+			continue
+		}
+		if g.next == nil {
+			delete(q.latest, g.subject)
+			continue
+		}
+		q.release(g.next.waiting...)
+		g.next.blocked, g.next.waiting = false, nil
+	}
+	if uuid, isAck := ackOf(c.body); isAck {
+		delete(q.acks, uuid)
+	}
+	c.body, c.groups, c.answered = nil, nil, true
+	for len(q.others) > 0 && q.others[0].answered {
+		q.release(q.others[0].acks...)
+		q.others[0], q.others = nil, q.others[1:]
+	}
+}

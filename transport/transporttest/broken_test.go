@@ -26,7 +26,7 @@ type broken struct {
 func newBroken(f fault) *broken {
 	cfg := inproc.Config{}
 	if f == "never full" {
-		cfg.Queue = 1 << 40
+		cfg.Queue = 1 << 30
 	}
 	return &broken{Transport: inproc.NewLive(cfg), fault: f, boxes: map[msg.Node]*badInbox{}}
 }

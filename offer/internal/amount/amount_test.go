@@ -67,7 +67,7 @@ func TestFractions(t *testing.T) {
 	const most = math.MaxInt64
 	require.True(t, amount.Smaller(most-2, most-1, most-1, most))
 	require.False(t, amount.Smaller(1, 2, 2, 4))
-	require.EqualValues(t, most/2, amount.Portion(most, most/2, most))
+	require.EqualValues(t, int64(most/2), amount.Portion(most, most/2, most))
 	require.EqualValues(t, 3, amount.Portion(10, 1, 3), "rounded down")
 
 	part, all := amount.Vec{N: [8]int64{1, 3, 5}}, amount.Vec{N: [8]int64{4, 4, 0}}

@@ -3,6 +3,7 @@ package queue_test
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -374,8 +375,8 @@ func TestExtremeValues(t *testing.T) {
 	const end = 1<<63 - 1
 	all := queue.ForGuarantees | queue.ForShares | queue.ForPriority
 	r := newRig(t, queue.Config{Reclaim: all, MinRun: end, HalfLife: end, Fill: queue.LeastWaste}, "cpus:4000000000000;gpus:4000000000000")
-	r.submit("runs", "a", "cpus:4000000000000;gpus:1", takes(end), priority(-end-1))
-	r.submit("huge", "a", "cpus:4000000000000", count(1_000_000), priority(end))
+	r.submit("runs", "a", "cpus:4000000000000;gpus:1", takes(end), priority(math.MinInt))
+	r.submit("huge", "a", "cpus:4000000000000", count(1_000_000), priority(math.MaxInt))
 	r.submit("waits", "b", "cpus:4000000000000", takes(1))
 	r.submit("gpus", "b", "gpus:3000000000000", takes(end))
 	require.Len(t, r.poll(), 2)

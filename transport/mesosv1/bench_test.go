@@ -17,9 +17,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/transport/inproc"
 	"github.com/proffer-go/proffer/transport/mesosv1"
+	codec "github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // benchCalls are calls of framework f.
@@ -98,4 +101,37 @@ func cpuTime() time.Duration {
 	var used syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &used) // cannot fail
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
+}
+
+// BenchmarkState measures the answer to GET_STATE with 20,000 tasks, as proffer ps asks for it.
+func BenchmarkState(b *testing.B) {
+	const id = "0e5c1a52-7b1f-4b6e-9d5c-1f2e3d4c5b6a-"
+	var state master.StateResult
+	for n := range 20_000 {
+		t := master.TaskReport{Framework: id + "0001", Agent: id + "S1", ID: msg.TaskID(fmt.Sprint("task-", n)), Name: "train", Role: "lab", Executor: "e",
+			Resources: resource.MustParse("cpus:1;mem:128"), State: msg.TaskRunning, Launched: 1.8e18, User: "ann"}
+		t.Forwarded = msg.TaskStatus{Task: t.ID, State: t.State, Source: msg.SourceExecutor, Agent: t.Agent, Executor: "e", Container: id, UUID: msg.UUID{1}, Time: 1.8e18}
+		state.Tasks.Tasks = append(state.Tasks.Tasks, t)
+	}
+	call, err := codec.CallOf(msg.GetState{})
+	require.NoError(b, err)
+	for _, content := range []string{codec.JSON, codec.Protobuf} {
+		form := codec.Form{Content: content, MultiRole: true, Operator: true, Master: &codec.Address{}}
+		text, err := call.EncodeAnswer(form, state)
+		require.NoError(b, err)
+		b.Run("write "+content[12:], func(b *testing.B) {
+			b.ReportAllocs()
+			for b.Loop() {
+				_, err = call.EncodeAnswer(form, state)
+				require.NoError(b, err)
+			}
+		})
+		b.Run("read "+content[12:], func(b *testing.B) {
+			b.ReportAllocs()
+			for b.Loop() {
+				_, err = call.DecodeAnswer(content, text)
+				require.NoError(b, err)
+			}
+		})
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -43,10 +44,27 @@ type codec struct {
 	openFields  []wireField
 	openMembers []member
 
+	objects []*Object // one for each level of nesting, for reuse
+	depth   int       // number of objects in use
+
 	// unfit is the first error about resources that have a valid format but invalid content. In a task or an operation it affects only this
 	// part, and elsewhere the whole message.
 	unfit   error
 	refused []msg.Message // events about the tasks and operations that are left out because of unfit
+}
+
+// codecs keeps codecs for their buffers. Allocating these took as long as the work on a short message.
+var codecs = sync.Pool{New: func() any { return new(codec) }}
+
+// maxKept is the size in bytes of the largest message whose codec is used again.
+const maxKept = 64 << 10
+
+// recycle ends the use of c for a message of a size.
+func (c *codec) recycle(size int) {
+	if size <= maxKept {
+		*c = codec{out: c.out[:0], token: c.token[:0], path: c.path[:0], openFields: c.openFields[:0], openMembers: c.openMembers[:0], objects: c.objects}
+		codecs.Put(c)
+	}
 }
 
 // Form is the format of messages for a client (docs/http.md §5, §6).
@@ -88,7 +106,9 @@ func Decode(b []byte, f func(*Object)) error { return DecodeAs(JSON, "", b, f) }
 
 // DecodeAs reads one message. content is typeJSON or typeProtobuf. name is the name of its type for typeNamed.
 func DecodeAs(content, name string, b []byte, f func(*Object)) error {
-	c := &codec{reading: true}
+	c := codecs.Get().(*codec)
+	defer c.recycle(len(b))
+	c.reading = true
 	if content == Protobuf {
 		c.inner(TypeNamed(name), b, f)
 		return cmp.Or(c.err, c.unfit)
@@ -113,13 +133,18 @@ func Encode(b []byte, how Form, f func(*Object)) ([]byte, error) {
 
 // EncodeAs appends one message to b. name is the name of its type for typeNamed.
 func EncodeAs(name string, b []byte, how Form, f func(*Object)) ([]byte, error) {
-	c := &codec{Form: how, out: b}
+	c := codecs.Get().(*codec)
+	c.Form = how
 	var t protoreflect.MessageDescriptor
 	if how.Content == Protobuf {
 		t = TypeNamed(name)
 	}
 	c.inner(t, nil, f)
-	return c.out, c.err
+	if len(c.out) > maxKept && b == nil {
+		return c.out, c.err
+	}
+	defer c.recycle(len(c.out))
+	return append(b, c.out...), c.err
 }
 
 // inner reads the message b of type t, or writes one. t is nil for JSON.
@@ -127,21 +152,37 @@ func (c *codec) inner(t protoreflect.MessageDescriptor, b []byte, f func(*Object
 	if c.err != nil {
 		return
 	}
-	o := Object{codec: c, is: t}
+	if c.depth == len(c.objects) {
+		c.objects = append(c.objects, new(Object))
+	}
+	o := c.objects[c.depth]
+	*o = Object{codec: c, is: t}
+	c.depth++
+	c.out = doubled(c.out, 1<<10)
 	switch {
 	case c.reading:
 		fields, members := len(c.openFields), len(c.openMembers)
 		if o.split(b); c.err == nil {
-			f(&o)
+			f(o)
 		}
 		c.openFields, c.openMembers = c.openFields[:fields], c.openMembers[:members]
 	case t != nil:
-		f(&o)
+		f(o)
 	default:
 		c.out = append(c.out, '{')
-		f(&o)
+		f(o)
 		c.out = append(c.out, '}')
 	}
+	c.depth--
+}
+
+// doubled returns list with room for n more elements. It doubles the capacity: append adds only a quarter to a long list, and so it
+// copies the state of a cluster five times.
+func doubled[T any](list []T, n int) []T {
+	if cap(list)-len(list) >= n {
+		return list
+	}
+	return slices.Grow(list, max(len(list), n))
 }
 
 // split finds the fields of the message b.

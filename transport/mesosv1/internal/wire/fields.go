@@ -147,9 +147,9 @@ func Pointer[T any](o *Object, name string, v **T, f func(*Object, *T)) {
 // List is a list of messages. In JSON a single object counts as a list with one item.
 func List[T any](o *Object, name string, v *[]T, f func(*Object, *T)) {
 	one := func(t protoreflect.MessageDescriptor, i int, b []byte) {
-		var x T
-		o.at(name, i, func() { o.inner(t, b, func(o *Object) { f(o, &x) }) })
-		*v = append(*v, x)
+		var zero T
+		*v = append(doubled(*v, 1), zero)
+		o.at(name, i, func() { o.inner(t, b, func(o *Object) { f(o, &(*v)[len(*v)-1]) }) })
 	}
 	switch {
 	case o.is == nil:

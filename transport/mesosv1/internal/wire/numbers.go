@@ -77,11 +77,13 @@ func appendSeconds(b []byte, n int64) []byte {
 		u = -u
 	}
 	b = strconv.AppendUint(b, u/1e9, 10)
-	fraction := strings.TrimRight(fmt.Sprintf("%09d", u%1e9), "0")
-	if fraction == "" {
-		fraction = "0"
+	point := len(b)
+	b = strconv.AppendUint(b, 1e9+u%1e9, 10) // the 1 keeps the zeros after it
+	b[point] = '.'
+	for len(b) > point+2 && b[len(b)-1] == '0' {
+		b = b[:len(b)-1]
 	}
-	return append(append(b, '.'), fraction...)
+	return b
 }
 
 // Seconds is a double of seconds, a time or a duration.

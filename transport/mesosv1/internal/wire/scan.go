@@ -8,11 +8,16 @@ import (
 // The functions of this file split text that json.Valid has accepted, so they return no errors. strictjson.Scanner would check the text
 // again at each level, which takes three times as long.
 
-const space = " \t\r\n"
+func skipSpace(b []byte) []byte {
+	for len(b) > 0 && b[0] <= ' ' { // valid JSON has no other such bytes
+		b = b[1:]
+	}
+	return b
+}
 
 // cut removes the first value and the space around it from b.
 func cut(b []byte) (value, rest []byte) {
-	b = bytes.TrimLeft(b, space)
+	b = skipSpace(b)
 	end := 0
 	switch b[0] {
 	case '"':
@@ -20,21 +25,23 @@ func cut(b []byte) (value, rest []byte) {
 	case '{', '[':
 		end = bracketEnd(b)
 	default:
-		if end = bytes.IndexAny(b, ",:]}"+space); end < 0 {
-			end = len(b)
+		for end < len(b) && b[end] > ' ' && b[end] != ',' && b[end] != ']' && b[end] != '}' {
+			end++
 		}
 	}
-	return b[:end], bytes.TrimLeft(b[end:], space)
+	return b[:end], skipSpace(b[end:])
 }
 
 // stringEnd returns the length of the string at the start of b.
 func stringEnd(b []byte) int {
-	for i := 1; ; i++ {
-		switch b[i] {
-		case '"':
-			return i + 1
-		case '\\':
-			i++
+	for end := 1; ; {
+		end += bytes.IndexByte(b[end:], '"') + 1
+		backslashes := 0
+		for b[end-2-backslashes] == '\\' {
+			backslashes++
+		}
+		if backslashes%2 == 0 {
+			return end
 		}
 	}
 }
@@ -58,7 +65,7 @@ func bracketEnd(b []byte) int {
 
 // members calls each for the members of an object until it returns false.
 func members(b []byte, each func(name, value []byte) bool) {
-	for b = bytes.TrimLeft(b[1:], space); b[0] != '}'; {
+	for b = skipSpace(b[1:]); b[0] != '}'; {
 		var name, value []byte
 		name, b = cut(b)
 		value, b = cut(b[1:]) // after the colon
@@ -66,21 +73,21 @@ func members(b []byte, each func(name, value []byte) bool) {
 			return
 		}
 		if b[0] == ',' {
-			b = bytes.TrimLeft(b[1:], space)
+			b = skipSpace(b[1:])
 		}
 	}
 }
 
 // items calls each for the values of a list until it returns false.
 func items(b []byte, each func(value []byte) bool) {
-	for b = bytes.TrimLeft(b[1:], space); b[0] != ']'; {
+	for b = skipSpace(b[1:]); b[0] != ']'; {
 		var value []byte
 		value, b = cut(b)
 		if !each(value) {
 			return
 		}
 		if b[0] == ',' {
-			b = bytes.TrimLeft(b[1:], space)
+			b = skipSpace(b[1:])
 		}
 	}
 }

@@ -107,7 +107,7 @@ func TestKeepsEveryPromise(t *testing.T) {
 			if name != "Network" {
 				long.Only(t, "repeats the checks of Network")
 			}
-			transporttest.Run(t, transporttest.Harness{Open: open, Patience: time.Minute})
+			transporttest.Run(t, transporttest.Harness{Open: open, Patience: time.Minute, Fill: 1_000_000})
 		})
 	}
 }

@@ -30,9 +30,10 @@ import (
 
 // farMaster is a master behind a slow network, for tests in virtual time. It only notes the calls that arrive.
 type farMaster struct {
-	delay  func() time.Duration // of a request, and again of its answer
-	breaks string               // the body of a call that fails
-	events *io.PipeWriter
+	delay   func() time.Duration // of a request, and again of its answer
+	breaks  string               // the body of a call that fails
+	batches bool                 // it takes several acknowledgements in one call
+	events  *io.PipeWriter
 
 	mu           sync.Mutex
 	arrived      []string // bodies
@@ -49,19 +50,30 @@ func (m *farMaster) Do(r *http.Request) (*http.Response, error) {
 		m.events = events
 		context.AfterFunc(r.Context(), func() { events.Close() })
 		go m.tell(msg.Subscribed{Framework: "f", HeartbeatInterval: time.Hour})
-		return &http.Response{StatusCode: http.StatusOK, Body: stream, ContentLength: -1,
-			Header: http.Header{"Mesos-Stream-Id": {"1"}, "Proffer-Hints": {"1"}}}, nil
+		header := http.Header{"Mesos-Stream-Id": {"1"}, "Proffer-Hints": {"1"}}
+		if m.batches {
+			header.Set("Proffer-Batches", "1")
+		}
+		return &http.Response{StatusCode: http.StatusOK, Body: stream, ContentLength: -1, Header: header}, nil
+	}
+	bodies := []string{string(body)}
+	if c, _ := codec.DecodeCall(codec.JSON, body); len(c.More) > 0 && m.batches {
+		bodies = nil
+		for _, ack := range append(c.More, c.Body.(msg.Acknowledge)) { // in another order, which must not matter
+			one, _ := codec.EncodeCall(codec.JSON, "f", ack)
+			bodies = append(bodies, string(one))
+		}
 	}
 	m.mu.Lock()
 	m.open++
 	m.widest = max(m.widest, m.open)
 	there, back := m.delay(), m.delay()
 	m.mu.Unlock()
-	if time.Sleep(there); string(body) == m.breaks {
+	if time.Sleep(there); slices.Contains(bodies, m.breaks) {
 		return nil, errors.New("the connection broke")
 	}
 	m.mu.Lock()
-	m.arrived = append(m.arrived, string(body))
+	m.arrived = append(m.arrived, bodies...)
 	m.mu.Unlock()
 	time.Sleep(back)
 	m.mu.Lock()
@@ -158,6 +170,7 @@ func TestCallsKeepTheOrdersThatMatter(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r, network := rand.New(rand.NewPCG(seed, 1)), rand.New(rand.NewPCG(seed, 2))
 			m := &farMaster{delay: func() time.Duration { return time.Duration(network.ExpFloat64() * float64(10*time.Millisecond)) }}
+			m.batches = seed%2 == 0
 			var calls []testCall
 			var plain []msg.Message
 			for n := range 100 {
@@ -197,6 +210,26 @@ func TestAcknowledgementIsNotQueuedTwice(t *testing.T) {
 		ack := msg.Acknowledge{Agent: "a", Task: "t", UUID: msg.UUID{1}}
 		m.send(t, []msg.Message{ack, ack, ack, ack, ack}, func() time.Duration { return 400 * time.Millisecond })
 		require.Len(t, m.arrived, 2, "the fourth comes after the answer to the first, which may have been lost behind the master")
+	})
+}
+
+// Acknowledgements share requests if the master allows it. One that cannot be sent does not take the others with it.
+func TestAcknowledgementsShareRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &farMaster{delay: func() time.Duration { return time.Second / 2 }, batches: true}
+		acks := func(n int) (calls []msg.Message) {
+			for i := range n {
+				calls = append(calls, msg.Acknowledge{Agent: "a", Task: msg.TaskID(fmt.Sprint(i)), UUID: msg.UUID{1, byte(i), byte(i >> 8)}})
+			}
+			return calls
+		}
+		began := time.Now()
+		m.send(t, acks(900), func() time.Duration { return time.Microsecond })
+		require.Len(t, m.arrived, 900)
+		require.Less(t, time.Since(began), 3*time.Second)
+		m.arrived = nil
+		m.send(t, slices.Insert(acks(9), 5, msg.Message(msg.Acknowledge{Task: "\xff", UUID: msg.UUID{2}})), func() time.Duration { return time.Microsecond })
+		require.Len(t, m.arrived, 9)
 	})
 }
 

@@ -3,10 +3,15 @@ package mesosv1
 import (
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // maxCalls limits the calls of a link that have no answer yet. A framework may have as many tasks, and may kill them all at once.
 const maxCalls = 1_000_000
+
+// If the master takes several acknowledgements in one request, a request has at most maxBatch. Only two such requests are under way at
+// once, so that they get larger when the master gets slower.
+const maxBatch, maxBatches = 500, 2
 
 // callQueue has the calls of a link until they are answered, and decides which of them may be under way; see topicsOf. It does no
 // I/O, and is not safe for concurrent use.
@@ -17,6 +22,10 @@ type callQueue struct {
 
 	acks   map[msg.UUID]msg.Message // acknowledgements without an answer
 	others []*queuedCall            // all other calls, from the oldest one without an answer on
+
+	batching  bool          // the master takes several acknowledgements in one request
+	readyAcks []*queuedCall // like ready, for those
+	batches   int           // such requests that are under way
 }
 
 type queuedCall struct {
@@ -99,24 +108,57 @@ func (q *callQueue) join(c *queuedCall, t topic) {
 // release notes that each of the calls waits for one thing less.
 func (q *callQueue) release(calls ...*queuedCall) {
 	for _, c := range calls {
-		if c.awaits--; c.awaits == 0 {
+		if c.awaits--; c.awaits > 0 {
+			continue
+		}
+		if _, isAck := c.body.(msg.Acknowledge); isAck && q.batching {
+			q.readyAcks = append(q.readyAcks, c)
+		} else {
 			q.ready = append(q.ready, c)
 		}
 	}
 }
 
-// take returns a call that may be sent now, or nil. Call done when it is answered.
-func (q *callQueue) take() *queuedCall {
-	if len(q.ready) == 0 {
-		return nil
-	}
-	c := q.ready[0]
-	q.ready[0], q.ready = nil, q.ready[1:]
-	return c
+// queuedRequest has the calls that are sent together: one, or several acknowledgements.
+type queuedRequest struct {
+	calls []*queuedCall
+	batch bool
 }
 
-// done removes a call that was answered.
-func (q *callQueue) done(c *queuedCall) {
+// message returns what is sent.
+func (r queuedRequest) message() msg.Message {
+	if len(r.calls) == 1 {
+		return r.calls[0].body
+	}
+	all := make([]msg.Acknowledge, len(r.calls))
+	for i, c := range r.calls {
+		all[i] = c.body.(msg.Acknowledge)
+	}
+	return wire.Acknowledgements{Acknowledge: all[0], More: all[1:]}
+}
+
+// take returns a request that may be sent now, and false if there is none. Call done when it is answered.
+func (q *callQueue) take() (r queuedRequest, ok bool) {
+	from, n := &q.ready, min(len(q.ready), 1)
+	if r.batch = len(q.readyAcks) > 0 && q.batches < maxBatches; r.batch {
+		from, n = &q.readyAcks, min(len(q.readyAcks), maxBatch)
+		q.batches++
+	}
+	r.calls, *from = (*from)[:n], (*from)[n:]
+	return r, n > 0
+}
+
+// done removes the calls of a request that was answered.
+func (q *callQueue) done(r queuedRequest) {
+	if r.batch {
+		q.batches--
+	}
+	for _, c := range r.calls {
+		q.remove(c)
+	}
+}
+
+func (q *callQueue) remove(c *queuedCall) {
 	q.size--
 	for _, g := range c.groups {
 		if g.open--; g.open > 0 {

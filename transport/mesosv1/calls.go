@@ -44,6 +44,10 @@ func (s *Server) scheduler(w http.ResponseWriter, r *http.Request) {
 // a stream that has an unknown one.
 const hintsHeader = "Proffer-Hints"
 
+// batchesHeader saves system calls under load. In a SUBSCRIBE it says that the client reads several events from one HTTP chunk. The master
+// repeats it in its answer, to say that it takes wire.Acknowledgements.
+const batchesHeader = "Proffer-Batches"
+
 // subscribe serves a subscription until it ends. It returns an error if the subscription did not begin.
 func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c wire.SchedulerCall) error {
 	content, err := answerType(r)
@@ -64,7 +68,11 @@ func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c wi
 	address := s.address(r)
 	how := wire.FormOf(first.Framework.Capabilities, &address, content)
 	stream := newStream(w, principal, how, first.Framework.FailoverTimeout)
+	batches := r.Header.Get(batchesHeader) != ""
 	begin := func() error {
+		if batches {
+			w.Header().Set(batchesHeader, "1")
+		}
 		w.Header().Set("Mesos-Stream-Id", stream.id)
 		w.Header().Set(hintsHeader, "1")
 		return beginRecords(w, r, content)
@@ -84,6 +92,9 @@ func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c wi
 	}
 	if !p.up(stream, msg.Node("http:"+r.RemoteAddr), first) {
 		return nil
+	}
+	if batches {
+		w = unflushed{w}
 	}
 	p.down(stream, stream.serve(r.Context(), s.o.WriteTimeout, func(e event) error {
 		if !e.form.Refinement {
@@ -148,6 +159,11 @@ func (s *Server) call(p *port, w http.ResponseWriter, r *http.Request, c wire.Sc
 		}
 	}) {
 		return errNoStream
+	}
+	for _, ack := range c.More {
+		if !p.in.awaitRoom(r.Context(), stream.link) || !p.deliver(stream, func() { p.in.to.Deliver(msg.Envelope{Link: stream.link, Body: ack}) }) {
+			return errNoStream
+		}
 	}
 	w.WriteHeader(http.StatusAccepted)
 	return nil

@@ -63,14 +63,15 @@ type Stream struct {
 	// Subscribed is the master's answer. It has the framework's id.
 	Subscribed msg.Subscribed
 
-	client *Client
-	master string // URL of the leader
-	id     string // Mesos-Stream-Id
-	hints  bool   // the master accepts hints
-	body   io.ReadCloser
-	read   *bufio.Reader
-	cancel context.CancelCauseFunc
-	ctx    context.Context
+	client  *Client
+	master  string // URL of the leader
+	id      string // Mesos-Stream-Id
+	hints   bool   // the master accepts hints
+	batches bool   // the master accepts several acknowledgements in one call
+	body    io.ReadCloser
+	read    *bufio.Reader
+	cancel  context.CancelCauseFunc
+	ctx     context.Context
 }
 
 // Subscribe opens a framework's subscription and waits for the master's answer to it. The subscription ends with ctx.
@@ -105,7 +106,7 @@ func (c *Client) open(ctx context.Context, masters string, sub msg.Subscribe) (*
 		return nil, err
 	}
 	return &Stream{client: c, master: master, id: answer.Header.Get("Mesos-Stream-Id"), hints: answer.Header.Get(hintsHeader) != "",
-		body: answer.Body, read: bufio.NewReader(answer.Body), cancel: cancel, ctx: ctx}, nil
+		batches: answer.Header.Get(batchesHeader) != "", body: answer.Body, read: bufio.NewReader(answer.Body), cancel: cancel, ctx: ctx}, nil
 }
 
 // silence is the number of missing heartbeats after which the client ends the subscription.

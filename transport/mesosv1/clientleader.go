@@ -168,6 +168,8 @@ func (c *Client) send(ctx context.Context, limit time.Duration, master, path, st
 	}
 	if stream != "" {
 		r.Header.Set("Mesos-Stream-Id", stream)
+	} else if path == schedulerPath {
+		r.Header.Set(batchesHeader, "1")
 	}
 	if c.User != "" {
 		r.SetBasicAuth(c.User, c.Password)

@@ -22,17 +22,17 @@ type clientPort struct {
 	links map[msg.Link]*clientLink // without those that were hung up
 }
 
-// maxConnections limits the calls of one link that are under way at once. With 10 ms to the master, it allows 3,200 calls a second.
+// maxConnections limits the requests of one link that are under way at once. With 10 ms to the master, it allows 3,200 a second.
 const maxConnections = 32
 
 // clientLink has the calls of one link.
 type clientLink struct {
-	wake chan struct{} // a call is ready, or the link may end
+	wake chan struct{} // a request may be ready, or the link may end
 
-	mu      sync.Mutex
-	calls   callQueue
-	senders int // goroutines that send calls
-	hung    bool
+	mu       sync.Mutex
+	calls    callQueue
+	underWay int // requests
+	hung     bool
 }
 
 func (l *clientLink) rouse() {
@@ -43,8 +43,9 @@ func (l *clientLink) rouse() {
 }
 
 type (
-	// connector returns the caller of a new link. An error makes the dial fail.
-	connector func(ctx context.Context, deliver func(msg.Message)) (caller, error)
+	// connector returns the caller of a new link. An error makes the dial fail. After allowBatches, the caller also gets
+	// wire.Acknowledgements.
+	connector func(ctx context.Context, deliver func(msg.Message), allowBatches func()) (caller, error)
 	// caller makes a call; several may run at once. For a subscription it returns a function for the events, for other calls nil. An
 	// error ends the link.
 	caller func(context.Context, msg.Message) (nextEvent, error)
@@ -54,7 +55,7 @@ type (
 
 // newClientPort returns a port whose dials always succeed: the first call shows whether the peer is reachable.
 func newClientPort(in transport.Inbox, c func(deliver func(msg.Message)) caller) *clientPort {
-	return newConnectingPort(in, func(_ context.Context, deliver func(msg.Message)) (caller, error) { return c(deliver), nil })
+	return newConnectingPort(in, func(_ context.Context, deliver func(msg.Message), _ func()) (caller, error) { return c(deliver), nil })
 }
 
 func newConnectingPort(in transport.Inbox, c connector) *clientPort {
@@ -127,7 +128,7 @@ func (p *clientPort) serve(l msg.Link, peer msg.Node, calls *clientLink) error {
 	defer working.Wait()
 	defer cancel(nil)
 	deliver := func(m msg.Message) { p.in.Deliver(msg.Envelope{Link: l, Body: m}) }
-	call, err := p.connect(ctx, deliver)
+	call, err := p.connect(ctx, deliver, calls.allowBatches)
 	if err != nil {
 		return err
 	}
@@ -140,11 +141,12 @@ func (p *clientPort) serve(l msg.Link, peer msg.Node, calls *clientLink) error {
 		}
 		cancel(err)
 	}
-	send := func() {
-		for c := calls.next(nil); c != nil; c = calls.next(c) {
-			next, err := call(ctx, c.body)
+	// A sender goes on with the next request, because a new goroutine would have to grow its stack again.
+	send := func(r queuedRequest) {
+		for more := true; more; r, more = calls.next(&r) {
+			next, err := call(ctx, r.message())
 			if err != nil {
-				cancel(err) // c stays in the queue, so the calls that wait for it are never sent
+				cancel(err) // r stays in the queue, so the calls that wait for it are never sent
 				return
 			}
 			if next != nil {
@@ -152,13 +154,9 @@ func (p *clientPort) serve(l msg.Link, peer msg.Node, calls *clientLink) error {
 			}
 		}
 	}
-	for {
-		more, over := calls.plan()
-		if over {
-			return errHung
-		}
-		for range more {
-			working.Go(send)
+	for !calls.isOver() {
+		for r, ok := calls.next(nil); ok; r, ok = calls.next(nil) {
+			working.Go(func() { send(r) })
 		}
 		select {
 		case <-calls.wake:
@@ -166,30 +164,35 @@ func (p *clientPort) serve(l msg.Link, peer msg.Node, calls *clientLink) error {
 			return context.Cause(ctx)
 		}
 	}
+	return errHung
 }
 
-// plan returns how many more senders to start. over means that the link was hung up, and all its calls are answered.
-func (l *clientLink) plan() (more int, over bool) {
+func (l *clientLink) allowBatches() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	more = min(len(l.calls.ready), maxConnections-l.senders)
-	l.senders += more
-	return more, l.hung && l.calls.size == 0
+	l.calls.batching = true
 }
 
-// next notes that a sender's last call was answered, and returns its next one. After nil the sender must end.
-func (l *clientLink) next(answered *queuedCall) *queuedCall {
+// isOver reports whether the link was hung up, and all its calls are answered.
+func (l *clientLink) isOver() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.hung && l.calls.size == 0
+}
+
+// next notes that a request was answered, unless it is nil. It returns a request that may be sent now, and false if there is none.
+func (l *clientLink) next(answered *queuedRequest) (r queuedRequest, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if answered != nil {
-		l.calls.done(answered)
+		l.underWay--
+		l.calls.done(*answered)
+		l.rouse() // more than one request may have waited for it
 	}
-	c := l.calls.take()
-	if c == nil {
-		l.senders--
+	if l.underWay < maxConnections {
+		if r, ok = l.calls.take(); ok {
+			l.underWay++
+		}
 	}
-	if len(l.calls.ready) > 0 && l.senders < maxConnections || l.hung {
-		l.rouse()
-	}
-	return c
+	return r, ok
 }

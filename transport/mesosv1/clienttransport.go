@@ -12,6 +12,7 @@ import (
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
 // Open makes c the transport of a scheduler: host.RunScheduler(ctx, &client, info, scheduler) runs a scheduler over HTTP in the same way as
@@ -57,7 +58,7 @@ type schedulerDialer struct {
 }
 
 // connect waits until a leader answers. ctx ends with the link.
-func (d *schedulerDialer) connect(ctx context.Context, deliver func(msg.Message)) (caller, error) {
+func (d *schedulerDialer) connect(ctx context.Context, deliver func(msg.Message), allowBatches func()) (caller, error) {
 	select {
 	case d.turn <- struct{}{}:
 		context.AfterFunc(ctx, func() { <-d.turn })
@@ -72,7 +73,7 @@ func (d *schedulerDialer) connect(ctx context.Context, deliver func(msg.Message)
 		return nil, err
 	}
 	d.reached = true
-	l := &schedulerLink{client: d.client, leader: leader, deliver: deliver, subscribed: make(chan struct{})}
+	l := &schedulerLink{client: d.client, leader: leader, deliver: deliver, allowBatches: allowBatches, subscribed: make(chan struct{})}
 	return l.call, nil
 }
 
@@ -86,6 +87,7 @@ type schedulerLink struct {
 	client       *Client
 	leader       string
 	deliver      func(msg.Message)
+	allowBatches func()
 	capabilities msg.Capabilities
 	stream       *Stream
 	subscribed   chan struct{} // closed when SUBSCRIBED has arrived
@@ -110,6 +112,13 @@ func (l *schedulerLink) call(ctx context.Context, call msg.Message) (nextEvent, 
 	if statusCode(err) == http.StatusUnauthorized {
 		return nil, err // the password has changed
 	}
+	if several, ok := call.(wire.Acknowledgements); ok { // one that is refused must not take the others with it
+		for _, ack := range append(several.More, several.Acknowledge) {
+			if _, err := l.call(ctx, ack); err != nil {
+				return nil, err
+			}
+		}
+	}
 	return nil, nil // the call has no effect, as inside one program
 }
 
@@ -122,6 +131,9 @@ func (l *schedulerLink) subscribe(ctx context.Context, call msg.Subscribe) (next
 	}
 	if err != nil {
 		return nil, err
+	}
+	if l.stream.batches {
+		l.allowBatches()
 	}
 	welcomed := false
 	return func() (msg.Message, error) {

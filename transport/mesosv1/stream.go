@@ -178,6 +178,9 @@ func (s *stream) serve(ctx context.Context, timeout time.Duration, write func(ev
 			}
 		}
 		if len(list) > 0 {
+			if err := s.control.Flush(); err != nil { // see unflushed
+				return err
+			}
 			continue
 		}
 		if over != nil {
@@ -190,6 +193,11 @@ func (s *stream) serve(ctx context.Context, timeout time.Duration, write func(ev
 		}
 	}
 }
+
+// unflushed is a ResponseWriter whose Flush does nothing. Then only stream.serve flushes, once for all events that it has taken.
+type unflushed struct{ http.ResponseWriter }
+
+func (unflushed) Flush() {}
 
 // writeEvent writes an event, encoded with encode.
 func writeEvent(w http.ResponseWriter, e event, encode func(wire.Form, msg.Message) ([]byte, error)) error {

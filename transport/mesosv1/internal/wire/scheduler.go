@@ -88,9 +88,16 @@ func kindOf(kinds map[string]kind, m msg.Message) string {
 type SchedulerCall struct {
 	Framework offer.FrameworkID // "" none
 	Kind      string
-	Body      msg.Message   // nil: nothing is asked for
-	Refusal   error         // an error that Mesos reports on the stream
-	Refused   []msg.Message // events about the parts that are left out of body
+	Body      msg.Message       // nil: nothing is asked for
+	Refusal   error             // an error that Mesos reports on the stream
+	Refused   []msg.Message     // events about the parts that are left out of body
+	More      []msg.Acknowledge // see Acknowledgements
+}
+
+// Acknowledgements is one call with several acknowledgements. Only Proffer has it.
+type Acknowledgements struct {
+	msg.Acknowledge
+	More []msg.Acknowledge
 }
 
 func DecodeCall(content string, b []byte) (c SchedulerCall, err error) {
@@ -98,6 +105,9 @@ func DecodeCall(content string, b []byte) (c SchedulerCall, err error) {
 		frameworkID(o, "framework_id", &c.Framework)
 		c.Kind, c.Body = o.tagged(calls, nil)
 		c.Refusal, c.Refused = o.refusal, o.refused
+		if c.Kind == "ACKNOWLEDGE" {
+			List(o, "more_acknowledgements", &c.More, acknowledge)
+		}
 	})
 	if err == nil && c.Kind == "UPDATE_FRAMEWORK" { // it removes what is absent
 		err = CheckSpelling(content, "scheduler.Call", b, false)
@@ -108,7 +118,12 @@ func DecodeCall(content string, b []byte) (c SchedulerCall, err error) {
 func EncodeCall(content string, framework offer.FrameworkID, body msg.Message) ([]byte, error) {
 	return EncodeAs("scheduler.Call", nil, Form{Content: content}, func(o *Object) {
 		frameworkID(o, "framework_id", &framework)
+		several, ok := body.(Acknowledgements)
+		if ok {
+			body = several.Acknowledge
+		}
 		o.tagged(calls, body)
+		List(o, "more_acknowledgements", &several.More, acknowledge)
 	})
 }
 

@@ -1,7 +1,9 @@
 package offertest_test
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -16,32 +18,70 @@ func assetFairness(held, total resource.Quantities) (sum float64) {
 	return sum
 }
 
-// cpusOnly ignores all other resources.
-func cpusOnly(held, total resource.Quantities) float64 {
-	return float64(held.Get("cpus")) / float64(total.Get("cpus"))
+// ceei is the competitive equilibrium from equal incomes. It gives the largest product of the users' numbers of tasks. All users have
+// the same money, and buy resources at the prices at which demand meets supply.
+type ceei struct {
+	users []offer.FrameworkID
+	tasks [][2]float64 // the first holding of each user: the parts of all cpus and of all memory that one task needs
+	price float64      // of all cpus; all memory costs 1-price
 }
 
-// Three policies side by side. To test one, call CheckFairness.
+func (p *ceei) Plan(c *offer.Cycle) {
+	for g := range c.Agents() {
+		clients, total := slices.Collect(c.Clients(g)), g.Total().Quantities()
+		held := map[offer.FrameworkID][2]float64{}
+		for _, cl := range clients {
+			id, q := cl.Framework(), cl.Held()
+			held[id] = [2]float64{float64(q.Get("cpus")) / float64(total.Get("cpus")), float64(q.Get("mem")) / float64(total.Get("mem"))}
+			if !q.IsEmpty() && !slices.Contains(p.users, id) {
+				p.users, p.tasks = append(p.users, id), append(p.tasks, held[id])
+				p.findPrice()
+			}
+		}
+		slices.SortStableFunc(clients, func(a, b offer.Client) int { // the user who has spent least buys next
+			return cmp.Compare(p.cost(held[a.Framework()]), p.cost(held[b.Framework()]))
+		})
+		for _, cl := range clients {
+			c.Grant(g, cl, offer.Want{Whole: true})
+		}
+	}
+}
+
+func (p *ceei) cost(parts [2]float64) float64 { return p.price*parts[0] + (1-p.price)*parts[1] }
+
+// findPrice moves the price of the cpus to the part of all money that the users spend on cpus.
+func (p *ceei) findPrice() {
+	p.price = 0.5
+	for range 500 {
+		spent := 0.0
+		for _, task := range p.tasks {
+			spent += p.price * task[0] / p.cost(task)
+		}
+		p.price = spent / float64(len(p.tasks))
+	}
+}
+
+// The table of the DRF paper, for its three policies. To test one policy, call CheckFairness.
 func ExampleFairness() {
 	var table offertest.Verdicts
-	compare := func(name string, cfg offer.Config) {
-		verdicts, err := offertest.Fairness(name, func() offer.Config { return cfg })
+	compare := func(name string, newConfig func() offer.Config) {
+		verdicts, err := offertest.Fairness(name, newConfig)
 		if err != nil {
 			panic(err)
 		}
 		table = append(table, verdicts...)
 	}
-	compare("DRF", offer.Config{})
-	compare("asset fairness", offer.Config{Share: assetFairness})
-	compare("cpus only", offer.Config{Share: cpusOnly})
+	compare("DRF", func() offer.Config { return offer.Config{} })
+	compare("asset fairness", func() offer.Config { return offer.Config{Share: assetFairness} })
+	compare("CEEI", func() offer.Config { return offer.Config{Policy: &ceei{}} })
 	fmt.Print(table)
 	// Output:
-	// property                  DRF   asset fairness   cpus only
-	// sharing incentive         yes   no               no
+	// property                  DRF   asset fairness   CEEI
+	// sharing incentive         yes   no               yes
 	// envy-freeness             yes   yes              yes
-	// strategy-proofness        yes   yes              yes
+	// strategy-proofness        yes   yes              no
 	// Pareto efficiency         yes   yes              yes
-	// bottleneck fairness       yes   no               no
-	// population monotonicity   yes   yes              yes
-	// resource monotonicity     no    no               yes
+	// bottleneck fairness       yes   no               yes
+	// population monotonicity   yes   yes              no
+	// resource monotonicity     no    no               no
 }

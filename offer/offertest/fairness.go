@@ -25,12 +25,18 @@ const (
 // broken property once, with the smallest case that it found.
 //
 // A case is one agent with cpus and mem, and two or three users. Each user has a role of its own and endless equal tasks that
-// need both resources. On a real allocator from newConfig, the users start one task on each offer until none fits. The cases
-// come from a search with a fixed seed, so the result is the same each time.
+// need both resources. On a real allocator from newConfig, the users start one task on each offer until none fits.
+//
+// The search begins with random cases. Their tasks need up to 16 times as much of one resource as of the other. Where a user loses
+// tasks, the search enlarges the cluster and changes the tasks toward the largest loss. It has a fixed seed, so the result is the
+// same each time.
+//
+// A pass is no proof: it means that the search found no counterexample. The cases have no gpus, so a share that ignores gpus passes.
+// They have no weights either; see [CheckWeights].
 //
 // The paper divides tasks freely, but here they are whole. So each check allows for one task of every user: a user must lack
-// more tasks than it could run on those resources, or on its equal part of them for SharingIncentive and BottleneckFairness.
-// ParetoEfficiency needs no allowance.
+// more tasks than it takes to use those resources up, or than fit into its equal part of them for [SharingIncentive] and
+// [BottleneckFairness]. [ParetoEfficiency] needs no allowance.
 func CheckFairness(t TB, newConfig func() offer.Config, except ...Property) {
 	t.Helper()
 	verdicts, err := judgeFairness("", newConfig, except)
@@ -48,7 +54,7 @@ func CheckFairness(t TB, newConfig func() offer.Config, except ...Property) {
 type Verdict struct {
 	Policy   string
 	Property Property
-	Holds    bool   // no case broke it
+	Holds    bool   // the search found no counterexample
 	Case     string // otherwise the smallest case that was found, for people
 }
 
@@ -88,10 +94,10 @@ func (list Verdicts) String() string {
 	return b.String()
 }
 
-// fairnessChecks has the checks. Each returns how a case breaks its property, or "".
+// fairnessChecks has the checks. Each returns the worst loss of a user in a case.
 var fairnessChecks = []struct {
 	property Property
-	check    func(*search, market) string
+	check    func(*search, market) loss
 }{
 	{SharingIncentive, (*search).sharingIncentive},
 	{EnvyFreeness, (*search).envyFreeness},
@@ -103,13 +109,13 @@ var fairnessChecks = []struct {
 }
 
 func judgeFairness(policy string, newConfig func() offer.Config, except []Property) (list Verdicts, err error) {
-	s := &search{newConfig: newConfig, known: make(map[market]taskCounts)}
-	markets := randomMarkets(1, searchedMarkets)
+	s := newSearch(func(m market) (taskCounts, error) { return m.play(newConfig()) })
+	markets := randomMarkets(1)
 	for _, c := range fairnessChecks {
 		if slices.Contains(except, c.property) {
 			continue
 		}
-		text := s.smallest(markets, func(m market) string { return c.check(s, m) })
+		text := s.counterexample(markets, func(m market) loss { return c.check(s, m) })
 		if s.err != nil {
 			return nil, fmt.Errorf("offertest: check of %s: %w", c.property, s.err)
 		}
@@ -118,92 +124,95 @@ func judgeFairness(policy string, newConfig func() offer.Config, except []Proper
 	return list, nil
 }
 
-func (s *search) sharingIncentive(m market) string {
+func (s *search) sharingIncentive(m market) (worst loss) {
 	got := s.tasks(m)
 	for i := range m.users {
-		if got[i] < m.surely(i) {
-			return m.tell(got, "%s should run %s: that is what fits into 1/%d of the cluster", userNames[i], countTasks(m.equalPart(i)), m.users)
-		}
+		worst.consider(m.equalPart(i)-got[i], m.equalPart(i)-m.surely(i),
+			"%s should run %s: that is what fits into 1/%d of the cluster", userNames[i], countTasks(m.equalPart(i)), m.users)
 	}
-	return ""
+	return worst
 }
 
-func (s *search) envyFreeness(m market) string {
+func (s *search) envyFreeness(m market) (worst loss) {
 	got := s.tasks(m)
 	for i := range m.users {
 		for j := range m.users {
-			if could := m.task[i].fitsInto(m.task[j].times(got[j])); could > got[i]+m.allowance(i) {
-				return m.tell(got, "%s should run at least %s: that is what fits into the resources of %s", userNames[i], countTasks(could), userNames[j])
-			}
+			could := m.task[i].fitsInto(m.task[j].times(got[j]))
+			worst.consider(could-got[i], m.allowance(i),
+				"%s should run at least %s: that is what fits into the resources of %s", userNames[i], countTasks(could), userNames[j])
 		}
 	}
-	return ""
+	return worst
 }
 
-func (s *search) strategyProofness(m market) string {
+func (s *search) strategyProofness(m market) (worst loss) {
 	got := s.tasks(m)
 	for _, claim := range m.lies() { // the users are random, so only the first one has to lie
 		lying := m
 		lying.task[0] = claim
-		if gains := m.task[0].fitsInto(claim.times(s.tasks(lying)[0])); gains > got[0]+max(m.allowance(0), m.task[0].needs(lying.oneOfEach())) {
-			return m.tell(got, "%s should run at least %s: it gets room for as many if it claims that a task needs %s", userNames[0], countTasks(gains), claim)
+		could := m.task[0].fitsInto(claim.times(s.tasks(lying)[0]))
+		worst.consider(could-got[0], max(m.allowance(0), m.task[0].needs(lying.oneOfEach())),
+			"%s should run at least %s: it gets room for as many if it claims that a task needs %s", userNames[0], countTasks(could), claim)
+		if worst.counts() {
+			break
 		}
 	}
-	return ""
+	return worst
 }
 
-func (s *search) paretoEfficiency(m market) string {
+func (s *search) paretoEfficiency(m market) (worst loss) {
 	got, free := s.tasks(m), m.total
 	for i := range m.users {
 		free = free.plus(m.task[i].times(-got[i]))
 	}
 	for i := range m.users {
-		if more := m.task[i].fitsInto(free); more > 0 {
-			return m.tell(got, "%s should run %s: %s are free", userNames[i], countTasks(got[i]+more), free)
-		}
+		more := m.task[i].fitsInto(free)
+		worst.consider(more, 0, "%s should run %s: %s are free", userNames[i], countTasks(got[i]+more), free)
 	}
-	return ""
+	return worst
 }
 
-func (s *search) bottleneckFairness(m market) string {
+func (s *search) bottleneckFairness(m market) (worst loss) {
 	for r, name := range []string{"cpus", "memory"} {
 		if slices.ContainsFunc(m.task[:m.users], func(t size) bool { return t[r]*m.total[1-r] < t[1-r]*m.total[r] }) {
 			continue
 		}
 		got := s.tasks(m)
 		for i := range m.users {
-			if got[i] < m.surely(i) {
-				return m.tell(got, "%s should run %s: all users need %s most, so each should get 1/%d of that resource",
-					userNames[i], countTasks(m.equalPart(i)), name, m.users)
-			}
+			worst.consider(m.equalPart(i)-got[i], m.equalPart(i)-m.surely(i),
+				"%s should run %s: all users need %s most, so each should get 1/%d of that resource", userNames[i], countTasks(m.equalPart(i)), name, m.users)
 		}
 	}
-	return ""
+	return worst
 }
 
-func (s *search) populationMonotonicity(m market) string {
-	fewer := m.without(m.users - 1)
-	return s.nobodyLoses(m, fewer, "after "+userNames[m.users-1]+" has left")
+func (s *search) populationMonotonicity(m market) (worst loss) {
+	for i := m.users - 1; i >= 0 && !worst.counts(); i-- {
+		fewer := m
+		fewer.absent = userNames[i]
+		s.compare(&worst, m, fewer, "after "+fewer.absent+" has left")
+		if m.users == 2 {
+			break // a user who is alone gets everything from almost any policy, so one try is enough
+		}
+	}
+	return worst
 }
 
-func (s *search) resourceMonotonicity(m market) string {
-	for r := range m.total {
+func (s *search) resourceMonotonicity(m market) (worst loss) {
+	for r := 0; r < len(m.total) && !worst.counts(); r++ {
 		larger := m
 		larger.total[r] *= 4
-		if text := s.nobodyLoses(m, larger, "on a larger cluster of "+larger.total.String()); text != "" {
-			return text
-		}
+		s.compare(&worst, m, larger, "on a larger cluster of "+larger.total.String())
 	}
-	return ""
+	return worst
 }
 
-// nobodyLoses checks that no user of the case later runs fewer tasks than in m.
-func (s *search) nobodyLoses(m, later market, when string) string {
+// compare considers the users who run fewer tasks in the case later than in m.
+func (s *search) compare(worst *loss, m, later market, when string) {
 	got, then := s.tasks(m), s.tasks(later)
-	for i := range later.users {
-		if then[i] < got[i]-m.allowance(i) {
-			return m.tell(got, "%s should still run %s %s, but it runs %d", userNames[i], countTasks(got[i]), when, then[i])
+	for i, name := range userNames[:m.users] {
+		if name != later.absent {
+			worst.consider(got[i]-then[i], m.allowance(i), "%s should still run %s %s, but it runs %d", name, countTasks(got[i]), when, then[i])
 		}
 	}
-	return ""
 }

@@ -17,6 +17,11 @@ import (
 
 func always(cfg offer.Config) func() offer.Config { return func() offer.Config { return cfg } }
 
+// cpusOnly ignores all other resources.
+func cpusOnly(held, total resource.Quantities) float64 {
+	return float64(held.Get("cpus")) / float64(total.Get("cpus"))
+}
+
 var fairnessProperties = []offertest.Property{
 	offertest.SharingIncentive, offertest.EnvyFreeness, offertest.StrategyProofness, offertest.ParetoEfficiency,
 	offertest.BottleneckFairness, offertest.PopulationMonotonicity, offertest.ResourceMonotonicity,

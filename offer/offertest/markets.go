@@ -5,14 +5,13 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
 
-// This file has the cases of CheckFairness: it draws them, plays them on an allocator, and makes them smaller.
+// This file has the cases of CheckFairness: it draws them, and changes them step by step.
 
 // size is a number of cpus and of GB.
 type size [2]int
@@ -41,9 +40,10 @@ var userNames = [...]string{"A", "B", "C"}
 
 // market is one case: a cluster, and the task of each user.
 type market struct {
-	total size
-	users int
-	task  [len(userNames)]size
+	total  size
+	users  int
+	task   [len(userNames)]size
+	absent string // a user who has left; the others keep their names
 }
 
 // taskCounts has the number of tasks that each user runs.
@@ -68,10 +68,11 @@ func (m market) surely(i int) int {
 	return m.task[i].times(m.users).fitsInto(m.total.plus(m.oneOfEach().times(-1)))
 }
 
-// lies returns false sizes for the task of the first user: too much of either resource or of both, and as little as possible.
+// lies returns false sizes for the task of the first user: too much of either resource or of both, much too little, and a
+// shape that is less lopsided.
 func (m market) lies() []size {
 	t := m.task[0]
-	return []size{{2 * t[0], t[1]}, {t[0], 2 * t[1]}, t.times(3), {1, 1}}
+	return []size{{2 * t[0], t[1]}, {t[0], 2 * t[1]}, t.times(3), {(t[0] + 4) / 5, (t[1] + 4) / 5}, {max(t[0], t[1]/2), max(t[1], t[0]/2)}}
 }
 
 // without returns m without user i.
@@ -83,13 +84,13 @@ func (m market) without(i int) market {
 }
 
 // tell describes m and what each user got, and ends with the complaint.
-func (m market) tell(got taskCounts, complaint string, args ...any) string {
+func (m market) tell(got taskCounts, complaint string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "on a cluster of %s\n", m.total)
 	for i, t := range m.task[:m.users] {
 		fmt.Fprintf(&b, "  user %s, with tasks of %s, runs %s (%s)\n", userNames[i], t, countTasks(got[i]), t.times(got[i]))
 	}
-	return b.String() + fmt.Sprintf(complaint, args...)
+	return b.String() + complaint
 }
 
 func countTasks(n int) string {
@@ -99,23 +100,31 @@ func countTasks(n int) string {
 	return fmt.Sprint(n, " tasks")
 }
 
-// These limits keep CheckFairness below a second.
 const (
-	searchedMarkets = 60
-	smallerMarkets  = 200 // tried for one property
+	plainMarkets    = 60
+	lopsidedMarkets = 72
+	largeNeed       = 16 // of a lopsided task
 )
 
-// randomMarkets draws cases. Their clusters hold some dozens of tasks, so that an unfair share is more than the allowance.
-func randomMarkets(seed uint64, count int) []market {
+// randomMarkets draws the cases with which the search begins. Their clusters hold some dozens of tasks. The first ones have small
+// tasks, which give simple counterexamples. In the others, each task needs much of one resource, and often little of the other.
+func randomMarkets(seed uint64) (list []market) {
 	random := rand.NewPCG(seed, 0)
 	draw := func(least, most int) int { return least + int(random.Uint64()%uint64(most-least+1)) }
-	list := make([]market, count)
-	for i := range list {
+	for i := range plainMarkets {
 		m := market{users: 2 + i%3/2, total: size{30 * draw(3, 8), 30 * draw(3, 8)}}
 		for u := range m.users {
 			m.task[u] = size{draw(1, 5), draw(1, 5)}
 		}
-		list[i] = m
+		list = append(list, m)
+	}
+	for i := range lopsidedMarkets {
+		m := market{users: 3 - i%3/2, total: size{100 * draw(7, 9), 100 * draw(7, 9)}}
+		for u := range m.users {
+			m.task[u] = size{largeNeed, largeNeed}
+			m.task[u][draw(0, 1)] = []int{1, 1, 2, 3, 5, 8}[draw(0, 5)]
+		}
+		list = append(list, m)
 	}
 	return list
 }
@@ -148,77 +157,29 @@ func (m market) smaller() (list []market) {
 	})
 }
 
-// search plays cases on allocators of one configuration.
-type search struct {
-	newConfig func() offer.Config
-	known     map[market]taskCounts
-	err       error // the first one
-}
-
-// smallest returns the text of check for the smallest failing case that it finds, and "" if all cases pass.
-func (s *search) smallest(markets []market, check func(market) string) string {
-	fails := func(m market) bool { return s.err == nil && check(m) != "" }
-	at := slices.IndexFunc(markets, fails)
-	if at < 0 {
-		return ""
-	}
-	m := markets[at]
-	for tried := 0; tried < smallerMarkets && at >= 0; tried += at + 1 {
-		steps := m.smaller()
-		if at = slices.IndexFunc(steps, fails); at >= 0 {
-			m = steps[at]
+// reshaped returns the cases in which one need of one task is twice or half as large.
+func (m market) reshaped() (list []market) {
+	for i := range m.users {
+		for r := range m.total {
+			for _, need := range []int{2 * m.task[i][r], m.task[i][r] / 2} {
+				if x := m; 1 <= need && need <= 2*largeNeed {
+					x.task[i][r] = need
+					list = append(list, x)
+				}
+			}
 		}
 	}
-	return check(m)
+	return list
 }
 
-// tasks returns how many tasks each user of m starts.
-func (s *search) tasks(m market) taskCounts {
-	got, known := s.known[m]
-	if !known && s.err == nil {
-		got, s.err = m.play(s.newConfig())
-		s.known[m] = got
-	}
-	return got
-}
-
-// play lets the users start one task on each offer, until no task fits or 20 runs in a row start none.
+// play returns how many tasks each user of m starts on an allocator.
 func (m market) play(cfg offer.Config) (got taskCounts, err error) {
-	a, err := offer.New(cfg)
-	if err != nil {
-		return got, err
-	}
-	var tasks []resource.Resources
+	var users []busyUser
 	for i, name := range userNames[:m.users] {
-		tasks = append(tasks, m.task[i].resources())
-		if err := a.AddFramework(0, offer.FrameworkSpec{ID: offer.FrameworkID(name), Roles: []role.Name{role.Name(name)}}); err != nil {
-			return got, err
+		if name != m.absent {
+			users = append(users, busyUser{offer.FrameworkID(name), role.Name(name), m.task[i], &got[i]})
 		}
 	}
-	if err := a.AddAgent(0, offer.AgentSpec{ID: "a1", Total: m.total.resources()}); err != nil {
-		return got, err
-	}
-	var batch offer.Batch
-	now, free := offer.Time(0), m.total
-	hasRoom := func(t size) bool { return t.fitsInto(free) > 0 }
-	for idle := 0; idle < 20 && slices.ContainsFunc(m.task[:m.users], hasRoom); idle++ {
-		due, ok := a.NextDeadline()
-		if !ok {
-			break
-		}
-		now = max(now, due)
-		batch.Reset()
-		a.Poll(now, &batch)
-		for _, o := range batch.Offers {
-			i, reply := slices.Index(userNames[:], string(o.Framework)), offer.Reply{RefuseFor: 24 * time.Hour}
-			if o.Resources.Contains(tasks[i]) {
-				reply = offer.Reply{Used: tasks[i], RefuseFor: offer.NoRefusal}
-				got[i], free, idle = got[i]+1, free.plus(m.task[i].times(-1)), 0
-			}
-			if _, err := a.Answer(now, reply, o.ID); err != nil {
-				return got, err
-			}
-		}
-	}
-	return got, nil
+	err = fill(cfg, m.total, nil, users)
+	return got, err
 }

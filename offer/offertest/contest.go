@@ -37,7 +37,9 @@ func contests() []Script {
 	for i := range list { // a back-off lasts up to a minute
 		list[i] = append(list[i], Call{Do: "compete", For: time.Minute}, Call{Do: "check-shares", For: 8 * time.Minute})
 	}
-	return list
+	// One task must be much less than a quarter of a part, or a policy that inverts the weights would pass.
+	uneven := append(stage(2, "cpus:33;mem:4224", "a", "b"), weight("b", 10), one("f1"), one("f2"))
+	return append(list, append(uneven, Call{Do: "compete", For: time.Minute}, Call{Do: "check-shares", For: 3 * time.Minute}))
 }
 
 // contest is the state of competing frameworks.

@@ -30,3 +30,7 @@ func (byRack) Plan(c *offer.Cycle) {
 func TestByRack(t *testing.T) {
 	offertest.CheckPolicy(t, func() offer.Policy { return byRack{} })
 }
+
+func TestByRackWeights(t *testing.T) {
+	offertest.CheckWeights(t, func() offer.Config { return offer.Config{Policy: byRack{}} })
+}

@@ -96,23 +96,31 @@ func (s *suite) checkAll(t TB) {
 		if f == nil {
 			break
 		}
-		s.report(t, f.err, f.script, f.repeat)
-		var v *violation
-		if !errors.As(f.err, &v) {
+		if !s.goesOn(t, f.err, f.script, f.repeat) {
 			return
 		}
-		s.excepted[v.property] = true
 	}
 	for _, script := range scenes() {
-		if _, err := s.play(script); err != nil {
-			s.report(t, err, script, "")
-			var v *violation
-			if !errors.As(err, &v) {
-				return
-			}
-			s.excepted[v.property] = true
+		if _, err := s.play(script); !s.goesOn(t, err, script, "") {
+			return
 		}
 	}
+	s.goesOn(t, s.run(crowd()), crowd(), "")
+}
+
+// goesOn reports the error of a script, if there is one. The check goes on without a broken property, but not after other errors.
+func (s *suite) goesOn(t TB, err error, script Script, repeat string) bool {
+	t.Helper()
+	if err == nil {
+		return true
+	}
+	s.report(t, err, script, repeat)
+	var v *violation
+	if !errors.As(err, &v) {
+		return false
+	}
+	s.excepted[v.property] = true
+	return true
 }
 
 // finding is the shortest script that breaks a property.

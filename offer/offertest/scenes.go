@@ -55,10 +55,19 @@ func scenes() (list []Script) {
 	for n := 2; n <= len(all); n++ {
 		list = append(list, append(stage(1, agent, all[:n]...), Call{Do: "check-turns"}))
 	}
+	// With equal shares, a policy that ignores turns may still pass the agent on. Here f3 always has the highest share.
+	rich := Call{Do: "charge", Framework: "f3", Role: "c", Agent: agentIDs[0], Resources: resource.MustParse("cpus:1;mem:128")}
+	list = append(list, append(stage(1, agent, all[:3]...), rich, Call{Do: "check-turns"}))
 	for _, check := range []string{"check-takers", "check-refusers"} {
 		list = append(list, append(stage(4, agent, all[:4]...), Call{Do: check}), append(stage(4, agent, "a", "a", "a", "a"), Call{Do: check}))
 	}
 	return append(list, contests()...)
+}
+
+// crowd returns a script in which a policy orders many agents and clients several times, because their offers expire. Played twice, it
+// shows an order that comes from a map. Most random scripts have too few of them in one run.
+func crowd() Script {
+	return append(stage(len(agentIDs), "cpus:4;mem:1024", "a", "b", "c", "d", "e"), Call{Do: "resume"}, Call{Do: "advance", For: 8 * time.Minute})
 }
 
 // stage returns the calls that pause an allocator, and add equal agents and the frameworks f1, f2, … with these roles. The

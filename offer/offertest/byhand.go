@@ -117,6 +117,17 @@ func (e *byHand) agent(name msg.Node, f func(*agent.Machine)) bool {
 
 func (e *byHand) check() error { return e.wrong }
 
+// betweenSteps uses a timer, because AfterStep is called while a node is at work. Timers ring before any node gets its next turn.
+func (e *byHand) betweenSteps(f func()) {
+	due := false
+	e.c.AfterStep(func() {
+		if !due {
+			due = true
+			e.c.After(0, func() { f(); due = false })
+		}
+	})
+}
+
 func (e *byHand) after(d time.Duration, f func()) { e.c.After(d, f) }
 
 func (e *byHand) close() { e.c.Close() }

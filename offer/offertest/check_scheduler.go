@@ -38,8 +38,8 @@ const fewFaults = 2
 // passes is repeated with one more fault, which hits a launch, a kill or an update on its way. So a scheduler should
 // behave equally in equal runs.
 //
-// A run also fails at every Mistake, and at a panic. The test then shows the fewest faults that cause the same failure,
-// as options that repeat the run.
+// A run also fails at every [Mistake], when a function of [Cluster.Always] fails, and at a panic. The test then shows the
+// fewest faults that cause the same failure, as options that repeat the run.
 //
 // Odd seeds use Mesos's rules and even seeds Proffer's own, unless WithRules is given. The first seed is that of
 // WithSeed. Messages take a few milliseconds, unless WithLatency sets a delay. For a scheduler that sleeps or has
@@ -58,12 +58,16 @@ func CheckScheduler(t TB, start func(c *Cluster) (want func() error), opts ...Op
 		cfg.latency, cfg.jitter = 2*time.Millisecond, 3*time.Millisecond // without a delay, no fault could hit a message
 	}
 	s := &faultSearch{t: t, start: start, budget: defaultSteps, aims: cfg.replay == nil}
+	plans := 0
 	if _, paced := t.(pace.Test); paced { // such runs take real time, and cannot be repeated exactly
 		s.budget, s.aims = 0, false
+		if cfg.replay == nil && (cfg.runs == 0 || cfg.runs >= plannedRuns+leastRuns) {
+			plans, cfg.runs = plannedRuns, max(cfg.runs, plannedRuns+leastRuns)
+		}
 	}
 	var best outcome
 	for run := 0; cfg.hasRun(run, s.budget) && (best.failure == nil || len(best.faults) > fewFaults); run++ {
-		if o := s.try(cfg.forRun(run)); o.failure != nil && (best.failure == nil || len(o.faults) < len(best.faults)) {
+		if o := s.try(cfg.forRun(run, plans)); o.failure != nil && (best.failure == nil || len(o.faults) < len(best.faults)) {
 			best = o
 		}
 	}
@@ -83,8 +87,11 @@ func (c *config) hasRun(run, budget int) bool {
 	return run < leastRuns || run < defaultRuns && budget > 0
 }
 
-// forRun returns the settings of the run with this number.
-func (c config) forRun(run int) config {
+// forRun returns the settings of the run with this number. The first runs play the plans, and then the seeds begin again.
+func (c config) forRun(run, plans int) config {
+	if c.planned = run < plans; !c.planned {
+		run -= plans
+	}
 	if c.seed += uint64(run); !c.ownRules && c.seed%2 == 0 {
 		c.rules = offer.DefaultRules(offer.V1)
 	}
@@ -95,7 +102,7 @@ func (c config) forRun(run int) config {
 func (o outcome) report() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "offertest: %s\n", o.failure.text)
-	if m := o.failure.mistake; m != "" {
+	if m := o.failure.kind.mistake; m != "" {
 		fmt.Fprintf(&b, "If that is intended, add offertest.WithoutChecks(offertest.%s).\n", m)
 	}
 	for _, note := range o.notes {
@@ -110,8 +117,8 @@ func (o outcome) report() string {
 		rules = " offertest.WithRules(offer.StrictDRF()),"
 	}
 	fmt.Fprintf(&b, "To repeat this run, add these options:\n\toffertest.WithSeed(%d),%s offertest.WithFaults(`", o.cfg.seed, rules)
-	for _, f := range o.faults {
-		fmt.Fprintf(&b, "\n\t\t%v", f)
+	for _, line := range o.lines {
+		fmt.Fprintf(&b, "\n\t\t%s", line)
 	}
 	return b.String() + "`)\n" + o.dump
 }
@@ -141,7 +148,18 @@ func WithRuns(n int) Option {
 }
 
 // WithFaults makes CheckScheduler play these faults instead of random ones, once for each set of rules. It takes the
-// lines that a failed test prints (see inproc.ParseSchedule).
+// lines that a failed test prints (see [inproc.ParseSchedule]), such as "10s crash-agent agent-1 for 5s". The words are those of
+// the methods of [Cluster]. Lines may also use the words of [inproc.Kind]:
+//
+//	method         word            also
+//	CrashAgent     crash-agent     kill
+//	KillAgent      kill-agent      reboot
+//	ReplaceAgent   replace-agent   destroy
+//	Partition      partition       cut
+//	LoseLink       lose-link       break
+//	DeposeLeader   depose-leader   depose
+//
+// For a master or a scheduler, kill does what KillLeader and KillScheduler do.
 func WithFaults(lines string) Option {
 	return func(c *config) {
 		faults, err := inproc.ParseSchedule(lines)

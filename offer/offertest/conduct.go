@@ -20,6 +20,7 @@ type conduct struct {
 	cfg     framework.SchedulerConfig
 	id      offer.FrameworkID
 	usedIDs map[msg.TaskID]bool
+	refused launchRefusals
 
 	// What the scheduler knows. It forgets this in a crash.
 	tasks      map[msg.TaskID]*belief
@@ -44,7 +45,29 @@ type belief struct {
 	agent    offer.AgentID
 	changed  offer.Time // when it heard the state first
 	returned bool       // the task ran after it was lost or unreachable
+	refused  bool       // the master has refused its launch
 	killed   offer.Time // when it first asked to kill the task; 0: never
+}
+
+// launchRefusals counts the launches that the master has refused since it last accepted one.
+type launchRefusals struct {
+	inARow      int
+	last        msg.TaskStatus
+	anyAccepted bool
+}
+
+// hear counts the first status of a task that the scheduler has launched.
+func (r *launchRefusals) hear(s msg.TaskStatus) {
+	switch {
+	case isRefusal(s):
+		r.inARow, r.last = r.inARow+1, s
+	case s.Source != msg.SourceMaster:
+		*r = launchRefusals{anyAccepted: true}
+	}
+}
+
+func isRefusal(s msg.TaskStatus) bool {
+	return s.State == msg.TaskError || s.Reason == msg.ReasonInvalidOffers
 }
 
 // debt is an update that needs an acknowledgement.
@@ -165,14 +188,18 @@ func (k *conduct) told(s msg.TaskStatus) {
 		b = &belief{state: msg.TaskUnknown}
 		k.tasks[s.Task] = b
 	}
+	if b.state == msg.TaskStaging {
+		k.refused.hear(s)
+	}
 	switch {
-	case b.state == s.State:
+	case b.state == s.State, b.refused: // Reconcile may give another state for a refused task, but that is no news
 	case b.state == msg.TaskStaging && s.Source == msg.SourceMaster && s.State.Terminal():
 		k.rest.waste++
 	default:
 		k.minute.news++
 		k.rest.news++
 	}
+	b.refused = b.refused || isRefusal(s)
 	if b.state != s.State {
 		if s.UUID.IsZero() {
 			k.noteMoment(lossReported, -time.Millisecond)

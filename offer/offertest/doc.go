@@ -34,8 +34,9 @@
 // [Cluster.StopAgent], [Cluster.KillLeader] and [Cluster.StartMaster], [Cluster.KillScheduler], [Cluster.StopScheduler],
 // [Cluster.Partition], [Cluster.Stall], [Cluster.LoseLink]. [WithLatency] delays messages. These methods check or show the state:
 // [Cluster.CheckTask], [Cluster.CheckOperation], [Cluster.CheckAllocated], [Cluster.CheckOffers], [Cluster.CheckBooks], [Cluster.Tasks],
-// [Cluster.Explain], [Cluster.Snapshot], [Cluster.Events], and [Cluster.Ask] for the calls of operators. Checks settle first. A failing
-// test logs the state of the cluster, with a line for each agent, framework, offer, task, operation and link, and the last events.
+// [Cluster.Explain], [Cluster.Snapshot], [Cluster.Events], and [Cluster.Ask] for the calls of operators. Checks settle first.
+// [Cluster.Always] checks after every step. A failing test logs the state of the cluster, with a line for each agent, framework, offer,
+// task, operation and link, and the last events.
 //
 // New runs everything on the test's goroutine. If your scheduler sleeps or waits for its own goroutines, use [Live] inside of a
 // testing/synctest bubble. There, too, an hour's sleep takes no real time:
@@ -78,7 +79,7 @@
 // use New and [WithPolicy].
 //
 // [CheckFairness] checks the properties of the DRF paper, such as [SharingIncentive]. [Fairness] returns the same verdicts as a table, to
-// compare policies.
+// compare policies. [CheckWeights] checks that shares follow the weights. A pass means that no counterexample was found; it is no proof.
 //
 // [Agents], [Frameworks], [Roles], [Resources], [Quotas] and [Calls] are generators for pgregory.net/rapid over a tiny cluster: up to 6
 // agents, 6 roles of depth 3 and 6 frameworks, whole quantities, and names that collide. A [Call] is a value: you can print it, read it

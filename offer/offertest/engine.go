@@ -46,6 +46,8 @@ type engine interface {
 	agent(name msg.Node, f func(*agent.Machine)) bool
 	// check returns an error if a machine found its own books inconsistent after a step.
 	check() error
+	// betweenSteps calls f after each step from now on, within settle and advance, when no node is at work.
+	betweenSteps(f func())
 	// after calls f later. The engine chooses the goroutine.
 	after(d time.Duration, f func())
 	close()

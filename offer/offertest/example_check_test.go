@@ -43,11 +43,11 @@ func ExampleCheckScheduler() {
 		}
 	}, offertest.WithAgents(1, offertest.DefaultAgent), offertest.WithFaults(`
 		10s kill master for 5s
-		2m cut agent-1 master for 3m`))
+		2m partition agent-1 master for 3m`))
 	// Output:
 	// offertest: all faults have healed, but the result is wrong: 2 servers run
 	// Note: the scheduler of "web" heard that task server-1 was lost or unreachable, but it came back; kill it or its replacement.
 	// To repeat this run, add these options:
 	// 	offertest.WithSeed(1), offertest.WithRules(offer.StrictDRF()), offertest.WithFaults(`
-	// 		2m0s cut agent-1 master for 3m0s`)
+	// 		2m0s partition agent-1 master for 3m0s`)
 }

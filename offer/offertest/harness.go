@@ -35,6 +35,7 @@ type Cluster struct {
 	cuts    []string // the current partitions and stalls
 	told    bool     // an engine failure or inconsistent books were already reported
 	trial   *trial   // nil outside of CheckScheduler
+	always  invariants
 
 	mu     sync.Mutex
 	played map[taskKey]*Task
@@ -208,7 +209,11 @@ func (c *Cluster) client(framework string) (client, bool) {
 // Settle runs everything that is due now. Time does not pass.
 func (c *Cluster) Settle() {
 	c.t.Helper()
+	if c.always.state == checking {
+		return // the check is about this very moment
+	}
 	c.judge(c.engine.settle())
+	c.checkAlways()
 }
 
 // Advance lets d pass, and runs everything that becomes due, in order.
@@ -218,7 +223,12 @@ func (c *Cluster) Advance(d time.Duration) {
 		c.t.Fatalf("offertest: Advance(%v): time cannot go back; use a duration from now on", d)
 		return
 	}
+	if c.always.state == checking {
+		c.t.Fatalf("offertest: a function of Always must not call Advance; use Now to see the time")
+		return
+	}
 	c.judge(c.engine.advance(d))
+	c.checkAlways()
 }
 
 // judge fails the test if the engine failed or a machine's books are inconsistent. It does this only once.
@@ -255,6 +265,7 @@ func (c *Cluster) Operate(call msg.OperatorCall) error {
 func (c *Cluster) Ask(call msg.OperatorCall) (master.Result, error) {
 	c.t.Helper()
 	c.Settle()
+	c.always.asks++
 	return c.engine.ask(call)
 }
 

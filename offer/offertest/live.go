@@ -29,6 +29,9 @@ const patience = 24 * time.Hour
 // errNoBubble is returned by Live, and by methods that wait, outside of a bubble.
 var errNoBubble = errors.New("offertest: not within a testing/synctest bubble; call offertest.Live, and the cluster's methods, inside of synctest.Test")
 
+// errUnchecked is returned if time has passed in which nobody could call the functions of Cluster.Always.
+var errUnchecked = errors.New("the test has slept or waited, so Always could not check the cluster; let time pass with Advance")
+
 // live runs every node on its own goroutine, within the caller's bubble.
 type live struct {
 	net      *inproc.Network
@@ -42,6 +45,8 @@ type live struct {
 	election *inproc.Election
 	agents   map[msg.Node]*host.AgentNode
 	hosts    map[msg.Node]*liveHost
+	between  func()         // nil: nothing is called between steps
+	stepped  chan time.Time // the time of the first step since between was called
 
 	mu     sync.Mutex
 	wrong  error
@@ -66,7 +71,15 @@ type running struct {
 
 func newLive(cfg config, observe host.Observer, touch func()) *live {
 	e := &live{net: inproc.NewLive(inproc.Config{Seed: cfg.seed, Latency: cfg.latency, Jitter: cfg.jitter}), store: registry.NewMemory(),
-		observe: observe, touch: touch, rng: rand.New(rand.NewPCG(cfg.seed, 2)), nodes: map[msg.Node]*running{}, agents: map[msg.Node]*host.AgentNode{}, hosts: map[msg.Node]*liveHost{}, masters: map[msg.Node]*host.MasterNode{}}
+		touch: touch, rng: rand.New(rand.NewPCG(cfg.seed, 2)), nodes: map[msg.Node]*running{}, agents: map[msg.Node]*host.AgentNode{}, hosts: map[msg.Node]*liveHost{}, masters: map[msg.Node]*host.MasterNode{}}
+	e.stepped = make(chan time.Time, 1)
+	e.observe = func(o host.Observation) {
+		observe(o)
+		select {
+		case e.stepped <- time.Now():
+		default:
+		}
+	}
 	if cfg.standbys > 0 {
 		e.election = inproc.NewElection()
 	}
@@ -83,15 +96,49 @@ func (e *live) settle() (err error) {
 	}()
 	e.touch()
 	synctest.Wait()
+	if e.forgetSteps().Before(time.Now()) && e.between != nil {
+		return errUnchecked
+	}
 	return nil
+}
+
+// forgetSteps empties stepped. It returns the time that was in it, or else the current time.
+func (e *live) forgetSteps() time.Time {
+	select {
+	case at := <-e.stepped:
+		return at
+	default:
+		return time.Now()
+	}
+}
+
+func (e *live) betweenSteps(f func()) {
+	e.forgetSteps()
+	e.between = f
 }
 
 func (e *live) advance(d time.Duration) error {
 	if err := e.settle(); err != nil {
 		return err // outside of a bubble, the sleep would take real time
 	}
-	time.Sleep(d)
-	return e.settle()
+	if e.between == nil {
+		time.Sleep(d)
+		return e.settle()
+	}
+	for end := time.After(d); ; {
+		e.between()
+		if err := e.settle(); err != nil { // the questions of between are steps, too
+			return err
+		}
+		select {
+		case <-end:
+			return e.settle()
+		case <-e.stepped:
+		}
+		if err := e.settle(); err != nil {
+			return err
+		}
+	}
 }
 
 func (e *live) now() offer.Time          { return offer.Time(time.Now().UnixNano()) }
@@ -203,6 +250,7 @@ func (e *live) crash(name msg.Node) {
 	if r := e.nodes[name]; r != nil {
 		_ = r.node.Close()
 		<-r.done
+		e.forgetSteps() // a callback may have slept
 	}
 }
 
@@ -232,6 +280,7 @@ func (e *live) ask(call msg.OperatorCall) (master.Result, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
+	defer e.forgetSteps() // a commit may take time
 	return n.Ask(ctx, "", call)
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
@@ -56,8 +57,29 @@ const (
 // fail ends the run because of a mistake, unless the test accepts it.
 func (k *conduct) fail(m Mistake, format string, args ...any) {
 	if k.r.failure == nil && !slices.Contains(k.r.cfg.allowed, m) {
-		k.r.fail(m, k.sentence(format, args...))
+		k.r.fail(failureKind{mistake: m}, k.sentence(format, args...))
 	}
+}
+
+// failBusy is like fail, for a scheduler that makes too many calls. If its launches are refused, it only retries them. Then the
+// refusal is the cause, and the usual advice would be wrong.
+func (k *conduct) failBusy(m Mistake, what, advice string) {
+	cause := k.refusedLaunches()
+	if cause == "" {
+		k.fail(m, "%s%s", what, advice)
+	} else if !slices.Contains(k.r.cfg.allowed, m) {
+		k.r.fail(failureKind{mistake: m}, fmt.Sprintf("%s Then the scheduler %s.", cause, what))
+	}
+}
+
+// refusedLaunches returns a sentence if the master keeps refusing the framework's launches, and "" otherwise. A few invalid offers
+// are normal: an offer can be rescinded while its answer is on the way.
+func (k *conduct) refusedLaunches() string {
+	s := k.refused.last
+	if k.refused.inARow == 0 || s.Reason == msg.ReasonInvalidOffers && k.refused.inARow <= mostWaste && k.refused.anyAccepted {
+		return ""
+	}
+	return fmt.Sprintf("the master refuses the launches of %q: %s (task %s: %s, %s; %d in a row).", k.name, s.Message, s.Task, s.State, s.Reason, k.refused.inARow)
 }
 
 func (k *conduct) sentence(format string, args ...any) string {
@@ -106,8 +128,8 @@ func (k *conduct) count(call string) {
 		t.all++
 	}
 	if t := k.minute; t.all > callsPerMinute+callsPerAgent*len(k.r.c.agents)+callsPerChange*t.news {
-		k.fail(CallFlood, "floods the master with %d calls in %v, most often %s; wait before you try again",
-			t.all, k.now().Sub(t.since).Round(time.Millisecond), mostCalled(t.calls))
+		k.failBusy(CallFlood, fmt.Sprintf("floods the master with %d calls in %v, most often %s",
+			t.all, k.now().Sub(t.since).Round(time.Millisecond), mostCalled(t.calls)), "; wait before you try again")
 	}
 }
 
@@ -153,9 +175,9 @@ func (k *conduct) judgeRest() {
 	delete(calls, ackCall)
 	switch {
 	case k.rest.waste > mostWaste:
-		k.fail(NoRest, "does not come to rest: in the last %v it killed %d tasks or had their launch refused, long after the last fault", restTime, k.rest.waste)
+		k.failBusy(NoRest, fmt.Sprintf("does not come to rest: in the last %v it killed %d tasks or had their launch refused, long after the last fault", restTime, k.rest.waste), "")
 	case n >= int(restTime/time.Second)+callsPerChange*k.rest.news:
-		k.fail(NoRest, "does not come to rest: in the last %v it made %d calls, most often %s, long after the last fault", restTime, n, mostCalled(calls))
+		k.failBusy(NoRest, fmt.Sprintf("does not come to rest: in the last %v it made %d calls, most often %s, long after the last fault", restTime, n, mostCalled(calls)), "")
 	}
 }
 
@@ -213,12 +235,15 @@ func (k *conduct) endsSoon(id msg.TaskID) (has bool) {
 // mostNotes limits the notes on tasks in a report.
 const mostNotes = 3
 
-// notes returns facts that may explain a failure. It guesses more if no check has named a mistake.
-func (k *conduct) notes(guess bool) (notes []string) {
+// notes returns facts that may explain a failure. It guesses more if no check has named what is wrong.
+func (k *conduct) notes(f *failure) (notes []string) {
+	if cause := k.refusedLaunches(); cause != "" && !strings.HasPrefix(f.text, cause) {
+		notes = append(notes, cause)
+	}
 	if k.refusal != "" {
 		notes = append(notes, k.sentence("was ended by the master: %s. Its FailoverTimeout is %v", k.refusal, k.cfg.Framework.FailoverTimeout))
 	}
-	if !guess || k.stopped {
+	if f.kind != (failureKind{}) || k.stopped {
 		return notes
 	}
 	live := k.liveTasks()

@@ -39,6 +39,7 @@ type config struct {
 	replay   *inproc.Schedule // nil: faults are drawn
 	allowed  []Mistake
 	trial    bool // the cluster is one run of CheckScheduler
+	planned  bool // its faults are a plan, and are not drawn
 }
 
 // agentSpec has the data to start an agent, also several times.

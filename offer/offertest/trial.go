@@ -42,6 +42,7 @@ type trial struct {
 type outcome struct {
 	cfg     config
 	faults  inproc.Schedule
+	lines   []string // the faults in the words of the methods
 	steps   int
 	moments [momentKinds][]moment
 	failure *failure // nil: the run passed
@@ -51,8 +52,14 @@ type outcome struct {
 
 // failure says why a run failed.
 type failure struct {
-	mistake Mistake // "": something else
-	text    string
+	kind failureKind
+	text string
+}
+
+// failureKind says which check has failed. It is zero for all others. Shrinking must not change it.
+type failureKind struct {
+	mistake   Mistake
+	invariant int // the number of a function of Always, from 1
 }
 
 // ownPace is the clock of a run whose schedulers are all within the cluster.
@@ -97,6 +104,9 @@ func (r *trial) close() {
 
 // play plays the faults, lets the cluster calm down, and judges the result.
 func (r *trial) play(want func() error) {
+	if r.cfg.planned && !r.pass(planLead) {
+		return
+	}
 	var lasts time.Duration
 	r.clock.Hold(func() { lasts = r.startFaults() })
 	if !r.pass(lasts + calmTime - restTime) {
@@ -118,10 +128,20 @@ func (r *trial) play(want func() error) {
 			return
 		}
 		if waited >= extraTime {
-			r.clock.Hold(func() { r.fail("", "all faults have healed, but the result is wrong: "+wrong) })
+			r.clock.Hold(func() { r.fail(failureKind{}, r.refusals()+"all faults have healed, but the result is wrong: "+wrong) })
 		}
 		r.pass(calmTime)
 	}
+}
+
+// refusals returns the beginning of a failure's text: it names a framework whose launches the master keeps refusing.
+func (r *trial) refusals() string {
+	for _, k := range r.conducts {
+		if cause := k.refusedLaunches(); cause != "" {
+			return cause + " Then "
+		}
+	}
+	return ""
 }
 
 func (r *trial) eachConduct(f func(*conduct)) {
@@ -146,29 +166,31 @@ func (r *trial) pass(d time.Duration) (ok bool) {
 }
 
 // fail ends the run at once, so that the dump shows the moment of the failure. The first failure counts.
-func (r *trial) fail(m Mistake, text string) {
+func (r *trial) fail(kind failureKind, text string) {
 	if r.failure != nil {
 		return
 	}
-	r.failure, r.c.told = &failure{m, text}, true
+	r.failure, r.c.told = &failure{kind, text}, true
 	r.net.Fail(errors.New(text))
 }
 
 // conclude completes the outcome.
 func (r *trial) conclude() {
 	if wrong := r.t.take(); wrong != "" {
-		r.fail("", wrong)
+		r.fail(failureKind{}, wrong)
 	}
 	if r.failure == nil {
 		return
 	}
 	for _, k := range r.conducts {
-		r.notes = append(r.notes, k.notes(r.failure.mistake == "")...)
+		r.notes = append(r.notes, k.notes(r.failure)...)
 	}
 	for i, note := range r.notes {
 		r.notes[i] = r.c.events.brief(note)
 	}
-	r.failure.text, r.dump = r.c.events.brief(r.failure.text), r.c.Dump()
+	if r.failure.text = r.c.events.brief(r.failure.text); r.dump == "" {
+		r.dump = r.c.Dump()
+	}
 }
 
 // runTest is the test of one run. It records failures, because most runs are only attempts to shrink one.

@@ -29,18 +29,25 @@ func (r *trial) startFaults() (lasts time.Duration) {
 	if len(r.conducts) == 0 {
 		r.t.Fatalf("the function of CheckScheduler added no scheduler; call Cluster.Scheduler in it")
 	}
-	if r.cfg.replay == nil {
-		r.faults = r.drawFaults()
-	} else {
+	var passed time.Duration // since the run began; the times of faults count from there
+	switch {
+	case r.cfg.replay != nil:
 		r.faults = *r.cfg.replay
+	case r.cfg.planned:
+		r.faults, passed = r.planFaults(), planLead
+	default:
+		r.faults = r.drawFaults()
 	}
 	lasts = stormTime
+	var fromNow inproc.Schedule
 	for _, f := range r.faults {
 		r.checkTargets(f)
-		lasts = max(lasts, f.At+f.For+f.By)
+		r.lines = append(r.lines, r.line(f))
+		f.At -= passed
+		fromNow, lasts = append(fromNow, f), max(lasts, f.At+f.For+f.By)
 	}
-	r.began = r.net.Now()
-	r.player = r.net.Play(r.faults, r.restart, r.announce)
+	r.began = r.net.Now().Add(-passed)
+	r.player = r.net.Play(fromNow, r.restart, r.announce)
 	r.net.WhenEnded(r.nodeEnded)
 	return lasts
 }
@@ -99,9 +106,23 @@ func (r *trial) isAgent(n msg.Node) bool {
 	return slices.ContainsFunc(r.c.agents, func(a agentSpec) bool { return a.name == n })
 }
 
+// methodWords has the words for the faults that a method of Cluster causes under another name. inproc.ParseFault reads them.
+var methodWords = map[inproc.Kind]string{
+	inproc.Reboot: "kill-agent", inproc.Destroy: "replace-agent", inproc.Cut: "partition", inproc.Break: "lose-link", inproc.Depose: "depose-leader",
+}
+
+// line returns a fault in the words of the methods of Cluster.
+func (r *trial) line(f inproc.Fault) string {
+	word := cmp.Or(methodWords[f.Kind], string(f.Kind))
+	if f.Kind == inproc.Kill && r.isAgent(f.A) {
+		word = "crash-agent"
+	}
+	return strings.Replace(f.String(), string(f.Kind), word, 1)
+}
+
 // announce adds a fault to the events, and makes a task fail if the fault says so.
 func (r *trial) announce(f inproc.Fault, begins bool) {
-	_, what, _ := strings.Cut(f.String(), " ")
+	_, what, _ := strings.Cut(r.line(f), " ")
 	if k := r.conductAt(f.A); k != nil && f.Kind == inproc.Pause {
 		k.pause(begins)
 	}

@@ -21,7 +21,7 @@ func (s *faultSearch) run(cfg config) outcome {
 
 // repeat makes the run of o again, with other faults.
 func (s *faultSearch) repeat(o outcome, faults inproc.Schedule) outcome {
-	o.cfg.replay = &faults
+	o.cfg.replay, o.cfg.planned = &faults, false
 	return s.run(o.cfg)
 }
 
@@ -50,7 +50,7 @@ func (s *faultSearch) try(cfg config) outcome {
 // failsLike reports whether other faults cause the failure of o. If so, their run replaces o.
 func (s *faultSearch) failsLike(o *outcome, faults inproc.Schedule) bool {
 	next := s.repeat(*o, faults)
-	if next.failure == nil || next.failure.mistake != o.failure.mistake {
+	if next.failure == nil || next.failure.kind != o.failure.kind {
 		return false
 	}
 	*o = next

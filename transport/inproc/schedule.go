@@ -1,6 +1,7 @@
 package inproc
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -83,6 +84,11 @@ const (
 )
 
 var moreKinds = []Kind{FailTask, Pause, Reboot, Rescind}
+
+// otherWords has more words for some kinds. They are the names of the methods of offertest.Cluster, whose reports print them.
+var otherWords = map[string]Kind{
+	"crash-agent": Kill, "kill-agent": Reboot, "replace-agent": Destroy, "partition": Cut, "lose-link": Break, "depose-leader": Depose,
+}
 
 // Fault is one fault, as data. A name that ends in * matches every node with that prefix: agent-1/* are the executors of agent-1.
 type Fault struct {
@@ -202,7 +208,8 @@ func (s Schedule) sort() {
 	slices.SortStableFunc(s, func(a, b Fault) int { return int(min(max(a.At-b.At, -1), 1)) })
 }
 
-// ParseFault reads one line. The error wraps ErrSchedule and says what is wrong.
+// ParseFault reads one line. It also reads the words that offertest prints: crash-agent for [Kill], kill-agent for [Reboot],
+// replace-agent for [Destroy], partition for [Cut], lose-link for [Break], and depose-leader for [Depose]. The error wraps ErrSchedule and says what is wrong.
 func ParseFault(line string) (f Fault, err error) {
 	words := strings.Fields(line)
 	fail := func(format string, args ...any) (Fault, error) {
@@ -214,7 +221,7 @@ func ParseFault(line string) (f Fault, err error) {
 	if f.At, err = time.ParseDuration(words[0]); err != nil || f.At < 0 {
 		return fail("%q is not a valid time; write the duration since the start, such as 10s", words[0])
 	}
-	f.Kind = Kind(words[1])
+	f.Kind = cmp.Or(otherWords[words[1]], Kind(words[1]))
 	u, known := uses[f.Kind]
 	if !known {
 		return fail("unknown kind %q; use one of %v", words[1], slices.Sorted(maps.Keys(uses)))

@@ -11,9 +11,11 @@ import (
 // starts the framework for one run, in any language. The framework must subscribe at c.URL(), and end when ctx ends. start returns
 // want, which says what must be true in the end, or nil.
 //
-// A run takes some real seconds, so the default is four runs; offertest.WithRuns and offertest.WithSeed choose others. Real time
-// decides when calls arrive, so two runs with one seed have equal faults, but may differ otherwise. The framework's own timers do not
-// follow the cluster's clock: to repeat a call, it should count offers or heartbeats. The framework's process gets no faults.
+// A run takes some real seconds, so the default is eight runs. The first four play planned faults: every kind at least once, aimed at an
+// agent with a task. The others play random faults. [offertest.WithRuns] adds random runs; with fewer than eight, all are random.
+//
+// Real time decides when calls arrive, so two runs with one seed may differ. The framework's own timers do not follow the cluster's
+// clock: to repeat a call, it should count offers or heartbeats. The framework's process gets no faults.
 func CheckScheduler(t offertest.TB, start func(ctx context.Context, c *Cluster) (want func() error), opts ...offertest.Option) {
 	t.Helper()
 	if start == nil {

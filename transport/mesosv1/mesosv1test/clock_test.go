@@ -91,5 +91,5 @@ func TestCheckSchedulerFindsABug(t *testing.T) {
 		return oneServer(c)
 	}, offertest.WithAgents(1, "cpus:1;mem:128"), offertest.WithFaults("1s rescind number 1 for 1s\n5s cut agent-1 master for 3m"))
 	require.Contains(t, f.text, "2 servers run")
-	require.Contains(t, f.text, "WithFaults(`\n\t\t5s cut agent-1 master for 3m0s`)")
+	require.Contains(t, f.text, "WithFaults(`\n\t\t5s partition agent-1 master for 3m0s`)")
 }

@@ -17,7 +17,9 @@ package mesosv1test
 import (
 	"context"
 	"net/http/httptest"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/proffer-go/proffer/offer/master"
@@ -34,6 +36,8 @@ type Cluster struct {
 	t         offertest.TB
 	server    *httptest.Server
 	firstWait sync.Once // for the first subscription
+	// checked has the tasks while a function of Always runs. That function cannot get the lock, because its caller holds it.
+	checked atomic.Pointer[[]*offertest.Task]
 
 	mu       sync.Mutex // guards the fields below
 	cluster  *offertest.Cluster
@@ -139,8 +143,25 @@ func (c *Cluster) AwaitTask(id msg.TaskID, want msg.TaskState) {
 // Tasks returns the simulated tasks that really run, in the order of their ids.
 func (c *Cluster) Tasks() (tasks []*offertest.Task) {
 	c.t.Helper()
+	if checked := c.checked.Load(); checked != nil {
+		return slices.Clone(*checked)
+	}
 	c.Do(func(o *offertest.Cluster) { tasks = o.Tasks() })
 	return tasks
+}
+
+// Always calls check after every step of the cluster, like [offertest.Cluster.Always]. The cluster is paused meanwhile, so check must
+// not wait for the framework. It may call [Cluster.Tasks], but no other method of c. For other questions, call Always of the cluster
+// that [Cluster.Do] passes to you, and ask that cluster.
+func (c *Cluster) Always(check func() error) {
+	c.t.Helper()
+	c.Do(func(o *offertest.Cluster) {
+		o.Always(func() error {
+			c.checked.Store(new(o.Tasks()))
+			defer c.checked.Store(nil)
+			return check()
+		})
+	})
 }
 
 // stateOf is the latest state of a task that the master knows.

@@ -56,7 +56,7 @@ func TestPythonFrameworkUnderFaults(t *testing.T) {
 	mesosv1test.CheckScheduler(t, func(ctx context.Context, c *mesosv1test.Cluster) func() error {
 		go exec.CommandContext(ctx, python, "testdata/keeper.py", strings.TrimPrefix(c.URL(), "http://")).Run()
 		return oneServer(c)
-	}, offertest.WithRuns(long.OrMore(t, 40, long.Or(t, 6, 1))))
+	}, offertest.WithRuns(long.OrMore(t, 40, long.Or(t, 8, 1))))
 }
 
 // agentOf is where a task runs.

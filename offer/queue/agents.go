@@ -14,14 +14,16 @@ import (
 
 // cluster has the agents of a queue.
 type cluster struct {
-	agents  []*agent // by index; nil: unused
-	agentOf map[offer.AgentID]*agent
-	unused  []int
-	total   vec                 // of all agents, also the inactive ones
-	totals  resource.Quantities // the same for Config.Share
-	sizes   []*size
-	sizeOf  map[string]*size
-	windows tree.Tree[*agent] // agents with a window, by its end
+	agents       []*agent // by index; nil: unused
+	agentOf      map[offer.AgentID]*agent
+	unused       []int
+	total        vec                 // of all agents, also the inactive ones
+	totals       resource.Quantities // the same for Config.Share
+	labelled     map[label]labelled
+	sizes        []*size
+	sizesVersion uint64 // changes when a size comes or goes
+	sizeOf       map[string]*size
+	windows      tree.Tree[*agent] // agents with a window, by its end
 
 	moved []*agent    // agents whose entries are outdated
 	grown [128]*agent // the latest agents on which more fits than before; a ring
@@ -49,17 +51,9 @@ type agent struct {
 	trial   agentTrial
 	worth   agentWorth
 	entries []*entry
+	matches []*match           // the narrow ones that allow it
 	end     *tree.Node[*agent] // in cluster.windows
 	spec    offer.AgentSpec
-}
-
-// size is shared by agents with equal resources.
-type size struct {
-	text   string
-	total  vec // reserved and unreserved
-	agents int
-	at     int          // index in cluster.sizes
-	worth  [7]sizeWorth // by a hash of their kinds
 }
 
 const (
@@ -99,6 +93,7 @@ func (q *Queue) AddAgent(now offer.Time, s offer.AgentSpec) error {
 		q.agents = append(q.agents, g)
 	}
 	q.agentOf[s.ID] = g
+	q.addLabels(g)
 	q.resize(g, s.Total)
 	q.setWindow(g, s.Window)
 	q.enter(g)
@@ -176,33 +171,6 @@ func (q *Queue) sourceOf(g *agent, owner role.Name) int {
 		t.owns, q.reservers = t.owns+1, q.reservers+1
 	}
 	return slices.Index(g.owners, t) + 1
-}
-
-// setSize records that g has this total; nil: the agent is gone.
-func (q *Queue) setSize(g *agent, total vec) {
-	if old := g.size; old != nil {
-		q.total.AddTimes(old.total, -1)
-		old.agents--
-		if old.agents == 0 {
-			q.sizes[len(q.sizes)-1].at = old.at
-			q.sizes = without(q.sizes, old.at)
-			delete(q.sizeOf, old.text)
-		}
-	}
-	if total != nil {
-		text := fmt.Sprint(total)
-		g.size = q.sizeOf[text]
-		if g.size == nil {
-			g.size = &size{text: text, total: total, at: len(q.sizes)}
-			q.sizeOf[text], q.sizes = g.size, append(q.sizes, g.size)
-		}
-		g.size.agents++
-		q.total.AddTimes(total, 1)
-	}
-	if q.cfg.Share != nil {
-		q.totals = q.names.Quantities(q.total)
-	}
-	q.allSharesChanged()
 }
 
 // enter adds a new or changed agent to the indexes and ledgers.
@@ -344,6 +312,7 @@ func (q *Queue) RemoveAgent(now offer.Time, id offer.AgentID) error {
 	q.setWindow(g, offer.Window{})
 	q.enter(g)
 	q.kept.removed(g)
+	q.dropLabels(g)
 	q.agents[g.index], q.unused = nil, append(q.unused, g.index)
 	delete(q.agentOf, id)
 	return nil

@@ -1,9 +1,6 @@
 package queue
 
-import (
-	"math"
-	"slices"
-)
+import "math"
 
 // This file decides which jobs get claims.
 
@@ -56,12 +53,13 @@ func (k *keeper) keepInRole(t *team, st stage, end, next *job) bool {
 		short, ok := k.mayClaim(j)
 		return ok && (short.team == nil || next.leaf.within(short.team) && next.demand().total(short.resource) > 0)
 	}
-	for {
+	for safe < huge || k.failures < maxFailures || len(k.late) > 0 {
 		j := t.firstHopeful(end, lanePasses, passes)
 		if j == nil || k.keepFor(j) {
 			return j != nil
 		}
 	}
+	return false
 }
 
 // mayClaim reports whether a job that does not fit may get a claim. If it returns an allowance, then under that limit.
@@ -136,24 +134,30 @@ func (q *Queue) overlaps(j, k *job) (both bool) {
 	return both
 }
 
-// isCovered reports whether jobs with claims compete for all agents that j can use.
-func (k *keeper) isCovered(j *job) bool { return k.covers(j.class.match, j.leaf.reserver(), j.needs()) }
-
-func (k *keeper) covers(m *match, reserver *team, needs vec) bool {
-	if k.barrier != nil {
-		return true
-	}
-	var buffer [8]vec
-	rivals := buffer[:0]
+// contestedSizes returns the sizes of agents that the claims compete for, as a job with this match and reserver sees it.
+func (k *keeper) contestedSizes(m *match, reserver *team) set {
+	k.rivalSizes = k.rivalSizes[:0]
 	for _, c := range k.onAgents {
 		h := c.job
 		if c.isAwake() && (h.class.match == nil || h.class.match == m) && (reserver == nil || reserver == h.leaf.reserver()) {
-			rivals = append(rivals, h.needs())
+			k.rivalSizes.Join(k.sizesOf(c))
 		}
 	}
-	return len(rivals) > 0 && !slices.ContainsFunc(k.q.sizes, func(s *size) bool {
-		return s.total.Holds(needs) && !slices.ContainsFunc(rivals, s.total.Holds)
-	})
+	return k.rivalSizes
+}
+
+// isCovered reports whether jobs with claims compete for all agents that j can use.
+func (k *keeper) isCovered(j *job) bool {
+	contested := k.contestedSizes(j.class.match, j.leaf.reserver())
+	if k.barrier != nil || contested.IsEmpty() {
+		return k.barrier != nil
+	}
+	for i := range k.q.sizesFor(j.class).Outside(contested) {
+		if k.q.sizes[i].total.Holds(j.needs()) {
+			return false
+		}
+	}
+	return true
 }
 
 // findWanted updates covered and wanted.
@@ -161,11 +165,15 @@ func (k *keeper) findWanted() {
 	if k.wantedAt == k.version {
 		return
 	}
-	k.wantedAt, k.covered = k.version, k.covers(nil, nil, nil)
-	clear(k.wanted)
-	for _, c := range k.q.classes {
-		if !k.covered && c != nil && len(c.lanes) > 0 && !k.covers(c.match, nil, c.least.needs()) {
-			k.wanted.Add(c.id)
+	contested := k.contestedSizes(nil, nil)
+	k.wantedAt, k.covered = k.version, k.barrier != nil || contested.CountCommon(contested) == len(k.q.sizes)
+	k.wanted.Fill(len(k.q.classes))
+	if k.covered || contested.IsEmpty() {
+		return
+	}
+	for id, c := range k.q.classes {
+		if c == nil || len(c.lanes) == 0 || k.q.sizesFor(c).IsWithin(contested) {
+			k.wanted.Remove(id)
 		}
 	}
 }

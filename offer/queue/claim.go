@@ -24,7 +24,8 @@ type claim struct {
 	plan
 	agents []*agent
 	spares []allowance // what other jobs may still take of the quota, if they do not end in time
-	node   node        // in keeper.due
+	sizes  sizeSet
+	node   node // in keeper.due
 }
 
 // claimPlace says where a claim keeps room.

@@ -30,30 +30,40 @@ func (q *Queue) choose(a *query) []slot {
 	}
 	q.stamp++
 	s.slots = s.slots[:0]
+	q.waste.prepare()
+	best := key{huge}
 	for t := a.leaf.parent; t != nil && (t != q.root || !s.owned); t = t.parent {
-		t.agents.each(a.demand.needs(), func(g *agent) bool {
-			if isNew(g) {
-				q.consider(a, g, count, false)
+		t.agents.each(a.class.match, a.demand.needs(), func(g *agent) bool {
+			if rank, known := q.waste.knownRank(g); known && best.Before(&rank) || !isNew(g) {
+				return true
 			}
+			n := len(s.slots)
+			q.consider(a, g, count, false)
+			if count > 1 || len(s.slots) == n {
+				return true
+			}
+			// One member needs only the best agent.
+			if rank := q.waste.rank(g, a.job); n == 0 || isBetter(rank, g, best, s.slots[0].agent) {
+				best, s.slots[0] = rank, s.slots[n]
+			}
+			s.slots = s.slots[:1]
 			return true
 		})
 	}
-	q.waste.prepare()
+	if count == 1 {
+		return s.slots
+	}
 	return q.distribute(a.job, func(g *agent) key { return q.waste.rank(g, a.job) })
+}
+
+// isBetter reports whether agent g with rank k comes before h with rank l.
+func isBetter(k key, g *agent, l key, h *agent) bool {
+	return k.Before(&l) || k == l && g.spec.ID < h.spec.ID
 }
 
 // distribute places the members of j one by one, each on the agent of search.slots with the lowest rank.
 func (q *Queue) distribute(j *job, rank func(*agent) key) []slot {
 	s := &q.search
-	if j.count() == 1 {
-		best, least := 0, key{}
-		for i, slot := range s.slots {
-			if k := rank(slot.agent); i == 0 || k.Before(&least) || k == least && slot.agent.spec.ID < s.slots[best].agent.spec.ID {
-				best, least = i, k
-			}
-		}
-		return s.slots[best : best+1]
-	}
 	type choice struct {
 		slot
 		rank key
@@ -63,9 +73,7 @@ func (q *Queue) distribute(j *job, rank func(*agent) key) []slot {
 	for i, slot := range s.slots {
 		list[i] = choice{slot: slot, rank: rank(slot.agent)}
 	}
-	h := tree.NewHeap(list, func(a, b *choice) bool {
-		return a.rank.Before(&b.rank) || a.rank == b.rank && a.agent.spec.ID < b.agent.spec.ID
-	})
+	h := tree.NewHeap(list, func(a, b *choice) bool { return isBetter(a.rank, a.agent, b.rank, b.agent) })
 	var chosen []slot
 	var parts [][]part
 	for range j.count() {

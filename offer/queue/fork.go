@@ -108,6 +108,7 @@ func (c *copier) agents() {
 		h.room.copy(&g.room)
 		h.empty.copy(&g.empty)
 		f.agents[i], f.agentOf[g.spec.ID] = h, h
+		f.addLabels(h)
 		f.setSize(h, g.size.total)
 		f.setWindow(h, g.window)
 		if h.active {
@@ -166,7 +167,7 @@ func (k *keeper) copy(c *copier) {
 		for _, old := range t.holders {
 			l := *old
 			l.job, l.limit, l.node, l.newest = c.job(old.job), c.team(old.limit), node{Key: old.node.Key}, nil
-			l.agents, l.spares = copies(old.agents, c.agent), slices.Clone(old.spares)
+			l.agents, l.spares, l.sizes = copies(old.agents, c.agent), slices.Clone(old.spares), sizeSet{}
 			for i := range l.spares {
 				l.spares[i].team = c.team(l.spares[i].team)
 			}

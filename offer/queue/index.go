@@ -15,7 +15,8 @@ import (
 // Agents with about the same free cpus and gpus share a bucket. In one tree for all, an agent with free cpus and another
 // with free memory would together look like an agent with both.
 type index struct {
-	buckets []*bucket // those with agents; the most cpus first
+	buckets []*bucket            // those with agents; the most cpus first
+	few     []*tree.Node[*agent] // memory for fewInOrder
 }
 
 type bucket struct {
@@ -139,8 +140,27 @@ func (e *entry) unfile() {
 	}
 }
 
-// each calls yield for the agents that seem to have room for needs, in any order, until it returns false.
-func (x *index) each(needs vec, yield func(*agent) bool) {
+// entryWithRoom returns the entry of g in x, if it seems to have room for needs.
+func (x *index) entryWithRoom(g *agent, needs vec) *tree.Node[*agent] {
+	for _, e := range g.entries {
+		if e.index == x && e.bucket != nil && needs.HasRoom(e.Own) {
+			return &e.Node
+		}
+	}
+	return nil
+}
+
+// each calls yield for the agents that seem to have room for needs, in any order, until it returns false. It may leave
+// out those that m excludes.
+func (x *index) each(m *match, needs vec, yield func(*agent) bool) {
+	if m.isNarrow() {
+		for _, g := range m.agents {
+			if x.entryWithRoom(g, needs) != nil && !yield(g) {
+				return
+			}
+		}
+		return
+	}
 	for _, s := range x.buckets {
 		if s.cpus < needs[cpus] || !s.agents.Root.EachWithRoom(needs, yield) {
 			return
@@ -148,8 +168,28 @@ func (x *index) each(needs vec, yield func(*agent) bool) {
 	}
 }
 
+// fewInOrder is inOrder for the agents of a narrow match.
+func (x *index) fewInOrder(agents []*agent, needs vec, yield func(*agent) bool) bool {
+	list := x.few[:0]
+	for _, g := range agents {
+		if n := x.entryWithRoom(g, needs); n != nil {
+			list = append(list, n)
+		}
+	}
+	x.few = list
+	for h := tree.NewHeap(list, func(n, m **tree.Node[*agent]) bool { return (*n).Before(*m) }); len(h.Items) > 0; h.Pop() {
+		if !yield(h.Items[0].Item) {
+			return false
+		}
+	}
+	return true
+}
+
 // inOrder is like each, in the order of filling. It returns false if yield did.
-func (x *index) inOrder(needs vec, yield func(*agent) bool) bool {
+func (x *index) inOrder(m *match, needs vec, yield func(*agent) bool) bool {
+	if m.isNarrow() {
+		return x.fewInOrder(m.agents, needs, yield)
+	}
 	pass := needs.HasRoom
 	heads := make([]*tree.Node[*agent], 0, 64)
 	for _, s := range x.buckets {

@@ -25,11 +25,12 @@ type keeper struct {
 	allStale     bool // agents or quota have changed since the last Poll
 	contested    bool // the last plan has met an agent that another claim has
 
-	version  uint64 // changes when a claim comes or goes
-	failures int    // plans that other claims have prevented since then
-	wanted   set    // the classes that can use an agent for which no claim competes,
-	covered  bool   // or there is no such agent
-	wantedAt uint64
+	version    uint64 // changes when a claim comes or goes
+	failures   int    // plans that other claims have prevented since then
+	wanted     set    // the classes that can use an agent for which no claim competes,
+	covered    bool   // or there is no such agent
+	wantedAt   uint64
+	rivalSizes set // memory for contestedSizes
 
 	hopeless   []*job // jobs that were marked as hopeless; some may have left
 	late       []*job // jobs that have waited for too long, in the order in which they were found
@@ -187,7 +188,7 @@ func (k *keeper) beginPoll() {
 		k.version, k.failures = k.version+1, 0
 	}
 	for _, c := range k.loose {
-		if q.fitsNow(c.job, passesAll) {
+		if j := c.job; q.mayHaveRoom(j.leaf, j.class, j.demand()) && q.fitsNow(j, passesAll) {
 			k.drop(c) // no job passes one that fits
 		}
 	}

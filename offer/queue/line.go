@@ -15,12 +15,16 @@ import (
 // lane has the jobs of one role and one class, in their order. Within a class little more than mem and the estimate
 // differ, so the least values of a branch say well whether one of its jobs fits.
 type lines struct {
-	jobs    map[JobID]*job
-	seq     int64
-	classes []*class // by id; nil: unused
-	classOf map[classKey]*class
-	freeIDs []int
-	matchOf map[string]*match
+	jobs      map[JobID]*job
+	seq       int64
+	classes   []*class // by id; nil: unused
+	classOf   map[classKey]*class
+	freeIDs   []int
+	matchOf   map[string]*match
+	someLanes []*lane // memory for lanesIn
+
+	wide   set // the classes whose match is not narrow
+	asleep set // the other classes, while it is known that none of their jobs fits on the unreserved resources
 }
 
 // line has the jobs of a leaf.
@@ -54,6 +58,10 @@ type class struct {
 	id    int
 	jobs  int // waiting and running
 	lanes []*lane
+
+	floor    vec // no member of its jobs needs less
+	sizes    sizeSet
+	smallest vec // the least amounts of these sizes
 }
 
 // mostCPUs returns an amount that no job of c exceeds, with all its members.
@@ -94,7 +102,10 @@ func (q *Queue) classFor(d demand, use gpuUse, m *match, protected bool) *class 
 	if c != nil {
 		return c
 	}
-	c = &class{classKey: k, id: len(q.classes)}
+	c = &class{classKey: k, id: len(q.classes), floor: slices.Clone(k.amounts[:])}
+	for _, amount := range needs[knownNames:] {
+		c.floor = append(c.floor, min(amount, 1))
+	}
 	if n := len(q.freeIDs); n > 0 {
 		c.id, q.freeIDs = q.freeIDs[n-1], q.freeIDs[:n-1]
 		q.classes[c.id] = c
@@ -103,13 +114,23 @@ func (q *Queue) classFor(d demand, use gpuUse, m *match, protected bool) *class 
 	}
 	q.classOf[k] = c
 	q.useMatch(m, 1)
+	if m != nil {
+		m.classes = append(m.classes, c)
+	}
+	if !m.isNarrow() {
+		q.wide.Add(c.id)
+	}
 	return c
 }
 
 func (q *Queue) dropClass(c *class) {
 	delete(q.classOf, c.classKey)
 	q.classes[c.id], q.freeIDs = nil, append(q.freeIDs, c.id)
-	q.useMatch(c.match, -1)
+	q.wide.Remove(c.id)
+	if m := c.match; m != nil {
+		m.classes = remove(m.classes, c)
+		q.useMatch(m, -1)
+	}
 }
 
 // enqueue lets j wait in its lane.
@@ -135,6 +156,7 @@ func (q *Queue) enqueue(j *job) {
 		t.largest[r] = max(t.largest[r], j.demand().total(r))
 	}
 	c.welcome(j)
+	q.revive(l)
 	q.countWaiting(t, 1)
 	q.kept.enqueued(j)
 	q.invalidate()
@@ -189,7 +211,7 @@ func (q *Queue) countWaiting(leaf *team, n int) {
 	for t := leaf; t != nil; t = t.parent {
 		t.waiting += n
 		if t.waiting == max(n, 0) {
-			t.checkLack()
+			q.checkLack(t)
 			q.shareChanged(t)
 		}
 	}
@@ -231,3 +253,18 @@ func (t *team) firstHopeful(end *job, lanePasses func(*lane) bool, passes func(*
 
 func anyLane(*lane) bool { return true }
 func anyJob(*job) bool   { return true }
+
+// lanesIn returns the live lanes of leaf t whose classes are in some, in their order. If they are not few, it returns all
+// lanes. The result is valid until the next call.
+func (q *Queue) lanesIn(t *team, some set) []*lane {
+	if len(t.lanes) < 32 || t.live.CountCommon(some) > len(t.lanes)/8 {
+		return t.lanes
+	}
+	list := q.someLanes[:0]
+	for id := range t.live.Common(some) {
+		list = append(list, t.laneOf[q.classes[id]])
+	}
+	slices.SortFunc(list, func(l, m *lane) int { return slices.Compare(l.head[:], m.head[:]) })
+	q.someLanes = list
+	return list
+}

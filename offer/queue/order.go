@@ -9,6 +9,7 @@ import (
 // rank is the place of a team in the order of shares. It is computed when a search needs it.
 type rank struct {
 	order   []*team // the children with waiting jobs; the first has the next turn
+	wanting []*team // those of order that are needy
 	outdone []*team // the children whose rank is outdated
 	dirty   bool    // the team is in outdone of its parent
 	listed  bool    // the team is in order of its parent
@@ -110,30 +111,45 @@ func (q *Queue) settleBelow(p *team) {
 	few := len(p.outdone) <= len(p.order)/8+1
 	for _, t := range p.outdone {
 		if few && t.listed {
-			at := 0
-			if p.order[0] != t {
-				at, _ = slices.BinarySearchFunc(p.order, t, compareRanks)
-			}
-			p.order, t.listed = slices.Delete(p.order, at, at+1), false
+			p.order, p.wanting = unsort(p.order, t), unsort(p.wanting, t)
 		}
 		if len(t.outdone) > 0 {
 			q.settleBelow(t)
 		}
 		q.rate(t)
-		if t.waiting > 0 && !t.listed {
-			at := len(p.order)
-			if few {
-				at, _ = slices.BinarySearchFunc(p.order, t, compareRanks)
+		switch {
+		case t.waiting > 0 && few:
+			p.order = sortIn(p.order, t)
+			if t.needy > 0 {
+				p.wanting = sortIn(p.wanting, t)
 			}
-			p.order = slices.Insert(p.order, at, t)
+		case t.waiting > 0 && !t.listed:
+			p.order = append(p.order, t)
 		}
 		t.dirty, t.listed = false, t.waiting > 0
 	}
 	if !few {
 		p.order = slices.DeleteFunc(p.order, func(t *team) bool { return !t.listed })
 		slices.SortFunc(p.order, compareRanks)
+		p.wanting = slices.DeleteFunc(append(p.wanting[:0], p.order...), func(t *team) bool { return t.needy == 0 })
 	}
 	p.outdone, p.richestKnown = p.outdone[:0], false
+}
+
+func sortIn(list []*team, t *team) []*team {
+	at, _ := slices.BinarySearchFunc(list, t, compareRanks)
+	return slices.Insert(list, at, t)
+}
+
+// unsort removes t from a sorted list, if it is there.
+func unsort(list []*team, t *team) []*team {
+	if len(list) > 0 && list[0] == t { // the usual case
+		return slices.Delete(list, 0, 1)
+	}
+	if at, found := slices.BinarySearchFunc(list, t, compareRanks); found {
+		return slices.Delete(list, at, at+1)
+	}
+	return list
 }
 
 // rate computes the keys of t. Those of its children are up to date.
@@ -224,18 +240,12 @@ func (t *team) eachLeaf(needy bool, yield func(*team) bool) bool {
 	if t.isLeaf {
 		return yield(t)
 	}
+	list := t.order
 	needy = needy && !t.lacks
-	left := t.needy
-	for _, k := range t.order {
-		if needy {
-			if left == 0 {
-				break
-			}
-			left -= k.needy
-			if k.needy == 0 {
-				continue
-			}
-		}
+	if needy {
+		list = t.wanting
+	}
+	for _, k := range list {
 		if !k.eachLeaf(needy, yield) {
 			return false
 		}

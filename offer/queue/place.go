@@ -236,7 +236,9 @@ func (q *Queue) eachAgent(a *query, owned bool, yield func(*agent) bool) {
 	}
 	for t := a.leaf.parent; t != nil && (t != q.root || !owned); t = t.parent {
 		x := t.indexOf(a.empty)
-		if len(x.buckets) > 0 && !x.inOrder(a.demand.needs(), yield) {
+		if a.empty && !q.hasReservations(a.leaf) { // then the order makes no difference
+			x.each(a.class.match, a.demand.needs(), yield)
+		} else if len(x.buckets) > 0 && !x.inOrder(a.class.match, a.demand.needs(), yield) {
 			return
 		}
 	}

@@ -71,7 +71,7 @@ func (k *keeper) isPossible(c *claim) bool {
 	t := q.newTrial(j, func(g *agent) bool { return !g.isDown(q.now, q.now, j.demand().takes()) }, allowed)
 	defer t.putBack(0)
 	c.allowed = allowed
-	c.possible = q.liftUntilDone(t, q.byAge(nil, q.starts, new(*run)))
+	c.possible = q.liftUntilDone(t, q.byAge(t, nil, q.starts, new(*run)))
 	return t.done()
 }
 
@@ -171,7 +171,7 @@ func (q *Queue) liftByEnds(t *trial, c *claim) (at, until offer.Time) {
 	at, until = q.now, q.liftUntilDone(t, func(func(*run) bool) {})
 	top, sameEnd := t.job.leaf.topLimit(), 0
 	done := t.done()
-	for r := range q.byEnds(c.scope()) {
+	for r := range q.byEnds(t, c.scope(), &done) {
 		if done {
 			sameEnd++
 		}
@@ -207,7 +207,7 @@ func (k *keeper) planByAge(c *claim) bool {
 	}
 	for {
 		t := k.trialFor(c, k.q.now)
-		until := k.q.liftUntilDone(t, k.q.byAge(c.scope(), c.before, &c.newest))
+		until := k.q.liftUntilDone(t, k.q.byAge(t, c.scope(), c.before, &c.newest))
 		ok := t.done()
 		if ok {
 			k.adoptTrial(c, t, until)

@@ -142,8 +142,7 @@ func (q *Queue) launch(a *query, slots []slot) {
 
 // startIfFits starts j out of turn, if it fits.
 func (q *Queue) startIfFits(j *job) bool {
-	q.reindex()
-	fits := (q.probe(j.class, j.demand(), false) || j.leaf.mayUseReservations(j.needs())) && q.fitsNow(j, obeysAll)
+	fits := q.mayHaveRoom(j.leaf, j.class, j.demand()) && q.fitsNow(j, obeysAll)
 	if fits {
 		q.start(q.queryFor(j, obeysAll))
 	}

@@ -31,7 +31,6 @@ func (c *class) welcome(j *job) {
 		c.least = slices.Clone(j.demand())
 	}
 	vec(c.least).Lower(j.node.Own)
-	j.lane.revive()
 }
 
 // isExhausted reports whether it is known that there is no room for any job of c.
@@ -50,6 +49,7 @@ func (q *Queue) isExhausted(c *class) bool {
 		}
 	}
 	c.newcomers = c.newcomers[:0]
+	q.letSleep(c)
 	return c.exhausted
 }
 
@@ -68,7 +68,15 @@ func (q *Queue) hasWitness(c *class) bool {
 		}
 	}
 	c.exhausted, c.grew, c.witness = true, q.grew, nil
+	q.letSleep(c)
 	return false
+}
+
+// letSleep hides an exhausted class from searches until one of its agents gets room, if its match is narrow.
+func (q *Queue) letSleep(c *class) {
+	if c.exhausted && c.match.isNarrow() {
+		q.asleep.Add(c.id)
+	}
 }
 
 // findWitness looks for a job of l that seems to have room, and reports whether it found one. It skips lanes that are not live.
@@ -86,7 +94,7 @@ func (q *Queue) findWitness(l *lane) bool {
 
 // gainSince returns how many members fit on the agents that have grown since cluster.grew had this value, up to most.
 func (q *Queue) gainSince(grew uint64, c *class, d demand, kept bool, most int) (sum int) {
-	if q.grew-grew > uint64(len(q.grown)) {
+	if gap := q.grew - grew; gap > uint64(len(q.grown)) || c.match.isNarrow() && gap > uint64(len(c.match.agents)) {
 		return most
 	}
 	for ; grew < q.grew && sum < most; grew++ {
@@ -140,7 +148,7 @@ func (q *Queue) probe(c *class, d demand, kept bool) bool {
 		}
 	}
 	fit, which := 0, 0
-	q.root.agents.each(d.needs(), func(g *agent) bool {
+	q.root.agents.each(c.match, d.needs(), func(g *agent) bool {
 		n, lowered := q.atMost(g, c, d, kept, count-fit)
 		if lowered {
 			which = 1

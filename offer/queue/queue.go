@@ -152,6 +152,7 @@ func newQueue(cfg Config) *Queue {
 	q.names = vector.Names{Index: map[string]int{"cpus": cpus, "mem": mem, "gpus": gpus}, List: []string{"cpus", "mem", "gpus"}}
 	q.agentOf, q.sizeOf, q.teamOf = map[offer.AgentID]*agent{}, map[string]*size{}, map[role.Name]*team{}
 	q.jobs, q.classOf, q.matchOf = map[JobID]*job{}, map[classKey]*class{}, map[string]*match{}
+	q.labelled = map[label]labelled{}
 	q.root = &team{weight: 1}
 	q.stranger = &team{parent: q.root}
 	q.lasts, q.kept, q.stops, q.search.pass = lastsUnderBackfill, keeper{q: q, version: 1}, stopper{q: q}, 1
@@ -160,7 +161,7 @@ func newQueue(cfg Config) *Queue {
 	}
 	q.ends.OnlySorts, q.tidyAt, q.search.lost = true, 1000, map[*claim]int{}
 	q.stops.refill()
-	q.waste = waste{q: q, kindOf: map[kindKey]*kind{}}
+	q.waste = waste{q: q, kindOf: map[kindKey]*kind{}, equals: map[equalKey]*equalAgents{}}
 	return q
 }
 

@@ -121,6 +121,14 @@ func (q *Queue) isBound(c *class) bool { return q.guarantees > 0 && (c.protected
 
 // book adds a run to the sums of its roles if sign is 1, and removes it if sign is -1.
 func (q *Queue) book(r *run, sign int64) {
+	q.bookAmounts(r, sign)
+	if q.guarantees > 0 {
+		q.refresh(r.job.leaf.parent)
+	}
+}
+
+// bookAmounts is the part of book that allowances depend on. It is enough for a change that a trial takes back.
+func (q *Queue) bookAmounts(r *run, sign int64) {
 	j := r.job
 	needs, n := j.needs(), sign*int64(j.count())
 	for t := j.leaf; t != nil; t = t.parent {
@@ -132,9 +140,11 @@ func (q *Queue) book(r *run, sign int64) {
 			t.promised.AddTimes(needs, n)
 		}
 	}
-	if q.guarantees > 0 {
+	if q.isBound(j.class) {
 		q.bind(r, sign)
-		q.refresh(j.leaf.parent)
+		for t := j.leaf.parent; t != q.root; t = t.parent {
+			t.countUnmet(firm)
+		}
 	}
 }
 
@@ -197,20 +207,19 @@ func (t *team) counted(l ledger, r int) int64 {
 // refresh computes the unmet guarantees of t and the teams above it.
 func (q *Queue) refresh(t *team) {
 	for ; t != q.root; t = t.parent {
-		width := max(len(t.guarantee), len(t.unmet[present]), len(t.below[present]))
-		if width == 0 {
-			continue
-		}
 		for l := range ledgers {
-			t.unmet[l].Widen(width)
-			t.parent.below[l].Widen(width)
-			for r, old := range t.unmet[l] {
-				unmet := min(max(t.guarantee.At(r)-t.counted(l, r), t.below[l].At(r)), huge)
-				t.unmet[l][r] = unmet
-				t.parent.below[l][r] += unmet - old
-			}
+			t.countUnmet(l)
 		}
-		t.checkLack()
+		q.checkLack(t)
+	}
+}
+
+func (t *team) countUnmet(l ledger) {
+	t.unmet[l].Widen(max(len(t.guarantee), len(t.below[l])))
+	for r, old := range t.unmet[l] {
+		unmet := min(max(t.guarantee.At(r)-t.counted(l, r), t.below[l].At(r)), huge)
+		t.unmet[l][r] = unmet
+		t.parent.below[l].Add(r, unmet-old)
 	}
 }
 
@@ -218,7 +227,7 @@ func (q *Queue) refresh(t *team) {
 func (t *team) missing(l ledger, r int) int64 { return t.unmet[l].At(r) - t.below[l].At(r) }
 
 // checkLack updates lacks and needy.
-func (t *team) checkLack() {
+func (q *Queue) checkLack(t *team) {
 	lacks := false
 	for r := range t.guarantee {
 		lacks = lacks || t.waiting > 0 && t.missing(present, r) > 0
@@ -226,6 +235,7 @@ func (t *team) checkLack() {
 	if lacks == t.lacks {
 		return
 	}
+	q.shareChanged(t)
 	n := -1
 	t.lacks = lacks
 	if lacks {
@@ -254,24 +264,15 @@ func (t *team) guarantor(d demand) *team {
 	for t != nil && t.guarantee == nil {
 		t = t.parent
 	}
-	if t == nil {
+	if t == nil || t.isTooSmallFor(d) || t.exceedsGuarantee() {
 		return nil
 	}
-	named := false
 	for r, amount := range t.guarantee {
-		if amount == 0 {
-			continue
-		}
-		if total := d.total(r); total > t.missing(present, r) || t.use(r) > amount {
-			return nil
-		} else if total > 0 {
-			named = true
+		if amount > 0 && d.total(r) > 0 {
+			return t
 		}
 	}
-	if !named {
-		return nil
-	}
-	return t
+	return nil
 }
 
 // allowance is an amount of one resource that quota lets a role take.
@@ -367,3 +368,13 @@ func (q *Queue) shortageOf(j *job) allowance { return q.shortage(j.leaf, j.class
 
 // isLimit reports whether a comes from the limit of a role, and not from the free resources of the cluster.
 func (a allowance) isLimit() bool { return a.team != nil && a.team.parent != nil }
+
+// isTooSmallFor reports whether a job with this demand needs more than is missing of the guarantee of t.
+func (t *team) isTooSmallFor(d demand) bool {
+	for r, amount := range t.guarantee {
+		if amount > 0 && d.total(r) > t.missing(present, r) {
+			return true
+		}
+	}
+	return false
+}

@@ -26,7 +26,8 @@ func (q *Queue) isAllowed(l *lane) bool {
 func (q *Queue) isLive(l *lane) bool { return q.isAllowed(l) || l.refuser == nil }
 
 // revive makes l live, and lets its class look at it again.
-func (l *lane) revive() {
+func (q *Queue) revive(l *lane) {
+	q.asleep.Remove(l.class.id)
 	l.leaveRefuser()
 	l.leaf.live.Add(l.class.id)
 	l.leaf.floor.lower(l.least)
@@ -48,7 +49,7 @@ func (l *lane) leaveRefuser() {
 func (q *Queue) ease(t *team) {
 	for ; t != q.root; t = t.parent {
 		for len(t.refused) > 0 {
-			t.refused[len(t.refused)-1].revive()
+			q.revive(t.refused[len(t.refused)-1])
 		}
 	}
 	q.invalidate()
@@ -76,10 +77,22 @@ func (t *team) raiseFloor() {
 	}
 }
 
-// areAlike reports whether the guarantees of others leave the same to all roles. That is so for the jobs that count
-// towards no guarantee, and the first stage has found none of the others.
-func (q *Queue) areAlike(st stage) bool {
-	return st == byShares && q.guarantees > 0 && !q.lends() && q.reservers == 0 && len(q.stops.stopping) == 0
+// areAlike reports whether the guarantees of others leave the same to all roles, beyond their own guarantees.
+func (q *Queue) areAlike() bool {
+	return q.guarantees > 0 && !q.lends() && q.reservers == 0 && len(q.stops.stopping) == 0
+}
+
+// excess returns what each job in the live lanes of leaf t needs beyond the unmet guarantees of its roles, at least.
+func (t *team) excess(l ledger) floor {
+	f := t.floor
+	for r := range knownNames {
+		f[r] = demand(t.floor[:]).total(r)
+		for u := t.parent; u.parent != nil && f[r] > 0; u = u.parent {
+			f[r] = max(f[r]-u.missing(l, r), 0)
+		}
+	}
+	f[knownNames] = 1
+	return f
 }
 
 // isLeftOver reports whether guarantees and claims leave enough for a job with this demand, if the roles are alike.

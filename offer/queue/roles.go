@@ -37,11 +37,11 @@ type team struct {
 	waiting int // jobs in lanes
 	needy   int // teams with waiting jobs and an unmet guarantee, here and below
 	lacks   bool
+	isLeaf  bool
 	rank
 	line // only of a leaf
 
 	name   role.Name
-	isLeaf bool
 	leaf   *team // the leaf with the role's own jobs, or nil
 	kids   []*team
 	weight float64

@@ -9,8 +9,9 @@ import (
 
 // This file lists running jobs in the orders in which plans wait for them.
 
-// byEnds yields the running jobs with estimates below top, or all if top is nil, by their expected ends.
-func (q *Queue) byEnds(top *team) iter.Seq[*run] {
+// byEnds yields the running jobs with estimates below top, or all if top is nil, by their expected ends. Until
+// *done is true, it may leave out those that do not matter for t.
+func (q *Queue) byEnds(t *trial, top *team, done *bool) iter.Seq[*run] {
 	if top != nil {
 		return q.sorted(top, func(k *keyed) (key, bool) {
 			if due := offer.Time(k.key[0]); due <= q.now && due != never {
@@ -20,14 +21,29 @@ func (q *Queue) byEnds(top *team) iter.Seq[*run] {
 		})
 	}
 	return func(yield func(*run) bool) {
-		for n := q.updateEnds(); n != nil && yield(n.Item.run); n = n.Next() {
+		n := q.updateEnds()
+		if t.isLocal() && !*done {
+			n = nil
+			for r := range q.sortedOn(t.job.class.match.agents, func(r *run) (key, bool) {
+				return r.job.node.Key, r.job.class.estimated && offer.Time(r.job.node.Key[0]) > q.now
+			}) {
+				if !yield(r) {
+					return
+				}
+				if *done {
+					n = r.job.node.Next()
+					break
+				}
+			}
+		}
+		for ; n != nil && yield(n.Item.run); n = n.Next() {
 		}
 	}
 }
 
 // byAge yields the promises, and then the running jobs below top, the youngest first. None has a seq above last. A job
 // that waits for long asks for the same seq many times, so *mark remembers where the running jobs begin.
-func (q *Queue) byAge(top *team, last int64, mark **run) iter.Seq[*run] {
+func (q *Queue) byAge(t *trial, top *team, last int64, mark **run) iter.Seq[*run] {
 	return func(yield func(*run) bool) {
 		for _, p := range q.stops.promises {
 			if p.seq <= last && !yield(p) {
@@ -36,6 +52,10 @@ func (q *Queue) byAge(top *team, last int64, mark **run) iter.Seq[*run] {
 		}
 		if top != nil {
 			q.sorted(top, func(k *keyed) (key, bool) { return key{-k.key[1]}, k.key[1] <= last })(yield)
+			return
+		}
+		if t.isLocal() {
+			q.sortedOn(t.job.class.match.agents, func(r *run) (key, bool) { return key{-r.seq}, r.seq <= last })(yield)
 			return
 		}
 		r := *mark
@@ -69,9 +89,38 @@ func (q *Queue) sorted(top *team, pass func(*keyed) (key, bool)) iter.Seq[*run] 
 			}
 			return true
 		})
-		h := tree.NewHeap(q.keyed, func(a, b *keyed) bool { return a.key.Before(&b.key) })
-		for len(h.Items) > 0 && yield(h.Items[0].run) {
-			h.Pop()
-		}
+		q.yieldKeyed(yield)
 	}
+}
+
+// sortedOn is like sorted, for the running jobs on some agents.
+func (q *Queue) sortedOn(agents []*agent, pass func(*run) (key, bool)) iter.Seq[*run] {
+	return func(yield func(*run) bool) {
+		q.keyed = q.keyed[:0]
+		for _, g := range agents {
+			for _, p := range g.places {
+				if key, ok := pass(p.run); ok && !p.run.promised {
+					q.keyed = append(q.keyed, keyed{key, p.run})
+				}
+			}
+		}
+		q.yieldKeyed(yield)
+	}
+}
+
+// yieldKeyed yields each run of Queue.keyed once, in the order of the keys.
+func (q *Queue) yieldKeyed(yield func(*run) bool) {
+	var last *run
+	for h := tree.NewHeap(q.keyed, func(a, b *keyed) bool { return a.key.Before(&b.key) }); len(h.Items) > 0; h.Pop() {
+		if r := h.Items[0].run; r != last && !yield(r) {
+			return
+		}
+		last = h.Items[0].run
+	}
+}
+
+// isLocal reports whether only the jobs on the few agents of a narrow match matter for t.
+func (t *trial) isLocal() bool {
+	m := t.job.class.match
+	return !t.quota && m.isNarrow() && len(m.agents)*len(m.agents) <= len(t.q.agentOf)
 }

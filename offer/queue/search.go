@@ -30,31 +30,38 @@ func (q *Queue) firstFit(st stage) (found *job) {
 	q.reindex()
 	s := &q.search
 	s.failed = s.failed[:0]
-	alike := q.areAlike(st)
+	alike := q.areAlike()
 	misses, swept, nested := 0, false, len(q.teams) > 2*len(q.root.kids)
+	mayFit := func(t *team) bool {
+		if s.sweptAt[st] == s.pass && !t.live.Meets(s.open[st]) && !q.hasReservations(t) {
+			return false
+		}
+		least := t.floor
+		if alike && st == byGuarantees {
+			least = t.excess(firm)
+		}
+		return !alike || q.isLeftOver(least[:])
+	}
 	q.eachLeaf(st == byGuarantees, func(t *team) bool {
-		if t.failed[st] != s.pass {
-			open := s.sweptAt[st] != s.pass || t.live.Meets(s.open[st]) || q.hasReservations(t)
-			if open && (!alike || q.isLeftOver(t.floor[:])) {
-				found = q.firstOf(t, st)
-				if found != nil {
+		if t.failed[st] != s.pass && mayFit(t) {
+			found = q.firstOf(t, st)
+			if found != nil {
+				return false
+			}
+			// If one role has no job that fits, then often no role has one. The classes tell that sooner.
+			// A role that is at its limit says little about the others.
+			misses++
+			if !swept && (q.quota.Len() == 0 || q.nearLimit(t) > 4*whole) {
+				misses += 7
+			}
+			if misses >= 16 && !swept && q.root.waiting > t.waiting {
+				swept = true
+				if !q.sweep(st) && q.reservers == 0 {
 					return false
 				}
-				// If one role has no job that fits, then often no role has one. The classes tell that sooner.
-				// A role that is at its limit says little about the others.
-				misses++
-				if q.quota.Len() == 0 || q.nearLimit(t) > 4*whole {
-					misses += 7
-				}
-				if misses >= 16 && !swept && q.root.waiting > t.waiting {
-					swept = true
-					if !q.sweep(st) && q.reservers == 0 {
-						return false
-					}
-				}
 			}
-			t.failed[st] = s.pass
 		}
+		t.failed[st] = s.pass
 		if nested {
 			s.failed = append(s.failed, t)
 		}
@@ -86,6 +93,16 @@ func (q *Queue) unblockAll() {
 	q.search.blocked = q.search.blocked[:0]
 }
 
+// openClasses returns classes outside of which no job fits on the unreserved resources.
+func (q *Queue) openClasses(st stage) set {
+	s := &q.search
+	if s.sweptAt[st] != s.pass {
+		s.open[st].Fill(len(q.classes))
+		s.open[st].Subtract(q.asleep)
+	}
+	return s.open[st]
+}
+
 // sweep finds the classes that may have a job that fits in this stage, and reports whether there is one.
 func (q *Queue) sweep(st stage) (some bool) {
 	s := &q.search
@@ -93,18 +110,22 @@ func (q *Queue) sweep(st stage) (some bool) {
 	if s.sweptAt[st] != s.pass {
 		s.sweptAt[st] = s.pass
 		open.Fill(len(q.classes))
-		if st == byGuarantees {
+		if st == byGuarantees && q.root.needy < 100 { // or their classes are nearly all
 			clear(*open)
 			q.root.eachLeaf(true, func(t *team) bool {
 				open.Join(t.live)
 				return true
 			})
 		}
+		open.Subtract(q.asleep)
 	}
-	alike := q.areAlike(st)
+	alike := st == byShares && q.areAlike() // the first stage has found no job that counts towards a guarantee
 	for id := range open.All {
 		c := q.classes[id]
-		if c == nil || len(c.lanes) == 0 || q.isExhausted(c) || alike && !q.isLeftOver(c.least) || !q.hasWitness(c) {
+		if c == nil || len(c.lanes) == 0 {
+			q.asleep.Add(id)
+			open.Remove(id)
+		} else if q.isExhausted(c) || alike && !q.isLeftOver(c.least) || !q.hasWitness(c) {
 			open.Remove(id)
 		} else {
 			some = true
@@ -116,7 +137,7 @@ func (q *Queue) sweep(st stage) (some bool) {
 // mayUseReservations reports whether an agent with a reservation for leaf t seems to have room for a member.
 func (t *team) mayUseReservations(needs vec) (found bool) {
 	for t = t.reserver(); t != nil && !found; t = t.parent.reserver() {
-		t.agents.each(needs, func(*agent) bool {
+		t.agents.each(nil, needs, func(*agent) bool {
 			found = true
 			return false
 		})
@@ -124,18 +145,28 @@ func (t *team) mayUseReservations(needs vec) (found bool) {
 	return found
 }
 
+// mayHaveRoom is a quick test whether a job of leaf t may fit, without regard to kept room.
+func (q *Queue) mayHaveRoom(t *team, c *class, d demand) bool {
+	q.reindex()
+	return q.probe(c, d, false) || q.reservers > 0 && t.mayUseReservations(d.needs())
+}
+
 // firstOf returns the first job of a leaf that fits, or nil.
 func (q *Queue) firstOf(t *team, st stage) (best *job) {
 	s := &q.search
 	reserved := q.hasReservations(t)
 	lacks := false // the guarantees of others leave too little for a lane
-	for _, l := range t.lanes {
+	lanes := t.lanes
+	if !reserved {
+		lanes = q.lanesIn(t, q.openClasses(st))
+	}
+	for _, l := range lanes {
 		if best != nil && !l.head.Before(&best.node.Key) {
 			break
 		}
 		c := l.class
 		closed := s.sweptAt[st] == s.pass && !s.open[st].Has(c.id)
-		if l.refuser != nil || !reserved && (closed || q.isExhausted(c)) {
+		if l.refuser != nil || !reserved && (closed || q.isExhausted(c) || c.match.isNarrow() && !q.hasWitness(c)) {
 			continue
 		}
 		if st == byGuarantees && !t.fillsGuarantee(c.least.needs()) {
@@ -160,21 +191,18 @@ func (q *Queue) firstGuaranteed(t *team) (best *job) {
 	q.reindex()
 	top := t.topLimit()
 	alone := top == nil || top.hasOneLeaf() // then it passes no claim under a limit
-	if alone && t.live.IsEmpty() {
+	if alone && (t.live.IsEmpty() || t.parent.isTooSmallFor(t.floor[:])) {
 		return nil
 	}
 	for _, l := range t.lanes {
 		if best != nil && !l.head.Before(&best.node.Key) {
 			break
 		}
-		if alone && !q.isLive(l) {
-			continue
-		}
-		if t.guarantor(l.least) == nil || !q.probe(l.class, l.least, false) && !t.mayUseReservations(l.least.needs()) {
+		if t.guarantor(l.least) == nil || !q.mayHaveRoom(t, l.class, l.least) || alone && !q.isLive(l) {
 			continue
 		}
 		best = q.firstIn(l, best, passesUnguaranteed, func(d demand) bool {
-			return t.guarantor(d) != nil && (q.probe(l.class, d, false) || t.mayUseReservations(d.needs()))
+			return t.guarantor(d) != nil && q.mayHaveRoom(t, l.class, d)
 		})
 	}
 	return best
@@ -207,5 +235,10 @@ func (q *Queue) invalidate(agents ...*agent) {
 	for _, g := range agents {
 		q.grown[q.grew%uint64(len(q.grown))] = g
 		q.grew++
+		for _, m := range g.matches {
+			for _, c := range m.classes {
+				q.asleep.Remove(c.id)
+			}
+		}
 	}
 }

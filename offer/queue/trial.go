@@ -82,7 +82,7 @@ func (t *trial) move(r *run, sign int64) {
 		t.count(p.agent)
 	}
 	if t.books {
-		t.q.book(r, -sign)
+		t.q.bookAmounts(r, -sign)
 	}
 }
 

@@ -22,6 +22,7 @@ type waste struct {
 	step     int64     // the cost of each place in the list of agents; so equal agents fill up one after the other
 	version  uint64    // counts weighings
 	choice   uint64    // counts the jobs that were placed
+	equals   map[equalKey]*equalAgents
 }
 
 // kindKey has what the jobs of a kind have in common.
@@ -46,17 +47,22 @@ type weighed struct {
 
 // agentWorth is the worth of the room of an agent.
 type agentWorth struct {
-	known   bool
-	version uint64
+	known   bool   // sum and equals are up to date
 	kinds   uint32 // the kinds whose constraints allow the agent
+	version uint64
 	sum     int64
+	equals  *equalAgents // nil unless the agent is empty
 }
 
-// sizeWorth is the worth that a job destroys on an empty agent of some size.
-type sizeWorth struct {
+// equalAgents stands for the empty agents that have the same size and suit the same kinds.
+type equalAgents struct {
 	choice uint64
-	kinds  uint32
-	loss   int64
+	loss   int64 // the worth that the job of this choice destroys on one of them
+}
+
+type equalKey struct {
+	size  *size
+	kinds uint32
 }
 
 const (
@@ -113,6 +119,9 @@ func (w *waste) forget() {
 // prepare is called before the agents are ranked for a job.
 func (w *waste) prepare() {
 	w.choice++
+	if len(w.equals) > 2*len(w.q.agentOf) { // sizes have come and gone
+		clear(w.equals)
+	}
 	agents := len(w.q.agentOf)
 	if w.seen < w.weighAt && agents <= 2*w.agents {
 		return
@@ -213,11 +222,8 @@ func (w *waste) worthOf(g *agent) (sum int64) {
 	return sum
 }
 
-// rank returns the place of g in the order of agents for one member of j.
-func (w *waste) rank(g *agent, j *job) key {
-	if g.size.total[gpus] == 0 {
-		return w.q.rankOf(g)
-	}
+// appraise updates g.worth.
+func (w *waste) appraise(g *agent) {
 	a := &g.worth
 	if a.version != w.version {
 		*a = agentWorth{version: w.version}
@@ -227,22 +233,46 @@ func (w *waste) rank(g *agent, j *job) key {
 			}
 		}
 	}
-	empty := len(g.places) == 0 && len(g.owners) == 0 && slices.Equal(g.room.free, g.empty.free)
-	same := &g.size.worth[a.kinds%uint32(len(g.size.worth))]
-	loss := same.loss
-	if !empty || same.choice != w.choice || same.kinds != a.kinds {
-		if !a.known {
-			a.known, a.sum = true, w.worthOf(g)
-		}
-		loss = a.sum
-		if loss > 0 {
-			parts := g.take(make([]part, 0, 16), j, 1, nil)
-			loss -= w.worthOf(g)
-			g.room.give(parts, 1)
-		}
-		if empty {
-			*same = sizeWorth{w.choice, a.kinds, loss}
-		}
+	if a.known {
+		return
 	}
+	a.known, a.sum, a.equals = true, w.worthOf(g), nil
+	if len(g.places) == 0 && len(g.owners) == 0 && slices.Equal(g.room.free, g.empty.free) {
+		key := equalKey{g.size, a.kinds}
+		a.equals = cmp.Or(w.equals[key], &equalAgents{})
+		w.equals[key] = a.equals
+	}
+}
+
+// knownRank returns the result of rank, if an equal agent has been ranked for the same job.
+func (w *waste) knownRank(g *agent) (key, bool) {
+	if a := &g.worth; a.known && a.version == w.version && a.equals != nil && a.equals.choice == w.choice {
+		return w.rankByLoss(g, a.equals.loss), true
+	}
+	return key{}, false
+}
+
+func (w *waste) rankByLoss(g *agent, loss int64) key {
 	return key{1, loss + int64(g.index)*w.step, int64(g.index)}
+}
+
+// rank returns the place of g in the order of agents for one member of j, which fits there.
+func (w *waste) rank(g *agent, j *job) key {
+	if g.size.total[gpus] == 0 {
+		return w.q.rankOf(g)
+	}
+	w.appraise(g)
+	if rank, ok := w.knownRank(g); ok {
+		return rank
+	}
+	loss := g.worth.sum
+	if loss > 0 {
+		parts := g.take(make([]part, 0, 16), j, 1, nil)
+		loss -= w.worthOf(g)
+		g.room.give(parts, 1)
+	}
+	if e := g.worth.equals; e != nil {
+		e.choice, e.loss = w.choice, loss
+	}
+	return w.rankByLoss(g, loss)
 }

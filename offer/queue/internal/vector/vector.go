@@ -3,6 +3,7 @@ package vector
 
 import (
 	"fmt"
+	"iter"
 	"math/bits"
 
 	"github.com/proffer-go/proffer/resource"
@@ -153,15 +154,7 @@ func (s *Set) Join(t Set) {
 }
 
 // All yields the numbers of s. The loop may remove them.
-func (s Set) All(yield func(int) bool) {
-	for i, word := range s {
-		for ; word != 0; word &= word - 1 {
-			if !yield(i<<6 + bits.TrailingZeros64(word)) {
-				return
-			}
-		}
-	}
-}
+func (s Set) All(yield func(int) bool) { s.Outside(nil)(yield) }
 
 // Meets reports whether s and t have a number in common.
 func (s Set) Meets(t Set) bool {
@@ -189,6 +182,58 @@ func (v Vec) HasRoom(values Vec) bool {
 		if need > -values.At(r) {
 			return false
 		}
+	}
+	return true
+}
+
+// Subtract removes the numbers of t.
+func (s Set) Subtract(t Set) {
+	for i := range min(len(s), len(t)) {
+		s[i] &^= t[i]
+	}
+}
+
+// Common yields the numbers that are in s and in t.
+func (s Set) Common(t Set) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for i := range min(len(s), len(t)) {
+			for word := s[i] & t[i]; word != 0; word &= word - 1 {
+				if !yield(i<<6 + bits.TrailingZeros64(word)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// CountCommon returns how many numbers are in s and in t.
+func (s Set) CountCommon(t Set) (n int) {
+	for i := range min(len(s), len(t)) {
+		n += bits.OnesCount64(s[i] & t[i])
+	}
+	return n
+}
+
+// Outside yields the numbers of s that are not in t.
+func (s Set) Outside(t Set) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for i, word := range s {
+			if i < len(t) {
+				word &^= t[i]
+			}
+			for ; word != 0; word &= word - 1 {
+				if !yield(i<<6 + bits.TrailingZeros64(word)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// IsWithin reports whether t has all numbers of s.
+func (s Set) IsWithin(t Set) bool {
+	for range s.Outside(t) {
+		return false
 	}
 	return true
 }

@@ -18,6 +18,7 @@ func (k *keeper) keepAhead(j *job, st stage) (found bool) {
 			return false
 		}
 	}
+	k.findRivals(j)
 	for s := byGuarantees; s <= st && !found; s++ {
 		if s == byGuarantees && q.root.needy == 0 {
 			continue
@@ -35,26 +36,62 @@ func (k *keeper) keepAhead(j *job, st stage) (found bool) {
 	return found
 }
 
+// manyMatches is the number of different constraints from which only rivals get claims on agents.
+const manyMatches = 16
+
+// findRivals finds the classes whose jobs may get claims on agents because j passes them. If jobs have many different
+// constraints, these are only the classes that may use an agent of j. Otherwise each start would make claims for
+// jobs on unrelated hosts, and none would be left for the jobs that are really passed.
+func (k *keeper) findRivals(j *job) {
+	q := k.q
+	if q.constraints <= manyMatches || q.cfg.Behind == Wait {
+		k.rivals.Fill(len(q.classes))
+		return
+	}
+	clear(k.rivals)
+	a := q.queryFor(j, obeysAll)
+	q.fits(&a)
+	for _, s := range q.choose(&a) {
+		for _, m := range s.agent.matches {
+			for _, c := range m.classes {
+				k.rivals.Add(c.id)
+			}
+		}
+		for id := range q.wide.Outside(k.rivals) {
+			if q.classes[id].match.admits(s.agent) {
+				k.rivals.Add(id)
+			}
+		}
+	}
+}
+
 // keepInRole is keepAhead for the jobs of leaf t that come before end. None of them fits, and next does.
 func (k *keeper) keepInRole(t *team, st stage, end, next *job) bool {
 	safe, reserved := int64(huge), k.q.hasReservations(t)
 	if top := next.leaf.topLimit(); top != nil && t.within(top) {
 		safe = k.q.nearLimit(t)
 	}
-	if safe == huge && !reserved && (k.covered || !t.live.Meets(k.wanted)) {
+	if safe == huge && (!t.live.Meets(k.rivals) || !reserved && (k.covered || !t.live.Meets(k.wanted))) {
 		return false
 	}
 	lanePasses := func(l *lane) bool {
 		c := l.class
-		mayKeepAgents := t.live.Has(c.id) && (reserved || !k.covered && k.wanted.Has(c.id))
+		mayKeepAgents := t.live.Has(c.id) && k.rivals.Has(c.id) && (reserved || !k.covered && k.wanted.Has(c.id))
 		return (mayKeepAgents || c.mostCPUs() > safe) && (st == byShares || t.fillsGuarantee(c.least.needs()))
 	}
 	passes := func(j *job) bool {
 		short, ok := k.mayClaim(j)
-		return ok && (short.team == nil || next.leaf.within(short.team) && next.demand().total(short.resource) > 0)
+		if short.team == nil {
+			return ok && k.rivals.Has(j.class.id)
+		}
+		return ok && next.leaf.within(short.team) && next.demand().total(short.resource) > 0
 	}
 	for safe < huge || k.failures < maxFailures || len(k.late) > 0 {
-		j := t.firstHopeful(end, lanePasses, passes)
+		lanes := t.lanes
+		if safe == huge {
+			lanes = k.q.lanesIn(t, k.rivals)
+		}
+		j := firstHopeful(lanes, end, lanePasses, passes)
 		if j == nil || k.keepFor(j) {
 			return j != nil
 		}
@@ -194,8 +231,8 @@ func (k *keeper) handOver(c *claim) bool {
 		_, by := q.refusal(&a)
 		return !q.shortageOf(u).isLimit() && (by == c || q.overlaps(u, j))
 	}
-	u := j.leaf.firstHopeful(j, anyLane, needsIt)
-	for ; u != nil && q.isNever(u); u = j.leaf.firstHopeful(j, anyLane, needsIt) {
+	u := firstHopeful(j.leaf.lanes, j, anyLane, needsIt)
+	for ; u != nil && q.isNever(u); u = firstHopeful(j.leaf.lanes, j, anyLane, needsIt) {
 		k.giveUp(u)
 	}
 	if u == nil {

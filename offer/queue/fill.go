@@ -13,6 +13,7 @@ func (q *Queue) choose(a *query) []slot {
 	s, count := &q.search, a.demand.count()
 	hasGPUs := func(s slot) bool { return s.agent.size.total[gpus] > 0 }
 	isNew := func(g *agent) bool { return g.seen != q.stamp && (!s.owned || a.usesReservation(g)) }
+	s.found = nil // the slots may change
 	onGPUs := slices.ContainsFunc(s.slots, hasGPUs)
 	switch {
 	case !s.plenty || q.cfg.Fill == Pack || q.cfg.Fill == Spread && count == 1 || q.cfg.Fill == LeastWaste && !onGPUs:

@@ -30,6 +30,7 @@ type keeper struct {
 	wanted     set    // the classes that can use an agent for which no claim competes,
 	covered    bool   // or there is no such agent
 	wantedAt   uint64
+	rivals     set // see findRivals
 	rivalSizes set // memory for contestedSizes
 
 	hopeless   []*job // jobs that were marked as hopeless; some may have left

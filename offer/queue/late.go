@@ -12,7 +12,7 @@ const turnovers = 100
 // senior returns the job that was submitted first, of the hopeful jobs of a leaf with the highest priority. It is the
 // first job, unless requeued jobs have come before it.
 func (t *team) senior() *job {
-	best := t.firstHopeful(nil, anyLane, anyJob)
+	best := firstHopeful(t.lanes, nil, anyLane, anyJob)
 	if best == nil || !best.front {
 		return best
 	}
@@ -79,7 +79,7 @@ func (k *keeper) tendLate() {
 		return
 	}
 	k.late = slices.DeleteFunc(k.late, func(j *job) bool {
-		j.late = !j.demand().hopeless() && j.leaf.firstHopeful(nil, anyLane, anyJob).priority == j.priority
+		j.late = !j.demand().hopeless() && firstHopeful(j.leaf.lanes, nil, anyLane, anyJob).priority == j.priority
 		return !j.late
 	})
 	for _, j := range slices.Clone(k.late) {

@@ -23,8 +23,9 @@ type lines struct {
 	matchOf   map[string]*match
 	someLanes []*lane // memory for lanesIn
 
-	wide   set // the classes whose match is not narrow
-	asleep set // the other classes, while it is known that none of their jobs fits on the unreserved resources
+	constraints int // matches with classes
+	wide        set // the classes whose match is not narrow
+	asleep      set // the other classes, while it is known that none of their jobs fits on the unreserved resources
 }
 
 // line has the jobs of a leaf.
@@ -116,6 +117,9 @@ func (q *Queue) classFor(d demand, use gpuUse, m *match, protected bool) *class 
 	q.useMatch(m, 1)
 	if m != nil {
 		m.classes = append(m.classes, c)
+		if len(m.classes) == 1 {
+			q.constraints++
+		}
 	}
 	if !m.isNarrow() {
 		q.wide.Add(c.id)
@@ -129,6 +133,9 @@ func (q *Queue) dropClass(c *class) {
 	q.wide.Remove(c.id)
 	if m := c.match; m != nil {
 		m.classes = remove(m.classes, c)
+		if len(m.classes) == 0 {
+			q.constraints--
+		}
 		q.useMatch(m, -1)
 	}
 }
@@ -236,8 +243,8 @@ func (l *lane) firstHopeful() *job {
 
 // firstHopeful returns the first job of a leaf that comes before end, is the first hopeful one of its lane, and passes.
 // end may be nil. Only lanes that pass are looked at.
-func (t *team) firstHopeful(end *job, lanePasses func(*lane) bool, passes func(*job) bool) (best *job) {
-	for _, l := range t.lanes {
+func firstHopeful(lanes []*lane, end *job, lanePasses func(*lane) bool, passes func(*job) bool) (best *job) {
+	for _, l := range lanes {
 		if end != nil && !l.head.Before(&end.node.Key) {
 			break
 		}

@@ -222,7 +222,7 @@ func (s *stopper) continueRound(rule int) (stopped bool) {
 // stopInRole stops jobs for the first job of a leaf for which a rule allows that, and reports whether there is one.
 func (s *stopper) stopInRole(t *team, rule Reclaim) bool {
 	if s.q.cfg.Behind == Wait {
-		first, next := t.lanes[0].first(), t.firstHopeful(nil, anyLane, anyJob)
+		first, next := t.lanes[0].first(), firstHopeful(t.lanes, nil, anyLane, anyJob)
 		return s.stopBy(first, rule) == madeRoom || next != nil && next != first && s.stopBy(next, rule) == madeRoom
 	}
 	lowest, most := t.victims.First, s.steps+maxCredit/4

@@ -1,0 +1,93 @@
+package queue_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue"
+)
+
+func onHost(is offer.Predicate, value string) []offer.ConstraintGroup {
+	return []offer.ConstraintGroup{{Attributes: []offer.Constraint{{By: offer.ByHostname, Is: is, Value: value}}}}
+}
+
+func pinnedTo(host offer.AgentID) func(*queue.Job) {
+	return func(j *queue.Job) { j.Constraints = onHost(offer.Equals, string(host)) }
+}
+
+// Each of many hosts has a large job behind a stream of small ones. There are more hosts than claims, and all large jobs
+// start at last.
+func TestPropertyPinnedJobsStartAtLast(t *testing.T) {
+	eachSeed(t, 12, 2, func(seed uint64) {
+		r := rand.New(rand.NewPCG(seed, 9))
+		f := newFloor(t, queue.Config{})
+		hosts := 20 + r.IntN(80)
+		hostOf := map[queue.JobID]offer.AgentID{}
+		small := func(host offer.AgentID) {
+			runs := minutes(2 + r.IntN(4))
+			hostOf[f.add(1, "a", 1, runs, pinnedTo(host), takes(time.Duration(seed%2)*runs))] = host
+		}
+		var large []queue.JobID
+		for i := range hosts {
+			f.must(f.AddAgent(0, offer.AgentSpec{ID: agentID(i), Hostname: string(agentID(i)), Total: scalars(4, 0, 0)}))
+			small(agentID(i))
+			f.settle()
+			large = append(large, f.add(1, "a", 4, time.Minute, pinnedTo(agentID(i))))
+			for range 4 {
+				small(agentID(i))
+			}
+		}
+		for len(large) > 0 {
+			require.Less(t, f.now, offer.Time(12*time.Hour), "seed %d: %s %s", seed, large[0], f.Explain(large[0]))
+			f.pass(time.Minute)
+			for _, s := range slices.Clone(f.out.Start) {
+				if large = slices.DeleteFunc(large, func(id queue.JobID) bool { return id == s.Job }); hostOf[s.Job] != "" {
+					small(hostOf[s.Job])
+				}
+			}
+		}
+		require.NoError(t, f.Check())
+	})
+}
+
+// The index of host names finds exactly the agents that an expression allows, also if they come after the job.
+func TestListsOfHosts(t *testing.T) {
+	hosts := []string{"", "db", "db1", "db2", "DB1", "web1", "web12", "web3", "a.b", "axb", "\xff"}
+	for _, pattern := range []string{"db1|web3", "db[12]?", "(web|db)(1|12)", "(?i)db1", `a\.b`, "a.b", "web.*", "^db$", "db1|", `\x{fffd}`, "[^a]b"} {
+		match, err := offer.NewMatch(onHost(offer.Matches, pattern))
+		require.NoError(t, err)
+		for before := range 2 {
+			r := newRig(t, queue.Config{})
+			submit := func() {
+				for i := range hosts {
+					r.submit(queue.JobID(fmt.Sprint(i)), "a", "cpus:1", func(j *queue.Job) { j.Constraints = onHost(offer.Matches, pattern) })
+				}
+			}
+			if before == 1 {
+				submit()
+			}
+			var want, got []offer.AgentID
+			for i, host := range hosts {
+				s := offer.AgentSpec{ID: agentID(i), Hostname: host, Total: scalars(1, 0, 0)}
+				require.NoError(t, r.AddAgent(0, s))
+				if match.Allows(s) {
+					want = append(want, s.ID)
+				}
+			}
+			if before == 0 {
+				submit()
+			}
+			r.poll()
+			for _, s := range r.out.Start {
+				got = append(got, s.On...)
+			}
+			require.ElementsMatch(t, want, got, pattern)
+		}
+	}
+}

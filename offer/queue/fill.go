@@ -29,28 +29,48 @@ func (q *Queue) choose(a *query) []slot {
 		})
 		return q.distribute(a.job, q.rankOf)
 	}
+	return q.wasteLeast(a, isNew)
+}
+
+// wasteLeast is choose for LeastWaste.
+func (q *Queue) wasteLeast(a *query, isNew func(*agent) bool) []slot {
+	s, count := &q.search, a.demand.count()
 	q.stamp++
 	s.slots = s.slots[:0]
 	q.waste.prepare()
-	best := key{huge}
-	for t := a.leaf.parent; t != nil && (t != q.root || !s.owned); t = t.parent {
-		t.agents.each(a.class.match, a.demand.needs(), func(g *agent) bool {
-			if rank, known := q.waste.knownRank(g); known && best.Before(&rank) || !isNew(g) {
-				return true
-			}
-			n := len(s.slots)
-			q.consider(a, g, count, false)
-			if count > 1 || len(s.slots) == n {
-				return true
-			}
-			// One member needs only the best agent.
-			if rank := q.waste.rank(g, a.job); n == 0 || isBetter(rank, g, best, s.slots[0].agent) {
+	best, visits := key{huge}, 0
+	visit := func(g *agent) bool {
+		rank, known := q.waste.knownRank(g)
+		if !known && !g.seemsToHold(a.demand.needs()) {
+			return true
+		}
+		visits++
+		if known && best.Before(&rank) || !isNew(g) {
+			return true
+		}
+		n := len(s.slots)
+		q.consider(a, g, count, false)
+		if count == 1 && len(s.slots) > n { // one member needs only the best agent
+			rank = q.waste.rank(g, a.job)
+			if n == 0 || isBetter(rank, g, best, s.slots[0].agent) {
 				best, s.slots[0] = rank, s.slots[n]
 			}
 			s.slots = s.slots[:1]
-			return true
-		})
+		}
+		return true
 	}
+	if 4*s.visits > len(q.agents) && !a.class.match.isNarrow() { // most agents have room, so the index does not help
+		for _, g := range q.agents {
+			if g != nil {
+				visit(g)
+			}
+		}
+	} else {
+		for t := a.leaf.parent; t != nil && (t != q.root || !s.owned); t = t.parent {
+			t.agents.each(a.class.match, a.demand.needs(), visit)
+		}
+	}
+	s.visits = visits
 	if count == 1 {
 		return s.slots
 	}

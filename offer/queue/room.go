@@ -198,3 +198,6 @@ func (g *agent) fill() float64 {
 	}
 	return sum / float64(max(n, 1))
 }
+
+// seemsToHold is a quick test whether a member with these needs may fit on g.
+func (g *agent) seemsToHold(needs vec) bool { return len(g.owners) > 0 || g.room.free.Holds(needs) }

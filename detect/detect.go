@@ -25,7 +25,8 @@ type Options struct {
 	// StatedAttributesOnly switches off the detection of attributes. Some of them change, such as the kernel's release
 	// after an update.
 	StatedAttributesOnly bool
-	// VisibleGPUs is the value of CUDA_VISIBLE_DEVICES for this program. If it is not "", at most that many gpus are detected.
+	// VisibleGPUs is the value of CUDA_VISIBLE_DEVICES for this program. If it is not "", only the devices that it names are detected.
+	// Each MIG instance counts as one. An empty variable means no device: pass "-1" for it.
 	VisibleGPUs string
 }
 
@@ -208,8 +209,8 @@ func (d *detection) gpus(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if d.opts.VisibleGPUs != "" {
-		found = min(found, resource.Whole(int64(len(visibleDevices(d.opts.VisibleGPUs)))))
+	if d.opts.VisibleGPUs != "" && found > 0 {
+		found = resource.Whole(int64(countUsable(visibleDevices(d.opts.VisibleGPUs), int(found/resource.Whole(1)))))
 	}
 	return d.add(scalar("gpus", found))
 }

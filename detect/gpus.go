@@ -113,3 +113,18 @@ func visibleDevices(text string) (names []string) {
 	}
 	return names
 }
+
+// countUsable returns how many of the named devices CUDA uses on a host with so many GPUs. The list ends at a device that the host
+// cannot have. A GPU may have several MIG instances.
+func countUsable(names []string, gpus int) int {
+	whole := 0
+	for i, name := range names {
+		if !strings.HasPrefix(name, "MIG-") {
+			whole++
+		}
+		if index, err := strconv.ParseUint(name, 10, 32); err == nil && index >= uint64(gpus) || whole > gpus {
+			return i
+		}
+	}
+	return len(names)
+}

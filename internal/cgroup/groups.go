@@ -2,25 +2,24 @@ package cgroup
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/proffer-go/proffer/resource"
 )
 
-// ErrUnavailable means that this program cannot limit containers here. The text says why, and what to change.
-var ErrUnavailable = errors.New("containers cannot be limited")
-
 // Groups are the control groups of one agent's containers. Its methods may be called at the same time for different containers.
 type Groups struct {
-	dir    string
-	former []string // parent groups that an older release made above the agent's own group; its containers stay there until they end
+	dir  string
+	opts Options
+	make func() error // makes dir
+	// Containers of earlier runs stay in their parent groups until they end. former has those in or above this program's group, elsewhere
+	// all others. These may belong to an agent with the same name in another file system, so only known containers are looked up in them.
+	former, elsewhere []string
 }
 
 // Limits are the limits of a container.
@@ -37,122 +36,11 @@ const (
 )
 
 const (
-	mib     = 1 << 20
-	period  = 100_000         // µs; the limit for processors applies to each period
-	killing = 5 * time.Second // for processes to end after SIGKILL
+	mib          = 1 << 20
+	maxProcesses = 1 << 22         // in any Linux
+	period       = 100_000         // µs; the limit for processors applies to each period
+	killing      = 5 * time.Second // for processes to end after SIGKILL
 )
-
-// Open finds or creates the parent group for an agent's containers. It is below this program's own group, because the rest of the tree
-// belongs to systemd. An agent that restarts with the same name finds its old groups. host is the root directory of the host: / except in
-// tests. If containers cannot be limited, the error is ErrUnavailable.
-func Open(host, name string) (*Groups, error) {
-	dirs, err := ownDirs(host)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
-	}
-	own := dirs[0]
-	if len(dirs) > 1 && filepath.Base(own) == agentGroup {
-		own = dirs[1]
-	}
-	g := &Groups{dir: filepath.Join(own, "proffer-"+name)}
-	if err = enable(own); errors.Is(err, syscall.EBUSY) {
-		err = leave(host, own)
-	}
-	if err == nil {
-		err = mkdir(g.dir)
-	}
-	if err == nil {
-		err = enable(g.dir)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w; give the agent a control group of its own: start it as a service of systemd with Delegate=yes, "+
-			"or with systemd-run --scope -p Delegate=yes", ErrUnavailable, err)
-	}
-	for _, dir := range dirs {
-		dir = filepath.Join(dir, "proffer-"+name)
-		if _, err := os.Stat(dir); err == nil && dir != g.dir {
-			g.former = append(g.former, dir)
-		}
-	}
-	return g, nil
-}
-
-// agentGroup is the group that an agent moves to, below its own. The kernel allows no processes in a group whose subgroups have limits.
-const agentGroup = "agent"
-
-// memberOf returns the directories of this program's group and its ancestors, nearest first.
-func memberOf(host string) ([]string, error) {
-	membership, err := os.ReadFile(filepath.Join(host, "proc/self/cgroup"))
-	if err != nil {
-		return nil, fmt.Errorf("only Linux has control groups: %w", err)
-	}
-	mountinfo, err := os.ReadFile(filepath.Join(host, "proc/self/mountinfo"))
-	if err != nil {
-		return nil, err
-	}
-	all, err := Find(string(membership), string(mountinfo))
-	if err != nil {
-		return nil, err
-	}
-	var dirs []string
-	for _, dir := range all[""] {
-		dirs = append(dirs, filepath.Join(host, dir))
-	}
-	if len(dirs) == 0 {
-		return nil, errors.New("no control groups of version 2 are mounted")
-	}
-	return dirs, nil
-}
-
-// ownDirs is like memberOf, but also checks that the kernel has the controllers.
-func ownDirs(host string) ([]string, error) {
-	dirs, err := memberOf(host)
-	if err != nil {
-		return nil, err
-	}
-	top := dirs[len(dirs)-1]
-	there, err := os.ReadFile(filepath.Join(top, "cgroup.controllers"))
-	if err != nil {
-		return nil, err
-	}
-	for _, c := range []string{"cpu", "memory"} {
-		if !slices.Contains(strings.Fields(string(there)), c) {
-			return nil, fmt.Errorf("%s has no controller %s: cgroup v1 uses it, or it is not enabled; "+
-				"start the host with systemd.unified_cgroup_hierarchy=1", top, c)
-		}
-	}
-	return dirs, nil
-}
-
-// enable allows limits for the groups below dir. The kernel returns EBUSY if dir itself has processes.
-func enable(dir string) error { return write(dir, "cgroup.subtree_control", "+cpu +memory") }
-
-// leave moves this program from its group into a new group below it, so that enable works. Parents of tasks that an earlier run left there
-// move with it.
-func leave(host, dir string) error {
-	all, err := os.ReadFile(filepath.Join(dir, "cgroup.procs"))
-	if err != nil {
-		return err
-	}
-	pids := strings.Fields(string(all))
-	for _, pid := range pids {
-		name, err := os.ReadFile(filepath.Join(host, "proc", pid, "cmdline"))
-		ended := pid != "0" && errors.Is(err, os.ErrNotExist) // 0 is a process of another namespace
-		if pid != strconv.Itoa(os.Getpid()) && !ended && !strings.HasPrefix(string(name), "proffer: ") {
-			return fmt.Errorf("the control group %s also contains other processes", dir)
-		}
-	}
-	below := filepath.Join(dir, agentGroup)
-	if err := mkdir(below); err != nil {
-		return err
-	}
-	for _, pid := range pids {
-		if err := write(below, "cgroup.procs", pid); err != nil && !errors.Is(err, syscall.ESRCH) {
-			return err
-		}
-	}
-	return enable(dir)
-}
 
 // Within calls f while this program is in the group dir, so that processes which f starts begin there. It is for kernels before 5.7,
 // which cannot start a process in another group.
@@ -183,7 +71,7 @@ func write(dir, file, text string) error {
 
 // Dir returns the directory of a container's group. The container's first process must start there.
 func (g *Groups) Dir(container string) string {
-	for _, parent := range g.former {
+	for _, parent := range slices.Concat(g.former, g.elsewhere) {
 		if _, err := os.Stat(filepath.Join(parent, container)); err == nil {
 			return filepath.Join(parent, container)
 		}
@@ -193,7 +81,13 @@ func (g *Groups) Dir(container string) string {
 
 // Add creates the group of a container.
 func (g *Groups) Add(container string, l Limits) error {
-	if err := mkdir(g.Dir(container)); err != nil {
+	err := mkdir(g.Dir(container))
+	if errors.Is(err, os.ErrNotExist) { // somebody has removed the parent group
+		if err = g.make(); err == nil {
+			err = mkdir(g.Dir(container))
+		}
+	}
+	if err != nil {
 		return err
 	}
 	return g.Set(container, l)
@@ -203,7 +97,7 @@ func (g *Groups) Add(container string, l Limits) error {
 // new limit, the old memory limit stays. Otherwise the kernel would kill tasks because of memory that an ended task has left.
 func (g *Groups) Set(container string, l Limits) error {
 	dir := g.Dir(container)
-	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) || g.opts.NoLimits {
 		return nil
 	}
 	quota, most := "max", "max"
@@ -212,6 +106,9 @@ func (g *Groups) Set(container string, l Limits) error {
 	}
 	// Set writes all files, because they are reset if the controllers were off during a restart.
 	_ = write(dir, "memory.swap.max", "0") // the file is missing if the kernel does not count swap
+	if g.opts.Processes > 0 {
+		_ = write(dir, "pids.max", strconv.FormatInt(min(g.opts.Processes, maxProcesses), 10)) // see LimitsProcesses
+	}
 	err := errors.Join(
 		write(dir, "memory.oom.group", "1"),                                                     // all processes end together, because a container that has lost one no longer works
 		write(dir, "cpu.weight", strconv.FormatInt(int64(min(max(l.Share/10, 1), 10_000)), 10)), // 100 for each processor
@@ -225,31 +122,6 @@ func (g *Groups) Set(container string, l Limits) error {
 		most = strconv.FormatInt(limit, 10)
 	}
 	return errors.Join(err, write(dir, "memory.max", most))
-}
-
-// MemExceeded returns the memory limit, in MiB, if the container was killed because it exceeded it, and otherwise 0.
-func (g *Groups) MemExceeded(container string) resource.Scalar { return MemExceeded(g.Dir(container)) }
-
-// MemExceeded is Groups.MemExceeded for the directory of a container's group.
-func MemExceeded(dir string) resource.Scalar {
-	events, _ := os.ReadFile(filepath.Join(dir, "memory.events"))
-	var reached, killed int
-	for line := range strings.Lines(string(events)) {
-		var name string
-		var n int
-		fmt.Sscan(line, &name, &n)
-		switch name {
-		case "oom":
-			reached = n
-		case "oom_kill": // also counts kills because the whole host had too little memory
-			killed = n
-		}
-	}
-	limit, err := number(dir, "memory.max")
-	if reached == 0 || killed == 0 || err != nil {
-		return 0
-	}
-	return resource.Scalar(limit/mib*1000 + limit%mib*1000/mib)
 }
 
 func number(dir, file string) (int64, error) {
@@ -278,6 +150,9 @@ func (g *Groups) Containers() (names []string) {
 func (g *Groups) Close() (failed error) {
 	for _, parent := range append([]string{g.dir}, g.former...) {
 		all, err := below(parent)
+		if errors.Is(err, os.ErrNotExist) {
+			continue
+		}
 		if err == nil && len(all) == 0 {
 			err = os.RemoveAll(parent)
 		}

@@ -1,6 +1,7 @@
 package cgroup
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -46,7 +47,7 @@ func TestOwnGroupIsUsed(t *testing.T) {
 	for _, member := range []string{"/work.slice/agent.service", "/work.slice/agent.service/agent"} {
 		host, top := newHost(t)
 		require.NoError(t, os.WriteFile(host+"/proc/self/cgroup", []byte("0::"+member+"\n"), 0o644))
-		g, err := Open(host, "a")
+		g, err := Open(host, "a", Options{})
 		require.NoError(t, err)
 		own := top + "/work.slice/agent.service"
 		require.Equal(t, own+"/proffer-a/c", g.Dir("c"))
@@ -64,7 +65,7 @@ func TestOwnGroupIsUsed(t *testing.T) {
 func TestGroupsOfOlderRelease(t *testing.T) {
 	host, top := newHost(t)
 	require.NoError(t, os.MkdirAll(top+"/proffer-a/old", 0o755))
-	g, err := Open(host, "a")
+	g, err := Open(host, "a", Options{})
 	require.NoError(t, err)
 	require.NoError(t, g.Add("new", Limits{}))
 	require.Equal(t, []string{"new", "old"}, g.Containers())
@@ -92,7 +93,7 @@ func TestUnavailable(t *testing.T) {
 	} {
 		host, top := newHost(t)
 		change(host, top)
-		_, err := Open(host, "a")
+		_, err := Open(host, "a", Options{})
 		require.ErrorIs(t, err, ErrUnavailable)
 		require.ErrorContains(t, err, want)
 	}
@@ -119,7 +120,7 @@ func TestLeave(t *testing.T) {
 // What a container may use, in the kernel's words.
 func TestLimits(t *testing.T) {
 	host, _ := newHost(t)
-	g, err := Open(host, "a")
+	g, err := Open(host, "a", Options{})
 	require.NoError(t, err)
 	for _, x := range []struct {
 		Limits
@@ -140,7 +141,7 @@ func TestLimits(t *testing.T) {
 // The end of a task does not kill the others of its container: the limit falls only if the container uses less than the new one.
 func TestMemoryInUseIsNotTaken(t *testing.T) {
 	host, _ := newHost(t)
-	g, err := Open(host, "a")
+	g, err := Open(host, "a", Options{})
 	require.NoError(t, err)
 	require.NoError(t, g.Add("c", Limits{Mem: resource.Whole(200)}))
 	require.NoError(t, os.WriteFile(g.Dir("c")+"/memory.current", []byte("104857600\n"), 0o644)) // 100 MiB
@@ -155,9 +156,9 @@ func TestMemoryInUseIsNotTaken(t *testing.T) {
 // A container went over its limit if that was reached and processes were killed. The kernel also kills where the host has too little.
 func TestMemExceeded(t *testing.T) {
 	host, _ := newHost(t)
-	g, err := Open(host, "a")
+	g, err := Open(host, "a", Options{})
 	require.NoError(t, err)
-	require.Zero(t, g.MemExceeded("c"), "it has no group")
+	require.Zero(t, ExcessOf(g.Dir("c")).Mem, "it has no group")
 	require.NoError(t, g.Add("c", Limits{Mem: 64_500}))
 	for events, want := range map[string]resource.Scalar{
 		"low 0\nhigh 0\nmax 9\noom 0\noom_kill 0\noom_group_kill 0\n": 0,
@@ -166,14 +167,14 @@ func TestMemExceeded(t *testing.T) {
 		"low 0\nhigh 0\nmax 9\noom 1\noom_kill 3\noom_group_kill 1\n": 64_500,
 	} {
 		require.NoError(t, os.WriteFile(g.Dir("c")+"/memory.events", []byte(events), 0o644))
-		require.Equal(t, want, g.MemExceeded("c"), events)
+		require.Equal(t, want, ExcessOf(g.Dir("c")).Mem, events)
 	}
 }
 
 // An agent that starts again finds the groups that it had.
 func TestGroupsStay(t *testing.T) {
 	host, top := newHost(t)
-	g, err := Open(host, "a")
+	g, err := Open(host, "a", Options{})
 	require.NoError(t, err)
 	for _, c := range []string{"old", "known"} {
 		require.NoError(t, g.Add(c, Limits{}))
@@ -182,7 +183,7 @@ func TestGroupsStay(t *testing.T) {
 	require.NoError(t, g.Close(), "there are groups")
 	require.DirExists(t, g.Dir("old"))
 
-	g, err = Open(host, "a")
+	g, err = Open(host, "a", Options{})
 	require.NoError(t, err)
 	require.Equal(t, []string{"known", "old"}, g.Containers())
 	require.NoError(t, g.Remove("old"))
@@ -193,4 +194,45 @@ func TestGroupsStay(t *testing.T) {
 	require.NoDirExists(t, top+"/work.slice/agent.service/proffer-a")
 	require.NoError(t, g.Set("known", Limits{}), "it is not limited")
 	require.Empty(t, g.Containers())
+}
+
+// An agent that restarts in another scope finds the groups of the containers that it knows. It leaves other groups there alone.
+func TestGroupsInAnotherScope(t *testing.T) {
+	host, top := newHost(t)
+	old := top + "/user.slice/run-1.scope/proffer-a/old"
+	require.NoError(t, os.MkdirAll(old, 0o755))
+	g, err := Open(host, "a", Options{})
+	require.NoError(t, err)
+	require.Equal(t, old, g.Dir("old"))
+	require.Empty(t, g.Containers())
+}
+
+// Each container may have a quarter of the machine's processes. In a service the controller stays off, or systemd could not restart it.
+func TestLimitOfProcesses(t *testing.T) {
+	host, top := newHost(t)
+	require.NoError(t, os.MkdirAll(host+"/proc/sys/kernel", 0o755))
+	require.NoError(t, errors.Join(write(host, "proc/sys/kernel/pid_max", "32768\n"), write(host, "proc/sys/kernel/threads-max", "8000\n")))
+	g, err := Open(host, "a", Options{})
+	require.NoError(t, err)
+	require.False(t, g.LimitsProcesses())
+
+	require.NoError(t, errors.Join(mkdir(top+"/run-1.scope"), write(host, "proc/self/cgroup", "0::/run-1.scope\n")))
+	for asked, want := range map[int64]string{0: "2000", 50: "50", 1 << 40: "4194304"} {
+		g, err = Open(host, "a", Options{Processes: asked})
+		require.NoError(t, err)
+		require.True(t, g.LimitsProcesses())
+		require.NoError(t, g.Add("c", Limits{}))
+		require.Equal(t, want, read(t, g.Dir("c"), "pids.max"))
+	}
+}
+
+// The kernel also kills a container at the limit of a group above it, and when the machine has no memory.
+func TestOthersRunOutOfMemory(t *testing.T) {
+	host, top := newHost(t)
+	g, err := Open(host, "a", Options{})
+	require.NoError(t, err)
+	require.NoError(t, errors.Join(g.Add("c", Limits{Mem: 500_000}), write(g.Dir("c"), "memory.events", "oom 0\noom_kill 1\n")))
+	require.Equal(t, Excess{OutOfMemory: true}, ExcessOf(g.Dir("c")))
+	require.NoError(t, errors.Join(write(top, "work.slice/memory.max", "314572800\n"), write(top, "work.slice/memory.events.local", "oom 2\n")))
+	require.Equal(t, Excess{OutOfMemory: true, SharedMem: 300_000}, ExcessOf(g.Dir("c")))
 }

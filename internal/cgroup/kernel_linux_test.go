@@ -57,7 +57,7 @@ func TestKernelRemovesGroups(t *testing.T) {
 
 // The kernel keeps to what a container may use.
 func TestKernelLimits(t *testing.T) {
-	g, err := Open("/", "test-"+strconv.Itoa(os.Getpid()))
+	g, err := Open("/", "test-"+strconv.Itoa(os.Getpid()), Options{Processes: 20})
 	if err != nil {
 		t.Skip("this host limits nothing: ", err)
 	}
@@ -66,8 +66,15 @@ func TestKernelLimits(t *testing.T) {
 	require.NoError(t, g.Add("large", Limits{CPUs: -1, Mem: resource.Whole(64)}))
 	c := startIn(t, g.Dir("large"), "dd if=/dev/zero of=/dev/null bs=200M count=1; exit 0")
 	require.ErrorContains(t, c.Wait(), "killed")
-	require.Equal(t, resource.Whole(64), g.MemExceeded("large"))
+	require.Equal(t, resource.Whole(64), ExcessOf(g.Dir("large")).Mem)
 	require.NoError(t, g.Remove("large"))
+
+	if g.LimitsProcesses() {
+		require.NoError(t, g.Add("many", Limits{CPUs: -1, Mem: -1}))
+		require.Error(t, startIn(t, g.Dir("many"), "for i in $(seq 30); do sleep 60 & done").Wait())
+		require.Equal(t, Excess{Processes: 20}, ExcessOf(g.Dir("many")))
+		require.NoError(t, g.Remove("many"))
+	}
 
 	require.NoError(t, g.Add("busy", Limits{CPUs: 100}))
 	c = startIn(t, g.Dir("busy"), "while :; do :; done")
@@ -77,7 +84,7 @@ func TestKernelLimits(t *testing.T) {
 	require.NoError(t, g.Remove("busy"))
 	require.Error(t, c.Wait())
 	require.Less(t, c.ProcessState.UserTime()+c.ProcessState.SystemTime(), took/5, "it may use a tenth of a processor")
-	require.Zero(t, g.MemExceeded("busy"))
+	require.Zero(t, ExcessOf(g.Dir("busy")).Mem)
 }
 
 // Without the kernel's help, a process still begins in its group, and this program returns to its own.

@@ -27,9 +27,9 @@ and all its tasks within 10 s; a second one kills them at once.
 SIGUSR2 ends the agent for an upgrade: tasks of frameworks that ask for it (checkpoint in FrameworkInfo) go on, as they do if the agent
 crashes. Start it again within 15 minutes, with the same --listen; else they end.
 
-A task cannot use more mem than it has, and gets its share of the cpus when all are busy. For this the agent must be able to use control
-groups (version 2) of Linux: start it as a service of systemd with Delegate=yes, or with systemd-run --scope -p Delegate=yes. If it
-cannot, its log says why.
+A task can use its mem and 32 MiB more, and gets its share of the cpus when all are busy. For this the agent must be able to use control
+groups (version 2) of Linux: start it as a service of systemd with Delegate=yes, or with systemd-run --scope -p Delegate=yes (without
+root, add --user). If it cannot, its log says why.
 
 A task runs as the user who started the agent. If root did, a command can name another user; and with --switch-user or --acls a
 command that names none runs as its framework's user, who must exist on this machine.
@@ -58,10 +58,15 @@ func agentFlags(f *cli.Flags) (check, run cli.Action) {
 	server := serverFlags(f, &cfg.Server, "127.0.0.1:5051", "`HOST:PORT` of the agent's API, which also serves the files of tasks")
 	worker := workerFlags(f, &cfg.Worker)
 	f.Alias("credential", alias{f, "master-credentials"})
-	limits := f.Bool("limits", true, "limit tasks to their own cpus and mem, if this system can do it")
+	limits := f.Bool("limits", true, "limit tasks to their own cpus and mem, and to --max-processes, if this system can do it")
+	f.Int64Var(&cfg.MaxProcesses, "max-processes", 0, "largest `NUMBER` of processes and threads of a task. 0: a quarter of what this machine can have; -1: no limit")
+	f.BoolVar(&cfg.TasksScope, "tasks-scope", false, "keep tasks in a scope of systemd, beside the agent's service. Then their limits hold during a restart, and systemctl stop always ends them")
 	return func(c *cli.Call) error {
 		if cfg.WorkDir == "" {
 			return errors.New("name a directory with --work-dir DIR; the agent keeps its tasks' files there")
+		}
+		if cfg.MaxProcesses < -1 {
+			return fmt.Errorf("--max-processes %d: want a number of processes, 0 for the default, or -1 for no limit", cfg.MaxProcesses)
 		}
 		urls, secure, err := readMasters(*master, *authorities)
 		for _, u := range urls {

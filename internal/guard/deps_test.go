@@ -94,7 +94,7 @@ var table = map[string]rule{
 	"internal/readonly":           {why: "a mark in a context, between a node and its transport"},
 	"internal/reaper":             {extern: []string{"golang.org/x/sys"}, own: []string{"internal/awake", "internal/cgroup", "internal/output"}, why: "starts this program again as a parent of a command: whatever is imported starts as well"},
 	"internal/awake":              {why: "timeouts that a pause of the process does not use up"},
-	"internal/cgroup":             {own: []string{"resource"}, why: "the kernel's files of control groups; it reads nothing else"},
+	"internal/cgroup":             {own: []string{"resource", "internal/awake"}, why: "the kernel's files of control groups, and a scope of systemd for them"},
 	"internal/long":               {extern: testModules, why: "says whether long tests were asked for; only tests import it"},
 	"internal/mutant":             {why: "reads the faults that tests are held against; only tests import it"},
 	"internal/golden":             {extern: testModules, why: "one runner for all recorded files; only tests import it"},

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/proffer-go/proffer/internal/cgroup"
 )
 
 // The files of a lasting command, in Lasting.Dir.
@@ -36,13 +38,15 @@ type state struct {
 	Over    bool   // the command has ended
 	Failure string // why it was not started
 	Exit    Exit
-	Cut     Cut `json:",omitempty"`
+	Cut     Cut           `json:",omitempty"`
+	Excess  cgroup.Excess `json:",omitzero"`
 }
 
 // LastingProcess is a command that may outlive this program.
 type LastingProcess struct {
 	dir          string
 	cut          Cut
+	excess       cgroup.Excess
 	orders, life *os.File               // nil: the parent has ended
 	parent       atomic.Pointer[parent] // nil: an earlier run of this program started it, or it is released
 }
@@ -152,7 +156,7 @@ func (p *LastingProcess) Wait() (Exit, error) {
 	if parent := p.parent.Swap(nil); parent != nil {
 		last, err := parent.hear() // an error: it has ended
 		if parent.release(last); err == nil {
-			p.cut = last.Cut
+			p.cut, p.excess = last.Cut, last.Excess
 			return last.Exit, nil
 		}
 	}
@@ -161,7 +165,7 @@ func (p *LastingProcess) Wait() (Exit, error) {
 		s.killGroup()
 		s.Exit = Exit{Status: -1}
 	}
-	if p.cut = s.Cut; s.Failure != "" {
+	if p.cut, p.excess = s.Cut, s.Excess; s.Failure != "" {
 		return s.Exit, errors.New(s.Failure)
 	}
 	return s.Exit, nil
@@ -169,6 +173,9 @@ func (p *LastingProcess) Wait() (Exit, error) {
 
 // Cut returns why the command was ended without an order. Call it after Wait.
 func (p *LastingProcess) Cut() Cut { return p.cut }
+
+// Excess returns the limits that the command's control group had hit at its end. Call it after Wait.
+func (p *LastingProcess) Excess() cgroup.Excess { return p.excess }
 
 // Leave stops watching the command. The command goes on, and Adopt can find it.
 func (p *LastingProcess) Leave() {
@@ -219,7 +226,7 @@ func (g *guardian) note(r report) {
 	if s := &g.state; r.PID > 0 {
 		s.Process, s.Began, s.Boot = r.PID, beganAt(r.PID), boot()
 	} else {
-		s.Over, s.Failure, s.Exit, s.Cut = true, r.Failure, r.Exit, r.Cut
+		s.Over, s.Failure, s.Exit, s.Cut, s.Excess = true, r.Failure, r.Exit, r.Cut, r.Excess
 	}
 	_ = g.state.write(g.lasting.Dir) // an error: how the command ended is unknown
 }

@@ -13,6 +13,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/proffer-go/proffer/internal/cgroup"
 )
 
 // Each command has its own parent process: a second process of this program, which only watches that command. It prevents that processes
@@ -86,11 +88,15 @@ func serve() {
 		if !g.guard(j.Command, files[stdoutFile], files[stderrFile], files[ordersFile]) {
 			return
 		}
+		var excess cgroup.Excess
+		if g.lasting != nil { // systemd may remove the group before the program that watches the command can look at it
+			excess = cgroup.ExcessOf(j.Command.Group)
+		}
 		setTitle("")
 		_ = os.Chdir("/")
 		g.mu.Lock() // if this process ends, it is never unlocked, so that no other report follows
 		idle := !g.killing && len(stopped) == 0 && !spoiled
-		if g.tell(report{Exit: g.exit, Cut: g.cut, Idle: idle}); !idle {
+		if g.tell(report{Exit: g.exit, Cut: g.cut, Excess: excess, Idle: idle}); !idle {
 			return
 		}
 		g.retired = true

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/internal/awake"
+	"github.com/proffer-go/proffer/internal/cgroup"
 )
 
 // Process is a running command. Between this program and the command is a small parent process: see parent.go.
@@ -43,7 +44,8 @@ type report struct {
 	PID     int
 	Exit    Exit
 	Cut     Cut
-	Idle    bool // no process of the command is left, and the sender waits for another job
+	Excess  cgroup.Excess // only for a lasting command
+	Idle    bool          // no process of the command is left, and the sender waits for another job
 }
 
 // patience is the timeout for the start of a command.

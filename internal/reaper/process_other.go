@@ -6,6 +6,8 @@ import (
 	"errors"
 	"os"
 	"runtime"
+
+	"github.com/proffer-go/proffer/internal/cgroup"
 )
 
 // Process is unused on this system.
@@ -59,3 +61,6 @@ func NeverBegan(string) bool { return true }
 
 // Cut returns "".
 func (*LastingProcess) Cut() Cut { return "" }
+
+// Excess returns none.
+func (*LastingProcess) Excess() cgroup.Excess { return cgroup.Excess{} }

@@ -68,7 +68,10 @@ type AgentConfig struct {
 	Masters    []string           // HOST:PORT of the master and its standbys
 	MasterTLS  *tls.Config        // nil: the masters speak plain HTTP
 	Credential mesosv1.Credential // for the masters, if they have credentials
-	NoLimits   bool               // do not limit tasks to their cpus and mem
+	NoLimits   bool               // do not limit tasks to their cpus, mem and MaxProcesses
+	// MaxProcesses and TasksScope are Processes and Scope of [process.LimitOptions].
+	MaxProcesses int64
+	TasksScope   bool
 	// ExecutorArguments make this program call RunExecutor when they are its arguments. With them, and without NewLauncher, tasks of
 	// frameworks that checkpoint survive Leave and a crash. nil: tasks end with this program.
 	ExecutorArguments []string

@@ -6,6 +6,12 @@
 //
 // The package reads no flags and catches no signals. The context of a Start function limits only the start.
 //
+// # Agents start this program again
+//
+// Each running command has a parent process, which is a second process of this program. It starts in the same directory and with the same
+// environment, but with other arguments. It never reaches main, but init functions and the initializers of variables may run in it. So these
+// should not listen on ports, take locks or read flags. If they end the process, the task fails with their error output.
+//
 // [docs/operating.md]: https://github.com/proffer-go/proffer/blob/main/docs/operating.md
 // [docs/security.md]: https://github.com/proffer-go/proffer/blob/main/docs/security.md
 package daemon

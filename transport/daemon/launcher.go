@@ -20,18 +20,13 @@ import (
 func (c *nodes) newLauncher(a *agentNode, info msg.AgentInfo) (api *mesosv1.ExecutorAPI, err error) {
 	api = mesosv1.WrapAgent(c.network, net.JoinHostPort(info.IP, strconv.Itoa(info.Port)),
 		mesosv1.Options{Files: &mesosv1.Sandboxes{WorkDir: a.dir}, ExecutorKey: a.executorKey})
-	options := process.Options{SwitchUser: a.SwitchUser || c.Authorize != nil, ExecutorEnv: api.Env,
+	options := process.Options{SwitchUser: a.SwitchUser || c.Authorize != nil, ExecutorEnv: api.Env, FixedEnv: a.share.gpuEnv,
 		MaxOutput: cmp.Or(a.MaxOutput, math.MaxInt64)} // output is counted only if it has a limit
 	if path := os.Getenv("PATH"); path != "" { // so that tasks find the same programs as the user
 		options.Env = []msg.EnvVar{{Name: "PATH", Value: path}}
 	}
-	if !a.NoLimits {
-		if limits, err := process.OpenLimits(fmt.Sprintf("%x", sha256.Sum256([]byte(a.dir)))[:12]); err != nil {
-			c.Log.Info("tasks are not limited to their cpus and mem", "why", err)
-		} else {
-			options.Limits = limits
-			c.closeLast(limits.Close)
-		}
+	if options.Limits = c.openLimits(a); options.Limits != nil {
+		c.closeLast(options.Limits.Close)
 	}
 	switch {
 	case a.NewLauncher != nil:
@@ -48,6 +43,38 @@ func (c *nodes) newLauncher(a *agentNode, info msg.AgentInfo) (api *mesosv1.Exec
 	}
 	return api, nil
 }
+
+// openLimits returns as much of an agent's limits and scope as this host allows, or nil. It logs what is missing.
+func (c *nodes) openLimits(a *agentNode) *process.Limits {
+	name := fmt.Sprintf("%x", sha256.Sum256([]byte(a.dir)))[:12]
+	if !a.NoLimits {
+		o := process.LimitOptions{Scope: a.TasksScope, Processes: a.MaxProcesses}
+		limits, err := o.Open(name)
+		if noScope := err; noScope != nil && o.Scope {
+			o.Scope = false
+			if limits, err = o.Open(name); err == nil {
+				c.Log.Warn(noScopeWarning, "why", noScope)
+			}
+		}
+		if err == nil {
+			if a.MaxProcesses >= 0 && !limits.LimitsProcesses() {
+				c.Log.Info("tasks have no limit for processes", "why", "it needs the controller pids, and in a service of systemd --tasks-scope")
+			}
+			return limits
+		}
+		c.Log.Info("tasks are not limited to their cpus and mem", "why", err)
+	}
+	if !a.TasksScope {
+		return nil
+	}
+	limits, err := process.LimitOptions{Scope: true, NoLimits: true}.Open(name)
+	if err != nil {
+		c.Log.Warn(noScopeWarning, "why", err)
+	}
+	return limits
+}
+
+const noScopeWarning = "tasks have no scope of their own, so systemd neither limits nor stops them while the agent is down"
 
 // RunExecutor runs the tasks that an agent has started this process for: see AgentConfig.ExecutorArguments. It returns when they have
 // ended. If ctx ends, it asks them to end; the program should end ctx at SIGTERM.

@@ -2,11 +2,13 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
 
 	"github.com/proffer-go/proffer/detect"
+	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -14,7 +16,8 @@ import (
 type hostShare struct {
 	resources  resource.Resources
 	attributes resource.Attributes
-	gpus       []string // a device for each gpu in resources
+	gpus       []string     // a device for each gpu in resources
+	gpuEnv     []msg.EnvVar // for all tasks
 }
 
 // shareHost detects the resources of this machine and divides them among n agents. Stated resources are not divided: each agent has
@@ -42,7 +45,7 @@ func shareHost(ctx context.Context, p detect.Prober, n int, w Worker, dir string
 	if err != nil {
 		return nil, nil, err
 	}
-	visible := os.Getenv("CUDA_VISIBLE_DEVICES")
+	visible := visibleGPUs()
 	stated := func(name string) bool {
 		return slices.ContainsFunc(items, func(r resource.Resource) bool { return r.Name == name })
 	}
@@ -84,17 +87,27 @@ func shareHost(ctx context.Context, p detect.Prober, n int, w Worker, dir string
 		}
 	}
 	gpus := func(s hostShare) int { return int(s.resources.Quantity("gpus") / resource.Whole(1)) }
-	total := 0
+	total, offered := 0, resource.Resources{}
 	for _, s := range all {
-		total += gpus(s)
+		total, offered = total+gpus(s), offered.Add(s.resources.Filter(func(r resource.Resource) bool { return r.Name == "cpus" || r.Name == "mem" }))
 	}
 	devices, err := detect.Devices(total, visible)
+	if errors.Is(err, detect.ErrDevices) && visible != os.Getenv(cudaDevices) {
+		err = fmt.Errorf("%w: gpus:%d, but %s, %s or %s hides some or all of them: state fewer gpus, or unset the variable",
+			detect.ErrDevices, total, cudaDevices, hipDevices, rocrDevices)
+	}
+	if err == nil && w.Detect.GPUs && stated("gpus") {
+		err = checkStatedGPUs(ctx, p, total, visible)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
+	told := w.Detect.GPUs || stated("gpus") || visible != ""
 	for i, s := range all {
 		all[i].gpus, devices = devices[:gpus(s):gpus(s)], devices[gpus(s):]
+		all[i].gpuEnv = gpuEnv(told && gpus(s) == 0)
 	}
+	warnings = append(warnings, beyondCgroup(ctx, p, offered)...)
 	for _, f := range found.Failed {
 		warnings = append(warnings, fmt.Sprintf("probe %s failed: %v; %s:%v is stated instead", f.Probe, f.Err, f.Probe, f.Used))
 	}
@@ -102,6 +115,25 @@ func shareHost(ctx context.Context, p detect.Prober, n int, w Worker, dir string
 		warnings = append(warnings, w.String())
 	}
 	return all, warnings, nil
+}
+
+// beyondCgroup returns a warning for each resource of which this program's control group allows less than is offered.
+func beyondCgroup(ctx context.Context, p detect.Prober, offered resource.Resources) (warnings []string) {
+	groups, ok := p.(detect.CgroupProber)
+	if !ok {
+		return nil
+	}
+	limits, _ := groups.CgroupLimits(ctx) // an error: none are known
+	if n, _ := p.CPUs(ctx); limits.CPUs >= resource.Whole(int64(n)) {
+		limits.CPUs = 0 // it only lists the machine's processors
+	}
+	for _, most := range []resource.Quantity{{Name: "cpus", Amount: limits.CPUs}, {Name: "mem", Amount: resource.Whole(int64(limits.MemoryBytes >> 20))}} {
+		if has := offered.Quantity(most.Name); most.Amount > 0 && has > most.Amount {
+			warnings = append(warnings, fmt.Sprintf("the agent offers %s:%v, but its control group allows only %[1]s:%[3]v; "+
+				"add --detect cgroup, or state less in --resources", most.Name, has, most.Amount))
+		}
+	}
+	return warnings
 }
 
 // part returns the i-th of n parts of r. Scalars are divided into whole units if there are enough. Ranges are divided in their order.

@@ -101,14 +101,14 @@ func (threeGPUs) GPUs(context.Context) (int, error) { return 3, nil }
 
 // docs/resources.md §6: gpus and attributes are detected only on request. Gpus that nobody gets are told, and no device is divided.
 func TestShareDetects(t *testing.T) {
-	t.Setenv("CUDA_VISIBLE_DEVICES", "4,5,6")
+	t.Setenv("CUDA_VISIBLE_DEVICES", "GPU-4,GPU-5,GPU-6")
 	share := func(n int, w Worker) (gpus []string, warnings string) {
 		w.Resources += "cpus:1;mem:100;disk:100"
 		shares, told, err := shareHost(t.Context(), threeGPUs{detect.System()}, n, w, t.TempDir())
 		require.NoError(t, err)
 		for _, s := range shares {
 			require.Equal(t, resource.Whole(1)*resource.Scalar(len(s.gpus)), s.resources.Quantity("gpus"))
-			gpus = append(gpus, strings.Join(s.gpus, ","))
+			gpus = append(gpus, strings.ReplaceAll(strings.Join(s.gpus, ","), "GPU-", ""))
 		}
 		return gpus, strings.Join(told, "\n")
 	}
@@ -128,4 +128,15 @@ func TestShareDetects(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, asked, strings.Contains(shares[0].attributes.String(), "arch="))
 	}
+}
+
+func TestOfferBeyondTheControlGroupIsTold(t *testing.T) {
+	machine := detect.Fixed{Processors: 8, Memory: 8 << 30, Disk: 1 << 40, Limits: detect.CgroupLimits{CPUs: resource.Whole(8), MemoryBytes: 300 << 20}}
+	_, warnings, err := shareHost(t.Context(), machine, 1, Worker{Resources: "cpus:16"}, t.TempDir())
+	require.NoError(t, err)
+	require.Len(t, warnings, 1)
+	require.Contains(t, warnings[0], "offers mem:7168, but its control group allows only mem:300")
+	_, warnings, err = shareHost(t.Context(), machine, 1, Worker{Detect: Detect{Cgroup: true}}, t.TempDir())
+	require.NoError(t, err)
+	require.Empty(t, warnings)
 }

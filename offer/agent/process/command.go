@@ -227,7 +227,7 @@ func (l *Launcher) command(s agent.Start, name, dir string, i msg.CommandInfo, e
 	if name := account.Username; name != "" {
 		values["USER"], values["LOGNAME"] = name, name
 	}
-	for _, v := range slices.Concat(env, l.opts.Env, i.Env) {
+	for _, v := range slices.Concat(env, l.opts.Env, i.Env, l.opts.FixedEnv) {
 		switch {
 		case v.Secret != "":
 			return c, fmt.Errorf("%w: its variable %s is a secret, but this agent does not support secrets; set a plain value", ErrCommand, v.Name)

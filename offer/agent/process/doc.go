@@ -4,15 +4,17 @@
 //
 // # Commands
 //
-// With CommandInfo.Shell, Value is a line for /bin/sh -c. Without it Value is a program. If it has no slash, it is searched in PATH.
+// With CommandInfo.Shell, Value is a line for /bin/sh -c. Without it Value is a program. If it has no slash, it is searched in PATH,
+// with the rights of the command's user. An executor's program is searched in its sandbox first.
 // Arguments are all arguments, including argument 0, the program's name. If Arguments is empty, the program gets only its name.
 //
 // A command starts in its sandbox. This is a directory of the agent, and for a task of a group tasks/<task id> in it. The sandbox has the
-// files of the command's URIs, and its output in stdout and stderr. [Options.MaxOutput] limits these two. Standard input is empty.
+// files of the command's URIs, and its output in stdout and stderr. [Options.MaxOutput] limits these two. Standard input is empty, and no
+// other file is open.
 //
-// A command does not inherit the environment of this program. It gets PATH, HOME and the variables of Mesos, such as MESOS_SANDBOX,
-// MESOS_TASK_ID and MESOS_AGENT_ENDPOINT; then those of [Options.Env]; then those of the task. Later ones override earlier ones. If the
-// agent has [agent.Config.GPUs], CUDA_VISIBLE_DEVICES names the task's own devices.
+// A command does not inherit the environment of this program. It gets PATH, HOME, USER, LOGNAME and the variables of Mesos, such as
+// MESOS_SANDBOX, MESOS_TASK_ID and MESOS_AGENT_ENDPOINT; then those of [Options.Env]; then those of the task; then [Options.FixedEnv]. Later ones
+// override earlier ones. If the agent has [agent.Config.GPUs], CUDA_VISIBLE_DEVICES names the task's own devices.
 //
 // A command runs as the user of this program. If that is root, CommandInfo.User can name another user. With [Options.SwitchUser], commands
 // without a user run as FrameworkInfo.User. The command gets the groups of its user, and the user owns the sandbox and the volumes. No
@@ -26,11 +28,13 @@
 // archive may point anywhere, but nothing is written outside the sandbox. A login in a URL goes only to its own server, and never appears
 // in a status. The download of all files of a command may take an hour. There is no cache.
 //
-// With [Options.Limits], a container cannot exceed its mem. It can use idle processors, unless a task has a limit for cpus. Other resources
-// are not limited, only counted. The executor of a command task, which also fetches its files, does not count as a part of the container.
+// With [Options.Limits], a container cannot exceed its mem, and has a limit for processes. It can use idle processors, unless a task has a limit
+// for cpus. A command task gets 32 MiB and 0.1 cpus more than it has asked for. Other resources are not limited, only counted. The executor of
+// a command task, which also fetches its files, does not count as a part of the container.
 //
 // A task that needs an image or a store of secrets fails with REASON_CONTAINER_LAUNCH_FAILED, like every task that cannot be started. The
-// message says what to change.
+// message says what to change. A script that cannot start its real command can create the file .proffer-unstarted in the sandbox, and fail.
+// Its last status then has the label proffer/unstarted, so a scheduler can launch it elsewhere.
 //
 // # Very short commands
 //
@@ -47,15 +51,21 @@
 // even if this program is killed or the process has moved to another session. On other systems, processes that leave the command's process
 // group can survive.
 //
+// At TaskInfo.MaxCompletion a command gets SIGKILL at once, as in Mesos. If its task has the label proffer/grace, it gets SIGTERM and its
+// grace period first.
+//
 // A LastingLauncher makes an exception for frameworks that checkpoint: their executors go on when this program ends. The next run of the
 // agent finds them. It also gets the exit status of executors that have ended in the meantime. If the agent does not come back within the
 // recovery timeout, the executors end by themselves. Task groups, and command tasks with checks or URIs, then have a separate process
 // ([Executor]). The executor of any other command task runs in this program, and the next run makes it anew. It then repeats the task's
 // state, such as TASK_RUNNING. A kill that is under way sends its SIGKILL only when the agent is back.
 //
+// # This program is started again
+//
 // Each command has a small parent process of about 2 MB: a second process of this program. It works in an init function and never reaches
-// main, but the init functions of earlier packages run in it, too. So this program must be a normal executable: a Go library that is
-// loaded into another program cannot run commands. After a command, the parent waits one second for another one.
+// main, but the init functions of earlier packages run in it, too. They have the same environment and working directory, but other
+// arguments. If one of them ends the process, the task fails with its error output. This program must be a normal executable: a Go library
+// that is loaded into another program cannot run commands. After a command, the parent waits one second for another one.
 //
 // On Windows every command fails with a message that says so.
 //

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/cgroup"
 	"github.com/proffer-go/proffer/internal/reaper"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
@@ -114,9 +116,9 @@ func (x *executor) do(e builtin.Effect) {
 	case builtin.Update:
 		if id := e.Status.Task; e.Status.State.Terminal() {
 			x.traces[id].addTo(&e.Status)
+			blame(cmp.Or(x.traces[id].excess, cgroup.ExcessOf(x.group)), x.start.Command, &e.Status)
 			delete(x.traces, id)
 		}
-		blame(x.group, &e.Status)
 		e.Status.Message = strings.ToValidUTF8(e.Status.Message[:min(len(e.Status.Message), maxMessage)], "?")
 		_ = x.driver.SendStatus(e.Status) // an error: the session has ended, and the agent reports the end of the task
 	case builtin.End:

@@ -185,7 +185,7 @@ func (l *Launcher) startLasting(s agent.Start, exited func(host.Exit)) error {
 		return fmt.Errorf("%w: %w", ErrCommand, err)
 	}
 	settings, err := json.Marshal(settings{Command: s.Command, Killing: s.Framework.Capabilities.TaskKillingState, ShutdownGrace: s.ShutdownGrace,
-		Env: l.opts.Env, MaxFetch: l.opts.MaxFetch, SwitchUser: l.opts.SwitchUser, MaxOutput: l.opts.MaxOutput,
+		Env: l.opts.Env, FixedEnv: l.opts.FixedEnv, MaxFetch: l.opts.MaxFetch, SwitchUser: l.opts.SwitchUser, MaxOutput: l.opts.MaxOutput,
 		Group: l.opts.Limits.group(s.Container), TaskEnv: l.taskEnv(s)})
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrCommand, err)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/proffer-go/proffer/internal/cgroup"
 	"github.com/proffer-go/proffer/internal/reaper"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
@@ -25,6 +26,8 @@ type Options struct {
 	// Env is added to the environment of every command. It overrides the variables that the package documentation names, such as PATH. The
 	// task's variables override Env.
 	Env []msg.EnvVar
+	// FixedEnv is like Env, but it overrides the task's variables, too.
+	FixedEnv []msg.EnvVar
 	// MaxFetch limits the size of all files of a command's URIs, including unpacked files, in bytes. 0: 4 GiB.
 	MaxFetch int64
 	// SwitchUser runs commands without a user as their framework's user, like --switch_user of Mesos. It has no
@@ -38,7 +41,7 @@ type Options struct {
 	// ExecutorEnv returns the environment variables that tell all other executors of frameworks how to reach the agent. These executors run
 	// as processes. mesosv1.ExecutorAPI has such a function. nil: such executors are refused.
 	ExecutorEnv func(agent.Start) []msg.EnvVar
-	// Limits limits the cpus and mem of containers, but not those of functions of this program. nil: a command can use more than its task's
+	// Limits limits the cpus, mem and processes of containers, but not those of functions of this program. nil: a command can use more than its task's
 	// resources.
 	Limits *Limits
 }
@@ -104,7 +107,7 @@ func (l *Launcher) Start(s agent.Start, exited func(host.Exit)) error {
 		err = start(s, exited)
 	}
 	if err != nil {
-		l.opts.Limits.end(s.Container, host.Exit{})
+		l.opts.Limits.end(s.Container, host.Exit{}, cgroup.Excess{})
 	}
 	return err
 }
@@ -132,7 +135,7 @@ func (l *Launcher) startBuiltin(s agent.Start, exited func(host.Exit)) error {
 	err = l.builtin.Start(s, func(e host.Exit) {
 		l.live.Go(func() { // the commands end with the executor, whatever the cause
 			x.kill()
-			exited(l.opts.Limits.end(s.Container, e))
+			exited(l.opts.Limits.end(s.Container, e, cgroup.Excess{}))
 			l.forget(s.Container)
 		})
 	})

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -12,7 +13,7 @@ import (
 	"github.com/proffer-go/proffer/transport/host"
 )
 
-// Limits limits the cpus and mem of the containers of one agent (agent.Allowance). Each container has a control group of Linux. If a
+// Limits limits the cpus, mem and processes of the containers of one agent (agent.Allowance). Each container has a control group of Linux. If a
 // container exceeds its memory limit, it is killed, and its tasks fail with msg.ReasonContainerLimitationMemory.
 type Limits struct {
 	groups   *cgroup.Groups
@@ -22,15 +23,34 @@ type Limits struct {
 	failed map[msg.ContainerID]error // why Resize ended them
 }
 
-// OpenLimits returns the Limits of an agent. The name must be the same in all runs of the agent, and unique on this machine. If containers
+// OpenLimits is [LimitOptions.Open] with the defaults.
+func OpenLimits(name string) (*Limits, error) { return LimitOptions{}.Open(name) }
+
+// LimitOptions configures [Limits]. The zero value is valid.
+type LimitOptions struct {
+	// Scope keeps the containers in a scope of systemd, beside this program's service. Then their limits hold while the service restarts, and
+	// stopping the service ends them even if this program is not running. The service's limits for memory, processors and processes apply
+	// to all containers together.
+	Scope bool
+	// NoLimits sets no limit for a container. It is useful with Scope.
+	NoLimits bool
+	// Processes is the most processes and threads of a container. 0: a quarter of the machine's; below 0: no limit. In a service of systemd
+	// it needs Scope.
+	Processes int64
+}
+
+// Open returns the Limits of an agent. The name must be the same in all runs of the agent, and unique on this machine. If containers
 // cannot be limited here, the error says why and what to change. The agent also works without Limits.
-func OpenLimits(name string) (*Limits, error) {
-	groups, err := cgroup.Open("/", name)
+func (o LimitOptions) Open(name string) (*Limits, error) {
+	groups, err := cgroup.Open("/", name, cgroup.Options(o))
 	if err != nil {
 		return nil, fmt.Errorf("process: %w", err)
 	}
 	return newLimits(groups), nil
 }
+
+// LimitsProcesses reports whether [LimitOptions.Processes] has an effect on this host.
+func (l *Limits) LimitsProcesses() bool { return l.groups.LimitsProcesses() }
 
 func newLimits(groups *cgroup.Groups) *Limits {
 	return &Limits{groups: groups, failed: map[msg.ContainerID]error{}}
@@ -78,20 +98,47 @@ func (l *Limits) group(c msg.ContainerID) string {
 	return l.groups.Dir(string(c))
 }
 
-// blame changes a task's last status if its control group exceeded its memory limit. The kernel has then killed all processes of the
-// container, but the executor cannot know why.
-func blame(group string, s *msg.TaskStatus) {
-	if group == "" || s.State != msg.TaskFailed && s.State != msg.TaskKilled {
-		return
+// commandExtraMem is the part of a command task's limit that the agent adds to the task's own (agent.Start.Command).
+const commandExtraMem = 32
+
+// blame adds the limits that its container has hit to a task's last status. At a memory limit the kernel has killed all processes of the
+// container, but the executor cannot know why. command says whether it is a command task.
+func blame(e cgroup.Excess, command bool, s *msg.TaskStatus) {
+	if e.OutOfMemory && (s.State == msg.TaskFailed || s.State == msg.TaskKilled) {
+		s.State, s.Reason = msg.TaskFailed, msg.ReasonContainerLimitationMemory
+		s.Message = "Command was killed: " + outOfMemory(e)
+		if e.Mem > 0 {
+			s.Limitation, s.Message = memLimit(e.Mem), "Command used more memory than it may: "+outOfMemory(e)
+		}
+		if own := e.Mem - resource.Whole(commandExtraMem); command && own >= 0 {
+			s.Message += fmt.Sprintf(" (its own %v MiB, and %d MiB that every command gets)", own, commandExtraMem)
+		}
 	}
-	if mem := cgroup.MemExceeded(group); mem > 0 {
-		s.State, s.Reason, s.Limitation = msg.TaskFailed, msg.ReasonContainerLimitationMemory, memLimit(mem)
-		s.Message = fmt.Sprintf("Command used more memory than it may: %v MiB", mem)
+	if e.Processes > 0 {
+		s.Message += "; " + tooManyProcesses(e)
+		if s.State == msg.TaskFailed && s.Reason == "" {
+			s.Reason = msg.ReasonContainerLimitation
+		}
 	}
 }
 
-// end adds the cause to the exit of a container if its limits ended it, and removes its control group.
-func (l *Limits) end(c msg.ContainerID, e host.Exit) host.Exit {
+func outOfMemory(e cgroup.Excess) string {
+	switch {
+	case e.Mem > 0:
+		return fmt.Sprintf("%v MiB", e.Mem)
+	case e.SharedMem > 0:
+		return fmt.Sprintf("the tasks of its agent together reached a memory limit of %v MiB", e.SharedMem)
+	}
+	return "its machine ran out of memory"
+}
+
+func tooManyProcesses(e cgroup.Excess) string {
+	return fmt.Sprintf("it hit its agent's limit of %d processes and threads for a task", e.Processes)
+}
+
+// end adds the cause to the exit of a container if its limits ended it, and removes its control group. noted is what its
+// parent process has seen.
+func (l *Limits) end(c msg.ContainerID, e host.Exit, noted cgroup.Excess) host.Exit {
 	if l == nil {
 		return e
 	}
@@ -99,11 +146,16 @@ func (l *Limits) end(c msg.ContainerID, e host.Exit) host.Exit {
 	failed := l.failed[c]
 	delete(l.failed, c)
 	l.mu.Unlock()
-	if mem := l.groups.MemExceeded(string(c)); mem > 0 {
-		limit := memLimit(mem)
-		e.Reason, e.Message, e.Limitation = msg.ReasonContainerLimitationMemory, fmt.Sprintf("%v MiB", mem), &limit
-	} else if failed != nil {
+	switch excess := cmp.Or(noted, cgroup.ExcessOf(l.group(c))); {
+	case excess.OutOfMemory:
+		e.Reason, e.Message = msg.ReasonContainerLimitationMemory, outOfMemory(excess)
+		if excess.Mem > 0 {
+			e.Limitation = new(memLimit(excess.Mem))
+		}
+	case failed != nil:
 		e.Reason, e.Message = msg.ReasonContainerUpdateFailed, failed.Error()
+	case excess.Processes > 0 && e.Status != 0 && e.Reason == "":
+		e.Reason, e.Message = msg.ReasonContainerLimitation, tooManyProcesses(excess)
 	}
 	_ = l.groups.Remove(string(c)) // an error: the next run of the agent tries again
 	return e

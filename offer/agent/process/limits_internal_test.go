@@ -1,8 +1,10 @@
 package process
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -35,7 +37,7 @@ func fakeLimits(t *testing.T) *Limits {
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, file)), 0o755))
 		require.NoError(t, os.WriteFile(filepath.Join(dir, file), []byte(text), 0o644))
 	}
-	groups, err := cgroup.Open(dir, "test")
+	groups, err := cgroup.Open(dir, "test", cgroup.Options{})
 	require.NoError(t, err)
 	return newLimits(groups)
 }
@@ -48,28 +50,30 @@ func TestEndOfLimitedContainer(t *testing.T) {
 		require.NoError(t, limits.add(agent.Start{Container: c, Allowance: agent.Allowance{Resources: resource.MustParse("cpus:1;mem:64")}}))
 	}
 	killed := host.Exit{Status: 9, Message: "it was ended by signal Killed"}
-	require.Equal(t, killed, limits.end("fine", killed))
+	require.Equal(t, killed, limits.end("fine", killed, cgroup.Excess{}))
 
 	require.NoError(t, os.WriteFile(limits.group("large")+"/memory.events", []byte("oom 1\noom_kill 1\n"), 0o644))
 	mem, err := resource.ParseQuantities("mem:64")
 	require.NoError(t, err)
-	require.Equal(t, host.Exit{Status: 9, Reason: msg.ReasonContainerLimitationMemory, Message: "64 MiB", Limitation: &mem}, limits.end("large", killed))
+	require.Equal(t, host.Exit{Status: 9, Reason: msg.ReasonContainerLimitationMemory, Message: "64 MiB", Limitation: &mem}, limits.end("large", killed, cgroup.Excess{}))
 
 	require.NoDirExists(t, limits.group("large"))
 	require.NoError(t, limits.Close())
 }
 
-// An executor that sees its task die before the kernel kills it, too, names the memory as the cause.
-func TestBlameMemory(t *testing.T) {
-	limits := fakeLimits(t)
-	require.NoError(t, limits.add(agent.Start{Container: "c", Allowance: agent.Allowance{Resources: resource.MustParse("cpus:1;mem:64")}}))
-	s := msg.TaskStatus{State: msg.TaskFailed}
-	blame(limits.group("c"), &s)
-	require.Empty(t, s.Reason)
-	require.NoError(t, os.WriteFile(limits.group("c")+"/memory.events", []byte("oom 1\noom_kill 1\n"), 0o644))
-	blame(limits.group("c"), &s)
-	require.Equal(t, msg.ReasonContainerLimitationMemory, s.Reason)
-	require.Equal(t, "mem:64", s.Limitation.String())
+// The last status of a command names the limit that its container has hit.
+func TestBlame(t *testing.T) {
+	for excess, want := range map[cgroup.Excess]string{
+		{}:                                      " : exited",
+		{OutOfMemory: true, Mem: 96_000}:        "CONTAINER_LIMITATION_MEMORY mem:96: Command used more memory than it may: 96 MiB (its own 64 MiB, and 32 MiB that every command gets)",
+		{OutOfMemory: true, SharedMem: 300_000}: "CONTAINER_LIMITATION_MEMORY : Command was killed: the tasks of its agent together reached a memory limit of 300 MiB",
+		{OutOfMemory: true}:                     "CONTAINER_LIMITATION_MEMORY : Command was killed: its machine ran out of memory",
+		{Processes: 50}:                         "CONTAINER_LIMITATION : exited; it hit its agent's limit of 50 processes and threads for a task",
+	} {
+		s := msg.TaskStatus{State: msg.TaskFailed, Message: "exited"}
+		blame(excess, true, &s)
+		require.Equal(t, want, strings.Replace(fmt.Sprintf("%s %v: %s", s.Reason, s.Limitation, s.Message), "{}", "", 1))
+	}
 }
 
 // The separate executor of a command task is outside the container's group, so it must start the command in that group.

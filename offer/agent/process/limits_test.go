@@ -29,7 +29,7 @@ func TestTooMuchMemory(t *testing.T) {
 	s := c.until("alone", msg.TaskFailed)
 	require.Equal(t, msg.ReasonContainerLimitationMemory, s.Reason, s.Message)
 	require.Equal(t, "mem:64", s.Limitation.String(), "32 of the task, and 32 for what runs it")
-	require.Equal(t, "Command used more memory than it may: 64 MiB", s.Message)
+	require.Equal(t, "Command used more memory than it may: 64 MiB (its own 32 MiB, and 32 MiB that every command gets)", s.Message)
 
 	c.launch(shell("swells", swells), shell("sleeps", "sleep 60"))
 	for _, id := range []msg.TaskID{"swells", "sleeps"} {

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/cgroup"
 	"github.com/proffer-go/proffer/internal/reaper"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -23,6 +24,7 @@ type program struct {
 	kill    order // SIGKILL to all its descendants
 	leave   order // stop watching it
 	exited  func(host.Exit)
+	excess  cgroup.Excess // set by run
 }
 
 // order is an order to a program. Its context ends when the order is given.
@@ -47,6 +49,14 @@ type process interface {
 	Signal(kill bool)
 	Wait() (reaper.Exit, error)
 	Leave()
+}
+
+// notedExcess returns the limits that an ended command has hit, if its parent process has noted them.
+func notedExcess(p process) (e cgroup.Excess) {
+	if lasting, ok := p.(*reaper.LastingProcess); ok {
+		e = lasting.Excess()
+	}
+	return e
 }
 
 // brief is a command that always ends with this program.
@@ -122,7 +132,7 @@ func (l *Launcher) watch(c msg.ContainerID, lasting bool, exited func(host.Exit)
 	l.live.Go(func() {
 		e, err := p.run(start)
 		if err == nil {
-			e = l.opts.Limits.end(c, e)
+			e = l.opts.Limits.end(c, e, p.excess)
 		}
 		if lasting && e.Status > 0 {
 			e.Message += l.lasting.complaint(c)
@@ -157,6 +167,7 @@ func (p *program) run(start func(context.Context) (process, error)) (host.Exit, 
 	defer context.AfterFunc(p.kill, func() { x.Signal(true) })()
 	defer context.AfterFunc(p.leave, x.Leave)()
 	e, err := x.Wait()
+	p.excess = notedExcess(x)
 	switch {
 	case errors.Is(err, reaper.ErrLeft):
 		return host.Exit{}, err

@@ -23,6 +23,7 @@ type settings struct {
 	Group         string // this and the next field are as in executor
 	TaskEnv       []msg.EnvVar
 	Env           []msg.EnvVar // this and the following fields are as in Options
+	FixedEnv      []msg.EnvVar
 	MaxFetch      int64
 	SwitchUser    bool
 	MaxOutput     int64
@@ -44,7 +45,7 @@ func NewExecutor() (Executor, error) {
 	if err := json.Unmarshal([]byte(os.Getenv(settingsVariable)), &s); err != nil {
 		return Executor{}, fmt.Errorf("process: cannot read the environment variable %s, which the agent's launcher sets: %w", settingsVariable, err)
 	}
-	l := &Launcher{opts: Options{Env: s.Env, MaxFetch: s.MaxFetch, SwitchUser: s.SwitchUser, MaxOutput: s.MaxOutput}}
+	l := &Launcher{opts: Options{Env: s.Env, FixedEnv: s.FixedEnv, MaxFetch: s.MaxFetch, SwitchUser: s.SwitchUser, MaxOutput: s.MaxOutput}}
 	f := msg.FrameworkInfo{Capabilities: msg.Capabilities{TaskKillingState: s.Killing}}
 	x := newExecutor(l, agent.Start{Command: s.Command, Framework: f, ShutdownGrace: s.ShutdownGrace}, os.Getenv("MESOS_DIRECTORY"))
 	x.group, x.env = s.Group, s.TaskEnv

@@ -11,19 +11,21 @@ import (
 	"syscall"
 
 	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/cgroup"
 	"github.com/proffer-go/proffer/internal/reaper"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 )
 
-// traces is what the sandbox of an ended command adds to its last status.
+// traces is what an ended command has left behind, and adds to its last status.
 type traces struct {
 	labels []resource.Label
 	remark string
+	excess cgroup.Excess
 }
 
 func readTraces(t *task, exit reaper.Exit) (found traces) {
-	if t.dir == "" { // an earlier run of the agent has started it
+	if found.excess = notedExcess(t.proc); t.dir == "" { // an earlier run of the agent has started it
 		return found
 	}
 	if builtin.IsBrief(t.info) {

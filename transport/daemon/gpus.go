@@ -1,0 +1,65 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+
+	"github.com/proffer-go/proffer/detect"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
+)
+
+const (
+	cudaDevices = "CUDA_VISIBLE_DEVICES" // Nvidia's and AMD's libraries read it
+	hipDevices  = "HIP_VISIBLE_DEVICES"  // AMD's name for the same list
+	rocrDevices = "ROCR_VISIBLE_DEVICES" // AMD's driver applies it first; the others count within its devices
+	noDevices   = "-1"
+)
+
+// visibleGPUs returns the devices to which the environment confines this program, in the form of CUDA_VISIBLE_DEVICES. "": all.
+func visibleGPUs() string {
+	for _, name := range []string{cudaDevices, hipDevices} {
+		if list, set := os.LookupEnv(name); set {
+			return cmp.Or(list, noDevices)
+		}
+	}
+	list, set := os.LookupEnv(rocrDevices)
+	if !set {
+		return ""
+	}
+	var indexes []string
+	for name := range strings.SplitSeq(list, ",") {
+		if name = strings.TrimSpace(name); name == "" || name[0] == '-' {
+			break
+		}
+		indexes = append(indexes, strconv.Itoa(len(indexes)))
+	}
+	return cmp.Or(strings.Join(indexes, ","), noDevices)
+}
+
+// gpuEnv returns the variables that keep tasks within the devices of their agent. With hide they see none.
+func gpuEnv(hide bool) (env []msg.EnvVar) {
+	for _, name := range []string{"CUDA_DEVICE_ORDER", rocrDevices, "GPU_DEVICE_ORDINAL"} { // they decide which device an index means
+		if value, set := os.LookupEnv(name); set {
+			env = append(env, msg.EnvVar{Name: name, Value: value})
+		}
+	}
+	if hide {
+		env = append(env, msg.EnvVar{Name: cudaDevices})
+	}
+	return env
+}
+
+// checkStatedGPUs returns an error if the driver has fewer devices for this program than stated. Without a driver nothing is known.
+func checkStatedGPUs(ctx context.Context, p detect.Prober, stated int, visible string) error {
+	found, err := detect.Host(ctx, detect.Options{Resources: "cpus:0;mem:0;disk:0", Prober: p, GPUs: detect.GPUs{Enabled: true},
+		VisibleGPUs: visible, StatedAttributesOnly: true})
+	if usable := found.Resources.Quantity("gpus"); err == nil && usable < resource.Whole(int64(stated)) {
+		return fmt.Errorf("%w: gpus:%d, but the agent can use only %v; state fewer, or check %s", detect.ErrTooManyGPUs, stated, usable, cudaDevices)
+	}
+	return nil
+}

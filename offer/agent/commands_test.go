@@ -2,6 +2,7 @@ package agent_test
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -105,4 +106,22 @@ func TestRebootIsNamed(t *testing.T) {
 	r := kept(t, func(c *agent.Config) { c.BootID = "first" })
 	r.restart(func(c *agent.Config) { c.BootID = "second" })
 	require.True(t, slices.ContainsFunc(r.last.Events, func(e agent.Event) bool { return e.Text == "its machine was rebooted" }), r.text())
+}
+
+// The agent remembers the sandboxes of a bounded number of ended runs, without their commands.
+func TestHistory(t *testing.T) {
+	r := registered(t)
+	for i := range 1002 {
+		b := runCommand()
+		b.Tasks[0].ID = msg.TaskID(strconv.Itoa(i))
+		r.master(b)
+		r.step(msg.Exited{Container: r.starts[msg.ExecutorID(b.Tasks[0].ID)].Container})
+		r.master(msg.StatusAck{Framework: "F1", Task: b.Tasks[0].ID, UUID: r.updates()[0].Status.UUID})
+	}
+	all := r.m.History()
+	require.Len(t, all, 1000)
+	require.True(t, all[0].Ended)
+	require.Equal(t, r.starts["2"].Directory, all[0].Start.Directory)
+	require.Equal(t, msg.TaskFailed, all[0].Tasks[0].State)
+	require.Empty(t, all[0].Tasks[0].Info.Command.Value)
 }

@@ -44,6 +44,7 @@ type executor struct {
 	ever      bool                 // it has received a task
 	mounts    map[string]*mount    // links in the sandbox, by path
 	finished  []msg.TaskID         // ids of forgotten tasks, newest last
+	history   []msg.TaskReport     // its tasks that have ended, newest last
 	verdict   msg.TaskState        // state of its tasks when it exits
 	reason    msg.Reason
 	text      string
@@ -264,11 +265,13 @@ func (m *Machine) terminated(e *executor, status int) {
 		t := e.live[id]
 		if f.ending {
 			t.launch = nil
+			e.noteEndedTask(t, msg.TaskKilled)
 			m.forget(t)
 			continue
 		}
 		m.report(t, e.verdict, e.reason, e.text)
 	}
+	m.noteEndedRun(e)
 	if e.recorded {
 		m.unrecord(executorKey(f.info.ID, e.id))
 	}
@@ -284,6 +287,7 @@ func (m *Machine) ended(t *task) {
 	if t.exec == nil {
 		return
 	}
+	t.exec.noteEndedTask(t, t.state)
 	m.part(t.exec, t)
 	for _, path := range t.mounts {
 		if mt := t.exec.mounts[path]; mt != nil {

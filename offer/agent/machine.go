@@ -54,6 +54,7 @@ type Machine struct {
 	updates    int // unacknowledged updates of all tasks
 	rate       updateRate
 	ends       map[msg.TaskState]int // number of tasks that ended in each state
+	history    []RunHistory          // runs that have ended, newest last
 	gpus       gpus
 
 	work    map[uint64]*work // volume effects without an answer

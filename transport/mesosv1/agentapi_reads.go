@@ -2,6 +2,7 @@ package mesosv1
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,7 +24,7 @@ type agentView struct {
 	frameworks []msg.FrameworkInfo
 	executors  []msg.ExecutorReport
 	tasks      []msg.TaskReport
-	runs       []agent.Start
+	runs       []agent.RunHistory
 	ended      map[msg.TaskState]int
 }
 
@@ -57,37 +58,49 @@ func (a AgentAPI) viewFor(ctx context.Context, call string) (agentView, error) {
 		}
 		a.Authorize = nil // metrics are sums for the whole agent
 	}
-	return a.view(ctx)
+	return a.view(ctx, false)
 }
 
 // view returns a snapshot of the agent, without the rows that the caller may not see.
-func (a AgentAPI) view(ctx context.Context) (agentView, error) {
+func (a AgentAPI) view(ctx context.Context, withRuns bool) (agentView, error) {
 	var all agentView
 	if err := a.Do(ctx, func(m *agent.Machine) {
-		all = agentView{m.Info(), m.State() == agent.Running, m.Total(), m.Frameworks(), m.Executors(), m.Tasks(), m.Runs(), m.EndedTasks()}
+		all = agentView{m.Info(), m.State() == agent.Running, m.Total(), m.Frameworks(), m.Executors(), m.Tasks(), nil, m.EndedTasks()}
+		if withRuns {
+			all.runs = m.History()
+		}
 	}); err != nil {
 		return agentView{}, err
 	}
 	v, readable := all, map[offer.FrameworkID]msg.FrameworkInfo{}
-	for _, f := range v.frameworks {
-		if a.mayRead(ctx, f.ID) == nil {
-			readable[f.ID] = f
-		}
+	for _, r := range v.runs {
+		readable[r.Start.Framework.ID] = r.Start.Framework
 	}
+	for _, f := range v.frameworks {
+		readable[f.ID] = f
+	}
+	maps.DeleteFunc(readable, func(id offer.FrameworkID, _ msg.FrameworkInfo) bool { return a.mayRead(ctx, id) != nil })
 	hides := func(read msg.OperatorCall, id offer.FrameworkID, c *msg.CommandInfo) bool {
 		f, ok := readable[id]
 		return !ok || !a.shows(ctx, read, id, workdir.User(f, c))
 	}
 	v.frameworks = slices.DeleteFunc(v.frameworks, func(f msg.FrameworkInfo) bool { return hides(msg.GetFrameworks{}, f.ID, nil) })
 	v.executors = slices.DeleteFunc(v.executors, func(e msg.ExecutorReport) bool { return hides(msg.GetExecutors{}, e.Info.Framework, e.Info.Command) })
-	v.runs = slices.DeleteFunc(v.runs, func(s agent.Start) bool { return hides(msg.GetExecutors{}, s.Framework.ID, s.Executor.Command) })
-	v.tasks = slices.DeleteFunc(v.tasks, func(t msg.TaskReport) bool {
+	v.runs = slices.DeleteFunc(v.runs, func(r agent.RunHistory) bool {
+		f := r.Start.Framework.ID
+		return hides(msg.GetFrameworks{}, f, nil) || hides(msg.GetExecutors{}, f, r.Start.Executor.Command)
+	})
+	hidesTask := func(t msg.TaskReport) bool {
 		c := t.Info.Command
 		if e := t.Info.Executor; e != nil && (c == nil || c.User == "") {
 			c = e.Command
 		}
 		return hides(msg.GetTasks{}, t.Framework, c)
-	})
+	}
+	v.tasks = slices.DeleteFunc(v.tasks, hidesTask)
+	for i, r := range v.runs {
+		v.runs[i].Tasks = slices.DeleteFunc(slices.Clone(r.Tasks), hidesTask)
+	}
 	return v, nil
 }
 

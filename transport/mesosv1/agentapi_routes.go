@@ -124,9 +124,9 @@ func (a AgentAPI) servePrometheus(w http.ResponseWriter, r *http.Request) error 
 	return nil
 }
 
-// serveState serves the state in one document. The agent forgets ended tasks, so the lists of completed ones are empty.
+// serveState serves the state in one document. Readers of logs look up sandboxes in it, also those of executors that have ended.
 func (a AgentAPI) serveState(w http.ResponseWriter, r *http.Request) error {
-	v, err := a.view(r.Context())
+	v, err := a.view(r.Context(), true)
 	if err != nil {
 		return err
 	}
@@ -134,13 +134,22 @@ func (a AgentAPI) serveState(w http.ResponseWriter, r *http.Request) error {
 		framework offer.FrameworkID
 		executor  msg.ExecutorID
 	}
-	tasks := map[run][]master.TaskReport{}
+	live := map[run][]msg.TaskReport{}
 	for _, t := range v.tasks {
-		row := v.taskReport(t)
-		row.Role = t.Role
-		tasks[run{t.Framework, t.Executor}] = append(tasks[run{t.Framework, t.Executor}], row)
+		if !t.State.Terminal() {
+			live[run{t.Framework, t.Executor}] = append(live[run{t.Framework, t.Executor}], t)
+		}
 	}
-	runs := groups(v.runs, func(s agent.Start) offer.FrameworkID { return s.Framework.ID })
+	runs := groups(v.runs, func(r agent.RunHistory) offer.FrameworkID { return r.Start.Framework.ID })
+	framework := func(o *wire.Object, f *msg.FrameworkInfo) {
+		stateFramework(o, f)
+		byEnd := map[bool][]agent.RunHistory{}
+		for _, r := range runs[f.ID] {
+			byEnd[r.Ended] = append(byEnd[r.Ended], r)
+		}
+		rows(o, "executors", byEnd[false], func(o *wire.Object, r *agent.RunHistory) { v.stateExecutor(o, r, live[run{f.ID, r.Start.Executor.ID}]) })
+		rows(o, "completed_executors", byEnd[true], func(o *wire.Object, r *agent.RunHistory) { v.stateExecutor(o, r, nil) })
+	}
 	answerJSON(w, r, func(o *wire.Object) {
 		version, pid := cmp.Or(a.Version, wire.MesosVersion), wire.AgentPID(v.info)
 		wire.Text(o, "version", &version, wire.Must)
@@ -153,14 +162,24 @@ func (a AgentAPI) serveState(w http.ResponseWriter, r *http.Request) error {
 		if a.mayView(r.Context(), msg.GetFlags{}) == nil {
 			v.flagsField(o)
 		}
-		rows(o, "frameworks", v.frameworks, func(o *wire.Object, f *msg.FrameworkInfo) {
-			stateFramework(o, f)
-			rows(o, "executors", runs[f.ID], func(o *wire.Object, s *agent.Start) { stateExecutor(o, s, tasks[run{f.ID, s.Executor.ID}]) })
-			none(o, "completed_executors")
-		})
-		none(o, "completed_frameworks")
+		rows(o, "frameworks", v.frameworks, framework)
+		rows(o, "completed_frameworks", v.completedFrameworks(), framework)
 	})
 	return nil
+}
+
+// completedFrameworks returns the frameworks of which only runs are left.
+func (v *agentView) completedFrameworks() (all []msg.FrameworkInfo) {
+	listed := map[offer.FrameworkID]bool{}
+	for _, f := range v.frameworks {
+		listed[f.ID] = true
+	}
+	for _, r := range v.runs {
+		if f := r.Start.Framework; !listed[f.ID] {
+			all, listed[f.ID] = append(all, f), true
+		}
+	}
+	return all
 }
 
 func stateFramework(o *wire.Object, f *msg.FrameworkInfo) {
@@ -178,16 +197,22 @@ func stateFramework(o *wire.Object, f *msg.FrameworkInfo) {
 	}
 }
 
-func stateExecutor(o *wire.Object, s *agent.Start, tasks []master.TaskReport) {
+func (v *agentView) stateExecutor(o *wire.Object, r *agent.RunHistory, live []msg.TaskReport) {
+	s := &r.Start
+	task := func(o *wire.Object, t *msg.TaskReport) {
+		row := v.taskReport(*t)
+		row.Role = t.Role
+		legacyTask(o, &row)
+	}
 	wire.Text(o, "id", &s.Executor.ID, wire.Must)
 	wire.Text(o, "name", &s.Executor.Name, wire.Must)
 	wire.Text(o, "container", &s.Container, wire.Must)
 	wire.Text(o, "directory", &s.Directory, wire.Must)
 	sums(o, "resources", s.Allowance.Resources)
 	legacyLabels(o, s.Executor.Labels)
-	rows(o, "tasks", tasks, legacyTask)
+	rows(o, "tasks", live, task)
 	none(o, "queued_tasks")
-	none(o, "completed_tasks")
+	rows(o, "completed_tasks", r.Tasks, task)
 }
 
 func (a AgentAPI) serveBrowse(w http.ResponseWriter, r *http.Request) error {

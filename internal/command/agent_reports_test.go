@@ -3,6 +3,8 @@
 package command
 
 import (
+	"encoding/json"
+	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -31,4 +33,36 @@ func TestTroubleOfAnAgentIsShown(t *testing.T) {
 	s, agents = end("failed", "exit 2")
 	require.False(t, builtin.FailedToStart(s))
 	require.NotContains(t, agents, "Trouble")
+}
+
+// Readers of logs find the sandbox of an ended task in the agent's /state.
+func TestStateOfAnAgentListsEndedExecutors(t *testing.T) {
+	c := startLasting(t)
+	c.launch(t, "t", "exit 1")
+	c.until(t, func() bool { return c.states["t"].State.Terminal() })
+	type framework struct {
+		Executors []struct {
+			Directory string
+			Tasks     []struct{ ID, State string } `json:"completed_tasks"`
+		} `json:"completed_executors"`
+	}
+	var all []framework
+	require.Eventually(t, func() bool {
+		r, _ := http.NewRequest(http.MethodGet, c.url+"/state", nil)
+		r.SetBasicAuth("ann", "a")
+		answer, err := http.DefaultClient.Do(r)
+		if err != nil {
+			return false
+		}
+		defer answer.Body.Close()
+		var state struct {
+			Frameworks []framework
+			Completed  []framework `json:"completed_frameworks"`
+		}
+		err = json.NewDecoder(answer.Body).Decode(&state)
+		all = append(state.Frameworks, state.Completed...)
+		return err == nil && len(all) == 1 && len(all[0].Executors) == 1
+	}, time.Minute, 10*time.Millisecond)
+	require.FileExists(t, filepath.Join(all[0].Executors[0].Directory, "stdout"))
+	require.Equal(t, []struct{ ID, State string }{{"t", "TASK_FAILED"}}, all[0].Executors[0].Tasks)
 }

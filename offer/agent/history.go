@@ -1,0 +1,61 @@
+package agent
+
+import (
+	"slices"
+
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+// RunHistory describes a run of an executor for readers of its sandbox.
+type RunHistory struct {
+	// Start is as in [Machine.Runs]. For a run that has ended it has only names, users, the sandbox and the resources.
+	Start Start
+	Ended bool
+	// Tasks has the run's latest 200 tasks that have ended, with their names, users, resources and last states. Read-only.
+	Tasks []msg.TaskReport
+}
+
+// endedRuns is the number of ended runs that the agent remembers.
+const endedRuns = 1000
+
+// History describes the latest 1,000 runs that have ended since the agent started, oldest first, and then those that have not ended.
+func (m *Machine) History() []RunHistory {
+	all := slices.Clone(m.history)
+	for _, e := range m.allExecutors() {
+		all = append(all, RunHistory{Start: m.startOf(e), Tasks: e.history})
+	}
+	return all
+}
+
+// noteEndedTask adds a task to the history of its executor.
+func (e *executor) noteEndedTask(t *task, s msg.TaskState) {
+	i := msg.TaskInfo{ID: t.info.ID, Name: t.info.Name, Resources: t.info.Resources, Command: onlyUser(t.info.Command)}
+	if !e.command {
+		i.Executor = &msg.ExecutorInfo{ID: e.id, Command: onlyUser(e.info.Command)}
+	}
+	e.history = appendLatest(e.history, finishedRing, msg.TaskReport{Framework: e.framework.info.ID, Role: t.role, Executor: e.id, Info: i, State: s})
+}
+
+// noteEndedRun adds an executor to the history, if it may have a sandbox.
+func (m *Machine) noteEndedRun(e *executor) {
+	if !e.asked {
+		return
+	}
+	s := Start{Container: e.container, Framework: e.framework.info, Command: e.command, Directory: e.directory, Role: e.role,
+		Executor:  msg.ExecutorInfo{ID: e.id, Name: e.info.Name, Command: onlyUser(e.info.Command)},
+		Allowance: Allowance{Resources: e.info.Resources}}
+	m.history = appendLatest(m.history, endedRuns, RunHistory{Start: s, Ended: true, Tasks: e.history})
+}
+
+// onlyUser returns a command without the parts that may be large or secret.
+func onlyUser(c *msg.CommandInfo) *msg.CommandInfo {
+	if c == nil {
+		return nil
+	}
+	return &msg.CommandInfo{User: c.User}
+}
+
+// appendLatest appends x, and keeps at most n items. It overwrites no item, so earlier results stay valid.
+func appendLatest[T any](list []T, n int, x T) []T {
+	return append(list[max(len(list)+1-n, 0):], x)
+}

@@ -83,7 +83,7 @@ func TestAdoptedCommandCanBeKilled(t *testing.T) {
 	require.Contains(t, lines[0], "stop c1")
 }
 
-// An executor has its whole time to return, however the agent is paused meanwhile.
+// docs/failures.md §1 agent is paused: an executor still has its whole time to return.
 func TestPausesCountForNoTimeout(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := kept(t)

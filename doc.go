@@ -40,9 +40,9 @@
 //   - [daemon] runs a master or an agent in your program. The command [github.com/proffer-go/proffer/cmd/proffer] does so from a shell.
 //   - [host.RunScheduler] with a [mesosv1.Client] connects your framework to a master of Proffer or Mesos.
 //
-// You can ignore all other packages until one of these sends you there. They are the parts of a master and an agent (offer/master,
-// offer/agent, offer/registry, drf, reservation, detect, the rest of transport), test suites for your own stores and transports, and
-// the tools behind the commands (offer/replay, offer/scenario, offer/queue/workload). [How it is built] has the map.
+// You can ignore all other packages. Most are parts of a master or an agent: offer/master, offer/agent, offer/registry, drf,
+// reservation, detect, and the rest of transport. Some test your own stores and transports. Others do the work of commands, such as
+// offer/replay, offer/scenario and offer/queue/workload. [How it is built] has the map.
 //
 // # Words
 //

@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	_ "github.com/proffer-go/proffer/internal/long" // sets the number of cases
 	"github.com/proffer-go/proffer/offer/queue/workload"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -197,6 +196,20 @@ func TestPropertySacctGivesTheJobsThatRan(t *testing.T) {
 		require.Equal(t, want, got.Jobs, text)
 		require.Equal(t, skipped, got.Skipped, text)
 	})
+}
+
+func TestFormsOfSacct(t *testing.T) {
+	for line, want := range map[string]string{
+		"8|2|4000Mc|30:00|1":        "2 x cpus:4; mem:16000 for 30m0s",
+		"8|2|1.50Gn|1-02:00:00|1":   "2 x cpus:4; mem:1536 for 26h0m0s",
+		"8|2|16G|Partition_Limit|1": "2 x cpus:4; mem:8192 for 0s",
+		"2048|1K|0?|UNLIMITED|1":    "1024 x cpus:2 for 0s",
+		"8|1|0n|INVALID|1":          "1 x cpus:8 for 0s",
+	} {
+		j := read(t, "ReqCPUS|NNodes|ReqMem|Timelimit|JobID\n"+line).Jobs[0]
+		require.Equal(t, want, fmt.Sprintf("%d x %v for %v", j.Count, j.Details.Needs, j.Asked), line)
+	}
+	require.Equal(t, 90*time.Minute, read(t, "AllocCPUS|TimelimitRaw\n1|90").Jobs[0].Asked)
 }
 
 func TestSacctSaysWhatItChanged(t *testing.T) {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"encoding/json"
@@ -45,7 +46,8 @@ func printRows[R tableRow](o *operator, header string, rows []R) error {
 }
 
 func writeTable[R tableRow](to io.Writer, header string, rows []R) error {
-	w := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
+	out := bufio.NewWriterSize(to, 64<<10) // a tabwriter writes each cell by itself
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, strings.ReplaceAll(header, " ", "\t"))
 	for _, r := range rows {
 		cells := r.cells()
@@ -54,11 +56,14 @@ func writeTable[R tableRow](to io.Writer, header string, rows []R) error {
 		}
 		fmt.Fprintln(w, strings.Join(cells, "\t"))
 	}
-	return w.Flush()
+	return cmp.Or(w.Flush(), out.Flush())
 }
 
 // printable writes control characters and invisible ones as Go does, so that a name cannot steer a terminal or forge a line.
 func printable(text string) string {
+	if !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) {
+		return text
+	}
 	var b strings.Builder
 	for _, r := range text {
 		if unicode.IsPrint(r) {

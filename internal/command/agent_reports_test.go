@@ -7,13 +7,16 @@ import (
 	"net/http"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 )
 
 // If a command cannot start, its status says so, the agent logs the cause, and proffer agents shows it until another command starts.
@@ -65,4 +68,19 @@ func TestStateOfAnAgentListsEndedExecutors(t *testing.T) {
 	}, time.Minute, 10*time.Millisecond)
 	require.FileExists(t, filepath.Join(all[0].Executors[0].Directory, "stdout"))
 	require.Equal(t, []struct{ ID, State string }{{"t", "TASK_FAILED"}}, all[0].Executors[0].Tasks)
+}
+
+// An agent that is stopped reports a task that it had to kill, because the task's grace period was longer than its own.
+func TestStoppedAgentReportsStubbornTasks(t *testing.T) {
+	long.Only(t, "waits for a real grace period")
+	c := startLasting(t)
+	o, file := c.offer(t), filepath.Join(c.dir, "pid")
+	c.accept(t, o, msg.Launch(msg.TaskInfo{ID: "t", Name: "t", Agent: o.Agent, Resources: resource.MustParse("cpus:1;mem:32"),
+		Kill: msg.KillPolicy{Grace: time.Hour}, Command: &msg.CommandInfo{Shell: true, Value: "trap '' TERM; echo $$ >" + file + "; sleep 100"}}))
+	pidIn(t, file)
+	c.until(t, func() bool { return c.states["t"].State == msg.TaskRunning })
+	require.NoError(t, c.agent.Process.Signal(syscall.SIGTERM))
+	c.until(t, func() bool { return c.states["t"].State != msg.TaskRunning })
+	require.Contains(t, c.states["t"].Message, "the agent is shutting down")
+	require.NoError(t, c.agent.Wait())
 }

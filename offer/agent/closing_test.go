@@ -60,3 +60,15 @@ func TestClosingAgentDropsTasksThatHaveNotStarted(t *testing.T) {
 		require.NoError(rt, r.err)
 	})
 }
+
+// Before the agent leaves, the master learns of a task's end even if no scheduler has acknowledged the updates before it.
+func TestClosingAgentTellsAllEnds(t *testing.T) {
+	r := running(t)
+	r.update(execLink, "t1", msg.TaskKilling, 2)
+	r.step(msg.CloseAgent{})
+	r.update(execLink, "t1", msg.TaskKilled, 3)
+	require.Empty(t, r.updates())
+	r.step(msg.CloseAgent{Now: true})
+	require.Len(t, r.updates(), 1)
+	require.Equal(t, msg.TaskKilled, r.updates()[0].Latest)
+}

@@ -65,6 +65,11 @@ func (m *Machine) close(now bool) {
 	for _, r := range m.master.putOff {
 		m.turnAway(r, msg.ReasonAgentDraining, closingText)
 	}
+	m.eachTask("", func(t *task) {
+		if t.state.Terminal() && len(t.stream.pending) > 1 { // its end waits behind another update, which carries the latest state, too
+			m.sendHead(t)
+		}
+	})
 	m.ending = true
 	m.leave("")
 }

@@ -251,6 +251,8 @@ func (m *Machine) terminated(e *executor, status int) {
 	}
 	if m.closing && !e.ever {
 		e.verdict, e.reason, e.text = msg.TaskDropped, msg.ReasonAgentDraining, closingText
+	} else if m.closing && e.reason == msg.ReasonExecutorTerminated {
+		e.text += "; " + closingText
 	}
 	exited := e.event(EventExecutorExited, fmt.Sprintf("status %d", status))
 	if _, known := e.reason.Container(); known {

@@ -115,8 +115,11 @@ func (n *AgentNode) Run(ctx context.Context) error {
 // Stop asks the agent to end its executors, to tell the master, and to end.
 func (n *AgentNode) Stop() { n.push(item{in: msg.StopAgent{}}) }
 
-// closeTimeout limits each of the two waits of CloseAfter for the agent.
-const closeTimeout = time.Second
+// The limits of the waits of CloseAfter for the agent.
+const (
+	closeTimeout    = time.Second     // before the tasks are ended
+	lastNewsTimeout = 3 * time.Second // afterwards, to record and send their ends
+)
 
 // CloseAfter is Close for a live agent that will start again with its id. It calls endTasks, which ends the executors that must not
 // outlive the agent. Meanwhile the agent reports how their tasks end, and starts no executor. New tasks end as TASK_DROPPED.
@@ -126,10 +129,11 @@ func (n *AgentNode) CloseAfter(endTasks func()) {
 	defer cancel()
 	_ = n.do(ctx, func() {}) // an agent that has ended or hangs starts nothing either
 	endTasks()
+	n.push(item{do: func() { n.exits.release(func(heldExit) bool { return true }) }}) // there is no time for their last messages
 	n.push(item{in: msg.CloseAgent{Now: true}})
 	select {
 	case <-n.gone:
-	case <-time.After(closeTimeout):
+	case <-time.After(lastNewsTimeout):
 	}
 	n.Close()
 }

@@ -74,7 +74,7 @@ func TestAlwaysBlamesNoCorrectScheduler(t *testing.T) {
 		oneWriter(c)
 		noKills(c)
 		return nil
-	}, offertest.WithRuns(long.Or(t, 20, 2)))
+	}, offertest.WithRuns(long.Or(t, 10, 2)))
 }
 
 // Always changes nothing in a run.

@@ -103,11 +103,13 @@ func countTasks(n int) string {
 const (
 	plainMarkets    = 60
 	lopsidedMarkets = 72
+	largeMarkets    = 8
 	largeNeed       = 16 // of a lopsided task
 )
 
-// randomMarkets draws the cases with which the search begins. Their clusters hold some dozens of tasks. The first ones have small
-// tasks, which give simple counterexamples. In the others, each task needs much of one resource, and often little of the other.
+// randomMarkets draws the cases with which the search begins. Most clusters hold some dozens of tasks. The plain cases have small
+// tasks, which give simple counterexamples. In the lopsided ones, each task needs much of one resource, and often little of the other.
+// The large ones show a small bias. Their first user needs both resources equally, so it has nothing to spare in any fair division.
 func randomMarkets(seed uint64) (list []market) {
 	random := rand.NewPCG(seed, 0)
 	draw := func(least, most int) int { return least + int(random.Uint64()%uint64(most-least+1)) }
@@ -124,6 +126,12 @@ func randomMarkets(seed uint64) (list []market) {
 			m.task[u] = size{largeNeed, largeNeed}
 			m.task[u][draw(0, 1)] = []int{1, 1, 2, 3, 5, 8}[draw(0, 5)]
 		}
+		list = append(list, m)
+	}
+	for i := range largeMarkets {
+		m := market{users: 2, task: [3]size{{draw(2, 3), draw(2, 3)}, {draw(1, 2), draw(1, 2)}}}
+		m.task[1][i%2] += draw(2, 4)
+		m.total = m.task[0].times(draw(500, 700))
 		list = append(list, m)
 	}
 	return list

@@ -159,8 +159,12 @@ func TestWrongPoliciesFailCheckFairness(t *testing.T) {
 		"compares amounts and not shares": {byShare(func(held, _ resource.Quantities) float64 {
 			return max(held.Get("cpus").Float(), held.Get("mem").Float()/1024)
 		}), offertest.SharingIncentive},
-		"discounts memory by a fifth": {byShare(func(held, total resource.Quantities) float64 {
-			return max(partOf("cpus", held, total), 0.8*partOf("mem", held, total))
+		"discounts memory by 5%": {byShare(func(held, total resource.Quantities) float64 {
+			return max(partOf("cpus", held, total), 0.95*partOf("mem", held, total))
+		}), offertest.SharingIncentive},
+		"breaks ties by adding a little": {byShare(func(held, total resource.Quantities) float64 {
+			cpus, mem := partOf("cpus", held, total), partOf("mem", held, total)
+			return max(cpus, mem) + 0.05*min(cpus, mem)
 		}), offertest.SharingIncentive},
 		"takes the length of the vector": {byShare(func(held, total resource.Quantities) float64 {
 			return math.Hypot(partOf("cpus", held, total), partOf("mem", held, total))

@@ -33,7 +33,7 @@ func (c *Cluster) CrashAgent(name msg.Node) {
 
 // RestartAgent restarts the process of an agent that was killed, crashed or stopped. If the agent still runs, it
 // crashes it first. The agent continues with the state on its disk (docs/failures.md §6): its reservations and volumes,
-// and its id, unless it was stopped. Executors of frameworks with checkpoints have 2 seconds to reconnect. Then the
+// and its id, unless it was stopped. Executors of frameworks with checkpoints have 10 seconds to reconnect. Then the
 // agent registers, after about another second.
 func (c *Cluster) RestartAgent(name msg.Node) {
 	c.t.Helper()

@@ -29,7 +29,7 @@ const patience = 24 * time.Hour
 // errNoBubble is returned by Live, and by methods that wait, outside of a bubble.
 var errNoBubble = errors.New("offertest: not within a testing/synctest bubble; call offertest.Live, and the cluster's methods, inside of synctest.Test")
 
-// errUnchecked is returned if time has passed in which nobody could call the functions of Cluster.Always.
+// errUnchecked is returned if the cluster has made steps outside of Advance, so that Cluster.Always has missed them.
 var errUnchecked = errors.New("the test has slept or waited, so Always could not check the cluster; let time pass with Advance")
 
 // live runs every node on its own goroutine, within the caller's bubble.

@@ -53,8 +53,8 @@ const (
 //
 // An executor's calls are all of the last kind. Its agent is on the same machine, so it gains nothing from more connections.
 //
-// callQueue adds one more order: an acknowledgement waits for all earlier calls that are none. So if a connection breaks, the
-// scheduler either gets an update again, or the calls that it made because of that update have arrived.
+// callQueue adds one more order: an acknowledgement waits for the calls that were made since its update arrived, unless they only
+// concern offers. So if a connection breaks, the scheduler either gets the update again, or what it did about it has arrived.
 func topicsOf(call msg.Message) []topic {
 	t := append(make(topics, 0, 4), topic{subject{kind: theSubscription}, anyCalls})
 	switch c := call.(type) {

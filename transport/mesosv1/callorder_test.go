@@ -1,13 +1,16 @@
 package mesosv1_test
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -47,7 +50,9 @@ func (m *farMaster) Do(r *http.Request) (*http.Response, error) {
 	}
 	if r.Header.Get("Mesos-Stream-Id") == "" {
 		stream, events := io.Pipe()
+		m.mu.Lock()
 		m.events = events
+		m.mu.Unlock()
 		context.AfterFunc(r.Context(), func() { events.Close() })
 		go m.tell(msg.Subscribed{Framework: "f", HeartbeatInterval: time.Hour})
 		header := http.Header{"Mesos-Stream-Id": {"1"}, "Proffer-Hints": {"1"}}
@@ -154,7 +159,16 @@ func mustPrecede(a, b testCall) bool {
 	same := func(x, y string) bool { return x != "" && x == y }
 	are := func(x, y string) bool { return a.kind == x && b.kind == y || a.kind == y && b.kind == x }
 	return same(a.task, b.task) || same(a.agent, b.agent) || same(a.offer, b.offer) || a.kind == "barrier" || b.kind == "barrier" ||
-		are("switch", "switch") || are("switch", "answer") || are("kill", "message") || a.kind != "ack" && b.kind == "ack"
+		are("switch", "switch") || are("switch", "answer") || are("kill", "message") || b.kind == "ack" && a.kind != "ack" && lasts(a.Message)
+}
+
+// lasts reports whether a call has an effect beyond offers.
+func lasts(call msg.Message) bool {
+	switch call.(type) {
+	case msg.Decline, msg.Suppress, msg.Revive, msg.SetHint:
+		return false
+	}
+	return true
 }
 
 func bodyOf(t *testing.T, call msg.Message) string {
@@ -231,6 +245,87 @@ func TestAcknowledgementsShareRequests(t *testing.T) {
 		m.send(t, slices.Insert(acks(9), 5, msg.Message(msg.Acknowledge{Task: "\xff", UUID: msg.UUID{2}})), func() time.Duration { return time.Microsecond })
 		require.Len(t, m.arrived, 9)
 	})
+}
+
+// killer kills many tasks at its start, and one more for the update of the task "cause".
+type killer struct{ framework.NopScheduler }
+
+func (killer) Registered(d framework.Driver, _ offer.FrameworkID, _ msg.MasterInfo) {
+	for n := range 320 {
+		_ = d.Kill(msg.TaskID(fmt.Sprint(n)), "", msg.KillPolicy{})
+	}
+}
+
+func (killer) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
+	if s.Task == "cause" {
+		_ = d.Kill("effect", "", msg.KillPolicy{})
+	}
+}
+
+// An acknowledgement passes the calls that were made before its update, but not those that the update caused.
+func TestAcknowledgementWaitsOnlyForWhatItsUpdateCaused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &farMaster{delay: func() time.Duration { return time.Second }, batches: true}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		go func() {
+			for i, task := range []msg.TaskID{"plain", "cause"} {
+				time.Sleep(3 * time.Second)
+				m.mu.Lock()
+				m.tell(msg.Update{Status: msg.TaskStatus{Task: task, Agent: "a", State: msg.TaskRunning, UUID: msg.UUID{1, byte(i)}}})
+				m.mu.Unlock()
+			}
+		}()
+		require.NoError(t, host.RunScheduler(ctx, &mesosv1.Client{URL: "http://master", HTTP: m}, msg.FrameworkInfo{Name: "f", User: "u", Roles: []role.Name{"r"}}, killer{}))
+		place := func(task string) int {
+			return slices.IndexFunc(m.arrived, func(body string) bool { return strings.Contains(body, task) })
+		}
+		require.Len(t, m.arrived, 323)
+		require.Less(t, place("plain"), 160)
+		require.Less(t, place("effect"), place("cause"))
+	})
+}
+
+// A server closes idle connections. In the worst case it does so just when a call arrives.
+func TestCallsAvoidConnectionsThatWereIdleForLong(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &farMaster{delay: func() time.Duration { return time.Millisecond }}
+		calls := &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) {
+			here, there := net.Pipe()
+			go func() {
+				defer there.Close()
+				for in, last := bufio.NewReader(there), time.Now(); ; last = time.Now() {
+					r, err := http.ReadRequest(in)
+					if err != nil || time.Since(last) >= 10*time.Second {
+						return
+					}
+					answer, _ := m.Do(r)
+					answer.ProtoMajor, answer.ProtoMinor = 1, 1
+					_ = answer.Write(there)
+				}
+			}()
+			return here, nil
+		}}
+		defer calls.CloseIdleConnections()
+		s, err := (&mesosv1.Client{URL: "http://master", HTTP: callsApart{m, &http.Client{Transport: calls}}}).Subscribe(t.Context(), msg.Subscribe{})
+		require.NoError(t, err)
+		defer s.Close()
+		for range 20 {
+			require.NoError(t, s.Call(t.Context(), msg.Revive{}))
+			time.Sleep(10 * time.Second)
+		}
+		require.Len(t, m.arrived, 20)
+	})
+}
+
+// callsApart sends the calls of a subscription with another Doer than the subscription.
+type callsApart struct{ subscription, calls mesosv1.Doer }
+
+func (d callsApart) Do(r *http.Request) (*http.Response, error) {
+	if r.Header.Get("Mesos-Stream-Id") == "" {
+		return d.subscription.Do(r)
+	}
+	return d.calls.Do(r)
 }
 
 // busyScheduler is slower than the network.

@@ -21,11 +21,16 @@ type callQueue struct {
 	latest map[subject]*callGroup // of each subject that has calls without an answer
 
 	acks   map[msg.UUID]msg.Message // acknowledgements without an answer
-	others []*queuedCall            // all other calls, from the oldest one without an answer on
+	others []*queuedCall            // calls that acknowledgements may have to wait for, from the oldest one without an answer on
+	before map[msg.UUID]*queuedCall // the last of others when an update first arrived, until it is acknowledged
 
 	batching  bool          // the master takes several acknowledgements in one request
 	readyAcks []*queuedCall // like ready, for those
 	batches   int           // such requests that are under way
+}
+
+func newCallQueue() *callQueue {
+	return &callQueue{latest: map[subject]*callGroup{}, acks: map[msg.UUID]msg.Message{}, before: map[msg.UUID]*queuedCall{}}
 }
 
 type queuedCall struct {
@@ -57,12 +62,34 @@ func ackOf(call msg.Message) (msg.UUID, bool) {
 	return msg.UUID{}, false
 }
 
+// noteEvent notes which calls were made before an update arrived. Its acknowledgement need not wait for them. Otherwise the first
+// of many launches would be acknowledged after the last, and its agent would repeat the update meanwhile.
+func (q *callQueue) noteEvent(event msg.Message) {
+	u, _ := event.(msg.Update)
+	uuid := u.Status.UUID
+	if _, repeated := q.before[uuid]; repeated || uuid.IsZero() || len(q.before) >= maxCalls {
+		return
+	}
+	if q.before[uuid] = nil; len(q.others) > 0 {
+		q.before[uuid] = q.others[len(q.others)-1]
+	}
+}
+
+// concernsOffers reports whether the effect of a call ends with its subscription, or is repeated with the next one.
+func concernsOffers(call msg.Message) bool {
+	switch c := call.(type) {
+	case msg.Decline, msg.Suppress, msg.Revive, msg.SetHint:
+		return true
+	case msg.Accept:
+		return len(c.Operations) == 0
+	}
+	return false
+}
+
 // add queues a call. It drops an acknowledgement if the same one has no answer yet: agents repeat updates while they wait.
 func (q *callQueue) add(body msg.Message) error {
-	if q.latest == nil {
-		q.latest, q.acks = map[subject]*callGroup{}, map[msg.UUID]msg.Message{}
-	}
 	uuid, isAck := ackOf(body)
+	defer delete(q.before, uuid)
 	switch {
 	case isAck && q.acks[uuid] == body:
 		return nil
@@ -74,12 +101,15 @@ func (q *callQueue) add(body msg.Message) error {
 	for _, t := range topicsOf(body) {
 		q.join(c, t)
 	}
-	if !isAck {
+	switch {
+	case isAck:
+		if n := len(q.others); n > 0 && q.others[n-1] != q.before[uuid] {
+			q.others[n-1].acks = append(q.others[n-1].acks, c)
+			c.awaits++
+		}
+		q.acks[uuid] = body
+	case !concernsOffers(body):
 		q.others = append(q.others, c)
-	} else if q.acks[uuid] = body; len(q.others) > 0 {
-		before := q.others[len(q.others)-1]
-		before.acks = append(before.acks, c)
-		c.awaits++
 	}
 	q.release(c)
 	return nil

@@ -174,6 +174,9 @@ func (c *Client) send(ctx context.Context, limit time.Duration, master, path, st
 	if c.User != "" {
 		r.SetBasicAuth(c.User, c.Password)
 	}
+	if stream != "" {
+		return doWithin(freshConnections{c.doer()}, r, limit)
+	}
 	return doWithin(c.doer(), r, limit)
 }
 

@@ -30,7 +30,7 @@ type clientLink struct {
 	wake chan struct{} // a request may be ready, or the link may end
 
 	mu       sync.Mutex
-	calls    callQueue
+	calls    *callQueue
 	underWay int // requests
 	hung     bool
 }
@@ -72,7 +72,7 @@ func (p *clientPort) Dial(peer msg.Node) (msg.Link, error) {
 		return 0, errClosed
 	}
 	p.last++
-	l, calls := p.last, &clientLink{wake: make(chan struct{}, 1)}
+	l, calls := p.last, &clientLink{wake: make(chan struct{}, 1), calls: newCallQueue()}
 	p.links[l] = calls
 	p.running.Go(func() {
 		err := p.serve(l, peer, calls)
@@ -136,6 +136,9 @@ func (p *clientPort) serve(l msg.Link, peer msg.Node, calls *clientLink) error {
 	read := func(next nextEvent) {
 		event, err := next()
 		for ; err == nil; event, err = next() {
+			calls.mu.Lock()
+			calls.calls.noteEvent(event)
+			calls.mu.Unlock()
 			deliver(event)
 			p.in.awaitRoom(ctx, l)
 		}

@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -99,6 +101,35 @@ func doWithin(d Doer, r *http.Request, limit time.Duration) (*http.Response, err
 	b.body, b.stream = answer.Body, answer.ContentLength < 0 && !answer.Uncompressed
 	answer.Body = b
 	return answer, nil
+}
+
+// maxIdle is the longest time that a connection may have been idle before a scheduler's call. A master closes a connection that was
+// never used after 10 s.
+const maxIdle = 5 * time.Second
+
+// freshConnections is a Doer that avoids connections which the server may be about to close. If it closes one while a call is on its
+// way, nobody knows whether the call has arrived, and the subscription has to end. A scheduler has many idle connections after a burst.
+type freshConnections struct{ Doer }
+
+func (d freshConnections) Do(r *http.Request) (*http.Response, error) {
+	var stale atomic.Bool // the request's latest connection was closed here, before anything was written
+	r = r.WithContext(httptrace.WithClientTrace(r.Context(), &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) {
+		secure, _ := c.Conn.(*tls.Conn)
+		shared := secure != nil && secure.ConnectionState().NegotiatedProtocol == "h2"
+		if stale.Store(c.IdleTime > maxIdle && !shared); stale.Load() {
+			c.Conn.Close()
+		}
+	}}))
+	for {
+		answer, err := d.Doer.Do(r)
+		if err == nil || !stale.Swap(false) {
+			return answer, err
+		}
+		r = r.Clone(r.Context())
+		if r.Body, err = r.GetBody(); err != nil {
+			return nil, err
+		}
+	}
 }
 
 // timedBody is the body of an answer whose reads have a timeout.

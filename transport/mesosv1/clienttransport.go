@@ -21,7 +21,7 @@ import (
 //
 // Up to 32 calls are under way at once, where their order does not matter. So an [http.Transport] in c.HTTP should have a
 // MaxIdleConnsPerHost of 32. If the link breaks, a call may be lost although a later one has arrived. But an acknowledgement never
-// overtakes a launch, a kill or a message.
+// overtakes a launch, a kill or a message that was sent because of its update.
 func (c *Client) Open(_ context.Context, _ msg.Node, in transport.Inbox) (transport.Port, error) {
 	masters, err := splitMasters(c.URL)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package batch runs the jobs of package queue on a master. Its Scheduler starts jobs on the offers that it gets, and
-// declines the rest. The master divides its resources among the roles of the framework. Within a role the queue decides.
+// Package batch runs the jobs of package [queue] on a master. [New] returns a [Scheduler], which starts jobs on the offers that it gets,
+// and declines the rest. The master divides its resources among the roles of the framework. Within a role the queue decides.
 //
 // Every job ends exactly once. A job that is lost with an agent or a master waits again, before all others of its
 // priority. All members of a job start at once: the scheduler collects offers for them, and gives the offers back from
@@ -33,7 +33,7 @@ import (
 // ErrConfig is wrapped by the error of New.
 var ErrConfig = errors.New("batch: invalid configuration")
 
-// Config has the settings of a Scheduler.
+// Config has the settings of a [Scheduler].
 type Config struct {
 	// Now returns the current time, because callbacks of a scheduler have no time. Required.
 	Now func() offer.Time
@@ -58,7 +58,8 @@ type Config struct {
 	Launch func(id queue.JobID, task *msg.TaskInfo, on msg.Offer)
 }
 
-// Scheduler is a framework.Scheduler that runs jobs. Any goroutine may call Submit, Cancel and Explain.
+// Scheduler is a [framework.Scheduler] that runs jobs. Any goroutine may call [Scheduler.Submit], [Scheduler.Cancel] and
+// [Scheduler.Explain].
 type Scheduler struct {
 	framework.NopScheduler
 	cfg               Config

@@ -240,7 +240,7 @@ func TestRunRefuses(t *testing.T) {
 	for args, want := range map[string]string{
 		"":                                 "name a command",
 		"--cpus 0 true":                    `--cpus "0": want a number of processors above 0`,
-		"--mem 1X true":                   `--mem "1X": want a number of MiB`,
+		"--mem 1X true":                    `--mem "1X": want a number of MiB`,
 		"--role a//b true":                 "--role: ",
 		"--master ftp://x true":            "want http://HOST:PORT",
 		"--credentials /x true":            "--credentials needs --master",

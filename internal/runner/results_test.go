@@ -42,7 +42,7 @@ func TestExitStatus(t *testing.T) {
 func TestCausesOfAnEnd(t *testing.T) {
 	for want, last := range map[string]msg.TaskStatus{
 		"--time 1m0s":           {State: msg.TaskFailed, Reason: msg.ReasonMaxCompletionTimeReached},
-		"--mem 64":              {State: msg.TaskFailed, Reason: msg.ReasonContainerLimitationMemory},
+		"--mem 64":              {State: msg.TaskFailed, Reason: msg.ReasonContainerLimitationMemory, Limitation: resource.MustParse("mem:96").Quantities()},
 		"an operator drains h1": {State: msg.TaskKilled, Reason: msg.ReasonAgentDraining},
 		"has removed h1":        {State: msg.TaskGoneByOperator},
 		"has stopped the agent": {State: msg.TaskKilled},

@@ -94,11 +94,11 @@ func (s *Store) write(ctx context.Context, all [][]registry.Op) (registry.Revisi
 	nonce := rand.Text()
 	fence := []clientv3.Cmp{clientv3.Compare(clientv3.ModRevision(s.prefix+head), "=", int64(s.at))}
 	commit := []clientv3.Op{clientv3.OpPut(s.prefix+head, nonce)}
-	l := s.lead.Load()
+	l := s.election.lead.Load()
 	if l != nil {
-		fence = append(fence, clientv3.Compare(clientv3.CreateRevision(s.prefix+leader), "=", l.key))
+		fence = append(fence, clientv3.Compare(clientv3.CreateRevision(s.election.prefix+leader), "=", l.key))
 		if !l.told.Load() {
-			commit = append(commit, s.opName(l))
+			commit = append(commit, s.election.opName(l))
 		}
 	}
 	var at int64
@@ -255,7 +255,7 @@ func (s *Store) stale(err error) error {
 	if r.head != nil {
 		is = registry.Revision(r.head.ModRevision)
 	}
-	switch l := s.lead.Load(); {
+	switch l := s.election.lead.Load(); {
 	case r.unclear && is != s.at: // this commit may have been carried out, and another one after it
 		return fmt.Errorf("etcdstore: etcd did not answer a commit at revision %d in time, and is at revision %d now", s.at, is)
 	case is != s.at:

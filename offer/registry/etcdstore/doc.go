@@ -13,6 +13,7 @@
 //	data/KEY  the value of KEY
 //	more/     the rest of values over 512 KiB
 //	pending   a large commit that is being written, and its parts below it
+//	runs/     the same keys again, except leader, for the store of [Store.Runs]
 //
 // # Commits
 //

@@ -81,7 +81,7 @@ func (refused) Error() string { return "another write changed the registry first
 // transact carries out ops if all of cmps hold, and returns the revision. done reports whether the keys show that an earlier attempt was
 // carried out, and at which revision; nil: ops may be repeated. The error is a refused if cmps did not hold.
 func (s *Store) transact(ctx context.Context, what string, cmps []clientv3.Cmp, ops []clientv3.Op, done func(guards) int64) (int64, error) {
-	look := []clientv3.Op{clientv3.OpGet(s.prefix + head), clientv3.OpGet(s.prefix + pending), clientv3.OpGet(s.prefix + leader)}
+	look := []clientv3.Op{clientv3.OpGet(s.prefix + head), clientv3.OpGet(s.prefix + pending), clientv3.OpGet(s.election.prefix + leader)}
 	answer, repeated, err := again(ctx, writeTime, func(ctx context.Context) (*clientv3.TxnResponse, error) {
 		return s.client.Txn(ctx).If(cmps...).Then(ops...).Else(look...).Commit()
 	})

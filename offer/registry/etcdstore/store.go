@@ -28,7 +28,8 @@ type Store struct {
 	lease  time.Duration
 	late   bool // AnnounceWhenReady
 
-	lead atomic.Pointer[lead] // the latest lead; every commit checks that it is still valid; nil: no check
+	election *Store               // whose leader key fences the commits; usually this Store
+	lead     atomic.Pointer[lead] // the latest lead; every commit checks that it is still valid; nil: no check
 
 	// What Load and Commit know of the registry.
 	known   bool              // the fields below are valid, and no copying is pending
@@ -65,11 +66,20 @@ func AnnounceWhenReady() Option { return func(s *Store) { s.late = true } }
 // Use a Store for one master at a time.
 func New(client *clientv3.Client, prefix string, opts ...Option) *Store {
 	s := &Store{client: client, prefix: strings.TrimSuffix(prefix, "/") + "/", lease: DefaultLease}
+	s.election = s
 	s.running, s.end = context.WithCancel(context.Background())
 	for _, o := range opts {
 		o(s)
 	}
 	return s
+}
+
+// Runs returns a second store, for the runs of proffer submit. Its keys begin with runs/ after the prefix of s. Like s, it refuses the
+// commits of a master that has lost its lease. Package daemon calls this method.
+func (s *Store) Runs() registry.Store {
+	runs := New(s.client, s.prefix+"runs")
+	runs.election = s
+	return runs
 }
 
 // Close gives up the lead, and waits until etcd knows that, for 5 s at most. It does not close the client that New was given.

@@ -14,7 +14,7 @@ import (
 )
 
 // commands lists all commands, in the order of the help.
-var commands = slices.Concat([]cli.Command{runCommand}, operatorCommands,
+var commands = slices.Concat([]cli.Command{runCommand, submitCommand}, operatorCommands,
 	[]cli.Command{localCommand, masterCommand, agentCommand, executorCommand, detectCommand, resourcesCommand, salvageCommand},
 	offline.Commands, cli.Completion, []cli.Command{versionCommand})
 

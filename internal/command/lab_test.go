@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -26,7 +27,7 @@ func TestManualOfTheLab(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(page), "proffer local --resources '"+articleAgent+"'")
 	require.NotContains(t, string(page), "curl")
-	s, bin := startLocal(t, "--resources", articleAgent), t.TempDir()
+	s, bin := startLocal(t, "--resources", articleAgent, "--work-dir", t.TempDir()), t.TempDir()
 	self, err := os.Executable()
 	require.NoError(t, err)
 	require.NoError(t, os.Symlink(self, filepath.Join(bin, "proffer")))
@@ -35,7 +36,7 @@ func TestManualOfTheLab(t *testing.T) {
 	env := append(os.Environ(), asProffer+"=1", "PATH="+bin+":"+os.Getenv("PATH"))
 	shell := func(line string) (*exec.Cmd, *sharedBuffer) {
 		c, told := exec.CommandContext(ctx, "sh", "-c", "exec "+line), &sharedBuffer{}
-		c.Env, c.Stderr = env, told
+		c.Env, c.Stderr, c.Dir = env, told, bin
 		return c, told
 	}
 	var ends []func() string
@@ -59,10 +60,14 @@ func TestManualOfTheLab(t *testing.T) {
 			require.EventuallyWithT(t, func(t *assert.CollectT) {
 				c, told := shell(line)
 				out, _ := c.Output()
+				if strings.HasPrefix(line, "proffer wait") {
+					out = []byte(told.String())
+				}
 				assert.Regexp(t, "^"+want+"$", string(out), "%s\n%s", line, told)
 			}, 30*time.Second, 50*time.Millisecond)
 		}
 	}
+	defer s.end(t, syscall.SIGTERM)
 	require.Len(t, ends, 3)
 	require.Regexp(t, "(?s)^exit status .*operator", ends[0]())
 	require.Regexp(t, "(?s)^exit status .*operator", ends[1]())

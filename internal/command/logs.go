@@ -19,13 +19,24 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
-var logsCommand = operatorCommand{name: "logs", args: "NAME", summary: "print the output of a task",
+var logsCommand = operatorCommand{name: "logs", args: "NAME", summary: "print the output of a task or a submitted run",
 	help: `Prints what a task has written: its standard output on standard output, and its standard error on standard error. NAME is a name or an
-id that proffer ps --all shows. The files come from the task's agent, which keeps them for a week by default.`,
+id that proffer ps --all shows. The files come from the task's agent, which keeps them for a week by default.
+
+For a run of proffer submit it prints the output of all commands, whole and in the order of their indexes. An interrupt does not touch
+the run.`,
 	flags: func(f *cli.Flags) func(*operator) error {
 		follow := f.Bool("follow", false, "wait for the task to start, and print its output until it ends")
 		f.BoolVar(follow, "f", false, "short for --follow")
-		return func(o *operator) error { return o.logs(o.Args[0], *follow) }
+		index := indexFlag(f, "print only the command of a run with this `INDEX`")
+		return func(o *operator) error {
+			return o.withRun(o.Args[0], func(id string) error { return o.logsOfRun(id, index(), *follow) }, func() error {
+				if index() != nil { // proffer run names its tasks so
+					return o.logs(fmt.Sprint(o.Args[0], ".", *index()), *follow)
+				}
+				return o.logs(o.Args[0], *follow)
+			})
+		}
 	}}.command()
 
 func (o *operator) logs(name string, follow bool) error {

@@ -18,7 +18,7 @@ import (
 )
 
 // operatorCommands look at a cluster, or change it.
-var operatorCommands = []cli.Command{psCommand, logsCommand, killCommand, whyCommand, agentsCommand, rolesCommand, drainCommand, undrainCommand,
+var operatorCommands = []cli.Command{waitCommand, retryCommand, psCommand, logsCommand, killCommand, whyCommand, agentsCommand, rolesCommand, drainCommand, undrainCommand,
 	weightCommand, quotaCommand, reserveCommand, unreserveCommand, volumeCommand}
 
 // operator is one run of such a command.
@@ -104,22 +104,28 @@ func askMaster[R master.Result](o *operator, call msg.OperatorCall) (R, error) {
 		result, err := o.master.Ask(o.Ctx, call)
 		status := statusOf(err)
 		busy := status == http.StatusServiceUnavailable || drains && status == http.StatusConflict
-		switch {
-		case busy && time.Since(began) < busyPatience && o.sleep(wait) == nil:
+		if busy && time.Since(began) < busyPatience && o.sleep(wait) == nil {
 			continue
-		case status == http.StatusUnauthorized:
-			err = &mesosv1.StatusError{Code: status, Text: "name a file with a valid credential by --credentials or PROFFER_CREDENTIALS"}
-		case status != 0:
-			refused, _ := errors.AsType[*mesosv1.StatusError](err)
-			err = fmt.Errorf("the master answers %w", refused)
-		case errors.As(err, new(x509.UnknownAuthorityError)):
-			err = fmt.Errorf("%w; name the authority's certificate by --tls-ca or PROFFER_TLS_CA", err)
-		case errors.Is(err, syscall.ECONNREFUSED):
-			err = fmt.Errorf("%w; name a running master by --master or PROFFER_MASTER, or start one with proffer local", err)
 		}
 		r, _ := result.(R)
-		return r, err
+		return r, withCure(err)
 	}
+}
+
+// withCure adds a hint to the error of a call. err may be nil.
+func withCure(err error) error {
+	switch status := statusOf(err); {
+	case status == http.StatusUnauthorized:
+		return &mesosv1.StatusError{Code: status, Text: "name a file with a valid credential by --credentials or PROFFER_CREDENTIALS"}
+	case status != 0:
+		refused, _ := errors.AsType[*mesosv1.StatusError](err)
+		return fmt.Errorf("the master answers %w", refused)
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		return fmt.Errorf("%w; name the authority's certificate by --tls-ca or PROFFER_TLS_CA", err)
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return fmt.Errorf("%w; name a running master by --master or PROFFER_MASTER, or start one with proffer local", err)
+	}
+	return err
 }
 
 // statusOf returns the HTTP status of a refusal, and 0 for other errors.

@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -123,8 +124,10 @@ func frameworksOf(rows []taskRow) []taskRow {
 	return one
 }
 
+var errNoSuchTask = errors.New("no task or framework that you may see has the name or id")
+
 func noSuchTask(name string) error {
-	return fmt.Errorf("no task or framework that you may see has the name or id %q; proffer ps --all lists them", name)
+	return fmt.Errorf("%w %q; proffer ps --all lists them", errNoSuchTask, name)
 }
 
 // runName returns the name of a run, or "" for other frameworks. Runs of older releases have no label.

@@ -8,7 +8,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/runs"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -17,9 +19,11 @@ import (
 
 var psCommand = operatorCommand{name: "ps", summary: "list the tasks that run or wait", prints: true,
 	help: `Lists the tasks that run, and the runs and frameworks that wait for resources, oldest first. You see a command only if you may read its
-output. proffer logs, why and kill take the ID, the NAME or the FRAMEWORK of a row.`,
+output. proffer logs, why and kill take the ID, the NAME or the FRAMEWORK of a row.
+
+Runs of proffer submit come first, with the counts of their commands.`,
 	flags: func(f *cli.Flags) func(*operator) error {
-		all := f.Bool("all", false, "also list the tasks that have ended: at least the last 1,000 since the master started")
+		all := f.Bool("all", false, "also list the tasks that have ended: at least the last 1,000 since the master started, and the submitted runs of a week")
 		ofRole := f.String("role", "", "list only what belongs to this `ROLE`, or to a role below it")
 		user := f.String("user", "", "list only what runs as this `USER`")
 		return func(o *operator) (err error) {
@@ -33,7 +37,12 @@ output. proffer logs, why and kill take the ID, the NAME or the FRAMEWORK of a r
 			if err != nil {
 				return err
 			}
-			return printRows(o, taskHeader, slices.DeleteFunc(rows, func(t taskRow) bool { return !t.isListed(only) }))
+			submitted, err := o.runRows("", *all, true)
+			if err != nil {
+				return err
+			}
+			hidden := func(t taskRow) bool { return !t.isListed(only) }
+			return o.printTasks(slices.DeleteFunc(submitted, hidden), slices.DeleteFunc(rows, hidden))
 		}
 	}}.command()
 
@@ -54,11 +63,13 @@ type taskRow struct {
 	FrameworkName string            `json:"framework_name"`
 	Run           string            `json:"run,omitempty"` // the name, if proffer run started it
 	Command       string            `json:"command,omitempty"`
+	Commands      *runs.Counts      `json:"commands,omitempty"` // only for a submitted run; then ID is the run's
 
-	short  string      // of Framework
-	roles  []role.Name // of Framework
-	report *master.TaskReport
-	agent  *msg.AgentInfo // nil: it is not registered
+	submitted bool        // its framework has submitted runs
+	short     string      // of Framework
+	roles     []role.Name // of Framework
+	report    *master.TaskReport
+	agent     *msg.AgentInfo // nil: it is not registered
 }
 
 // The states of rows without an ID.
@@ -156,7 +167,7 @@ func taskRows(state master.StateResult, waiting master.WaitingResult) (rows []ta
 		}
 	}
 	for _, w := range waiting.Frameworks {
-		if row, known := frameworks[w.Framework]; known {
+		if row, known := frameworks[w.Framework]; known && !row.submitted { // those runs have rows of their own
 			row.State, row.Role, row.Resources, row.Message = stateWaiting, w.Role, amountsIn(w.Unit.All()), w.Reason
 			busy[w.Framework] = true
 			rows = append(rows, row)
@@ -188,7 +199,8 @@ func frameworkRows(r master.FrameworksResult) map[offer.FrameworkID]taskRow {
 	for _, f := range all {
 		run := runName(f.Info)
 		rows[f.Info.ID] = taskRow{Name: cmp.Or(run, f.Info.Name), User: f.Info.User, Resources: amountsByName{}, Since: timeOf(f.Registered),
-			Framework: f.Info.ID, FrameworkName: f.Info.Name, Run: run, short: short[f.Info.ID], roles: f.Info.Roles}
+			Framework: f.Info.ID, FrameworkName: f.Info.Name, Run: run, short: short[f.Info.ID], roles: f.Info.Roles,
+			submitted: builtin.HasLabel(f.Info.Labels, runs.Label)}
 	}
 	return rows
 }

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 
 	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/runs"
 	"github.com/proffer-go/proffer/offer/agent/dirstore"
 	"github.com/proffer-go/proffer/offer/registry"
 	"github.com/proffer-go/proffer/offer/registry/filestore"
@@ -41,6 +43,15 @@ func salvage(dirs []string, checkpoint bool, stdout io.Writer) (err error) {
 	}
 	if err != nil {
 		return err
+	}
+	if _, none := os.Stat(runs.Dir(dirs[0])); none == nil {
+		more, err := filestore.Salvage(runs.Dir(dirs[0]), runs.Dir(dirs[1]), runs.StoreOptions()...)
+		if err != nil {
+			return fmt.Errorf("the registry is copied, but its submitted runs are not: %w", err)
+		}
+		if len(more) > 0 {
+			lost = append(append(lost, more...), "records of submitted runs are lost, so commands that have run may run again. To start without these runs, remove "+runs.Dir(dirs[1]))
+		}
 	}
 	for _, l := range lost {
 		fmt.Fprintln(stdout, l)

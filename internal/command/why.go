@@ -13,7 +13,7 @@ import (
 var whyCommand = operatorCommand{name: "why", args: "NAME", summary: "say why a run waits, or why a task ended",
 	help: `Prints the master's reason why a run or a framework cannot start a task, and says if it can never start. For a task it prints the state,
 and how the task ended. NAME is a name or an id that proffer ps --all shows.`,
-	flags: noFlags((*operator).why)}.command()
+	flags: noFlags(func(o *operator) error { return o.withRun(o.Args[0], o.whyRun, o.why) })}.command()
 
 func (o *operator) why() error {
 	rows, err := o.tasksNamed(o.Args[0])

@@ -54,10 +54,11 @@ type MasterConfig struct {
 	Server
 	Allocator        offer.Config // rules and policy
 	MaxSubscriptions int          // of frameworks at a time; 0: 1,000
-	RegistryDir      string       // on a local disk. While another master uses it, this one is a standby, and does not listen
+	RegistryDir      string       // on a local disk; submitted runs are below it. While another master uses it, this one is a standby, and does not listen
 	// Registry is another store; close it after the daemon has ended. Masters on several machines can share it if it is also a
 	// transport.Contender and a transport.Detector, as etcdstore is. Then a master that loses the lead becomes a standby.
 	// If it has a method Health(context.Context) error, its errors are logged, and make GET /health answer 503.
+	// If it has a method Runs() registry.Store, that second store keeps the runs of proffer submit. Otherwise they end with the lead.
 	Registry registry.Store
 }
 

@@ -53,8 +53,10 @@ func (cfg LocalConfig) start(ctx context.Context, c *nodes) error {
 		return err
 	}
 	var opts []host.Option
+	own := MasterConfig{Allocator: cfg.Allocator, MaxSubscriptions: cfg.MaxSubscriptions}
 	if cfg.WorkDir != "" {
-		store, err := filestore.Open(filepath.Join(dir, "master"))
+		own.RegistryDir = filepath.Join(dir, "master")
+		store, err := filestore.Open(own.RegistryDir)
 		if err != nil {
 			return &ConfigError{"WorkDir", err}
 		}
@@ -66,7 +68,7 @@ func (cfg LocalConfig) start(ctx context.Context, c *nodes) error {
 		c.self = address
 	}
 	status := Status{State: Leading, URL: c.url(address)}
-	if err := c.startMaster(ctx, MasterConfig{Allocator: cfg.Allocator, MaxSubscriptions: cfg.MaxSubscriptions}, listener, host.DefaultMaster, opts...); err != nil {
+	if err := c.startMaster(ctx, own, listener, host.DefaultMaster, opts...); err != nil {
 		return err
 	}
 	for i, s := range shares { // one after the other, so that ids and names have the same order

@@ -131,15 +131,14 @@ func (c *nodes) startMaster(ctx context.Context, cfg MasterConfig, l net.Listene
 		return &ConfigError{"MaxSubscriptions", errors.New("must not be negative")}
 	}
 	var node atomic.Pointer[host.MasterNode]
+	submitted := c.runsHost(cfg, self)
 	api := mesosv1.Wrap(c.network, mesosv1.Options{
 		Leading: func() bool { n := node.Load(); return n != nil && n.Leading() },
 		Leader:  func() string { return string(c.leader.Node()) },
 		Address: c.self,
 		Streams: cfg.MaxSubscriptions,
 		Hand:    func(e msg.Envelope, answered func(error)) { node.Load().Hand(e, answered) },
-		Ask: func(ctx context.Context, principal string, call msg.OperatorCall) (master.Result, error) {
-			return node.Load().Ask(ctx, principal, call)
-		},
+		Ask:     submitted.Ask,
 		Follow: func(ctx context.Context, principal string, queue int, first func(master.EventsResult) error, next func(master.Event) error) error {
 			return node.Load().Follow(ctx, principal, queue, first, next)
 		},
@@ -153,11 +152,11 @@ func (c *nodes) startMaster(ctx context.Context, cfg MasterConfig, l net.Listene
 		return err
 	}
 	node.Store(n)
-	c.master = n
+	c.master, submitted.Master = n, n
 	c.run("the master", n.Run)
 	page := console.New(n, api, console.Options{Authorize: c.rules()})
 	c.closeLast(page.Close)
-	c.serveHTTP(c.certificate.listen(l), c.protect(mesosv1.Access.Protect, c.withHealth(c.withLinks(page, self))))
+	c.serveHTTP(c.certificate.listen(l), c.protect(mesosv1.Access.Protect, c.withHealth(c.withLinks(submitted.Handler(page), self))))
 	for !n.Leading() {
 		select {
 		case err := <-c.ended: // a master that cannot lead ends by itself
@@ -168,6 +167,7 @@ func (c *nodes) startMaster(ctx context.Context, cfg MasterConfig, l net.Listene
 		}
 	}
 	close(c.leads)
+	c.hostRuns(submitted)
 	return nil
 }
 

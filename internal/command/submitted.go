@@ -1,0 +1,154 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/runs"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+// This file has the parts of ps, why and kill for the runs of proffer submit.
+
+var errNoRuns = errors.New("the master is too old for submitted runs; upgrade it, or use proffer run")
+
+// withRun calls forRun if a name stands for a submitted run, and otherwise forTasks, which may be nil. An id beats a name, and what has
+// ended counts only if nothing else fits.
+func (o *operator) withRun(name string, forRun func(id string) error, forTasks func() error) error {
+	if runs.IsID(name) {
+		err := forRun(name)
+		if statusOf(err) != http.StatusGone && !errors.Is(err, errNoRuns) {
+			return err
+		}
+		if forTasks != nil {
+			if other := forTasks(); !errors.Is(other, errNoSuchTask) || errors.Is(err, errNoRuns) {
+				return other
+			}
+		}
+		return err
+	}
+	var found []taskRow
+	var err error
+	if name != "" {
+		found, err = o.runRows(name, true, forTasks != nil)
+	}
+	if len(found) > 0 && forTasks != nil {
+		var rows []taskRow
+		rows, err = o.tasksNamed(name)
+		found = append(found, frameworksOf(findTasks(slices.DeleteFunc(rows, func(t taskRow) bool { return t.submitted }), name))...)
+	}
+	found = preferred(found, func(t taskRow) bool { return !t.Ended }, func(taskRow) bool { return true })
+	switch isRun := func(t taskRow) bool { return t.Commands != nil }; {
+	case err != nil:
+		return err
+	case len(found) == 0 && forTasks == nil:
+		return fmt.Errorf("no submitted run that you may see has the name or id %q; proffer ps --all lists them", name)
+	case !slices.ContainsFunc(found, isRun):
+		return forTasks()
+	case len(found) > 1:
+		return ambiguous(o, name, taskHeader, found)
+	}
+	return forRun(string(found[0].ID))
+}
+
+// runRows returns the rows of the submitted runs with a name, or of all if it is "". If they are optional, a master that cannot tell them
+// is no error.
+func (o *operator) runRows(name string, withEnded, optional bool) (rows []taskRow, err error) {
+	patience := busyPatience
+	if optional {
+		patience = 0
+	}
+	all, err := o.runs(patience).List(o.Ctx, name, withEnded)
+	if status := statusOf(err); optional && status == http.StatusServiceUnavailable {
+		if _, err := askMaster[master.MasterResult](o, msg.GetMaster{}); err != nil { // it waits for the end of an election
+			return nil, err
+		}
+		if all, err = o.runs(0).List(o.Ctx, name, withEnded); err != nil {
+			o.Tell(printable("warning: submitted runs are left out: " + err.Error()))
+		}
+	}
+	if status := statusOf(err); optional && (status == http.StatusNotFound || status == http.StatusServiceUnavailable) {
+		return nil, nil
+	}
+	for _, r := range all {
+		rows = append(rows, taskRow{ID: msg.TaskID(r.ID), Name: r.Name, State: string(r.State), Ended: r.State.Ended(), User: r.User, Role: r.Role,
+			Resources: r.Needs, Since: r.Submitted, Framework: r.Framework, Run: r.Name, Command: r.Command, Commands: &r.Commands})
+	}
+	return rows, explainRunError(err)
+}
+
+// runRow is the row of a submitted run, in a table of its own.
+type runRow taskRow
+
+const runHeader = "RUN NAME STATE WAITING RUNNING SUCCEEDED FAILED USER ROLE RESOURCES SINCE COMMAND"
+
+func (r runRow) cells() []string {
+	t, n := taskRow(r).cells(), r.Commands
+	return slices.Concat(t[:3], []string{strconv.Itoa(n.Waiting), strconv.Itoa(n.Running), strconv.Itoa(n.Succeeded), strconv.Itoa(n.Failed)},
+		[]string{t[3], t[4], t[6], t[7], t[9]})
+}
+
+// printTasks prints the submitted runs, if there are any, and then the tasks.
+func (o *operator) printTasks(submitted, tasks []taskRow) error {
+	if o.json || len(submitted) == 0 {
+		return printRows(o, taskHeader, append(submitted, tasks...))
+	}
+	rows := make([]runRow, len(submitted))
+	for i, t := range submitted {
+		rows[i] = runRow(t)
+	}
+	if err := writeTable(o.Stdout, runHeader, rows); err != nil || len(tasks) == 0 {
+		return err
+	}
+	fmt.Fprintln(o.Stdout)
+	return writeTable(o.Stdout, taskHeader, tasks)
+}
+
+func (o *operator) whyRun(id string) error {
+	r, err := o.runs(busyPatience).Why(o.Ctx, id)
+	if err != nil {
+		return explainRunError(err)
+	}
+	lines := r.Lines
+	if n := r.Commands; !r.State.Ended() && n.Waiting+n.Running+n.Succeeded+n.Failed+n.Skipped > 1 {
+		lines[len(lines)-1] = fmt.Sprintf("%s: %d waiting, %d running, %d succeeded, %d failed", id, n.Waiting, n.Running, n.Succeeded, n.Failed)
+	}
+	if r.Reason != "" {
+		lines = append(lines, waitingLine(id, master.WaitingRow{Reason: r.Reason, Never: r.Never, Count: 1}))
+	}
+	for _, line := range lines {
+		fmt.Fprintln(o.Stdout, printable(line))
+	}
+	return nil
+}
+
+func (o *operator) killRun(id string, index *int) error {
+	what := id
+	if index != nil {
+		what = fmt.Sprintf("command %d of %s", *index, id)
+	}
+	switch killed, err := o.runs(changePatience).Kill(o.Ctx, id, index); {
+	case err != nil:
+		return explainRunError(err)
+	case !killed:
+		return fmt.Errorf("%s has ended already", what)
+	}
+	_, err := fmt.Fprintln(o.Stdout, "killed", what)
+	return err
+}
+
+// indexFlag declares --index. The result returns nil if the flag was not given.
+func indexFlag(f *cli.Flags, usage string) func() *int {
+	index := f.Int("index", 0, usage)
+	return func() *int {
+		if f.Has("index") {
+			return index
+		}
+		return nil
+	}
+}

@@ -1,0 +1,32 @@
+package runs
+
+import (
+	"errors"
+	"path/filepath"
+
+	"github.com/proffer-go/proffer/offer/registry"
+	"github.com/proffer-go/proffer/offer/registry/filestore"
+)
+
+// spareRoom is the part of the disk that the store keeps for the results of accepted runs. A new run needs as much free room again.
+const spareRoom = 4 << 20
+
+// Dir returns the directory of the runs, below that of a registry. Releases without runs ignore it.
+func Dir(registryDir string) string { return filepath.Join(registryDir, "runs") }
+
+// StoreOptions are the options for the filestore in Dir.
+func StoreOptions() []filestore.Option {
+	return []filestore.Option{filestore.Kind("runs"), filestore.Reserve(spareRoom)}
+}
+
+// UseDir lets the Host keep its runs below the directory of a registry.
+func (h *Host) UseDir(registryDir string) {
+	dir := Dir(registryDir)
+	h.OpenStore = func() (registry.Store, error) { return filestore.Open(dir, StoreOptions()...) }
+	h.Room = func(bytes int) error {
+		if free, known := freeBytes(dir); known && free < uint64(bytes)+spareRoom {
+			return errors.New("the master's disk is full, so the run was not stored; accepted runs go on")
+		}
+		return nil
+	}
+}

@@ -1,0 +1,11 @@
+// Package runs keeps the runs of proffer submit, in the process of the leading master.
+//
+// All runs of one user in one role share a lane: an ordinary framework with that user's principal, whose scheduler is that of proffer
+// run. So the master's state machine knows nothing about runs, and it checks their rights as it does for any framework.
+//
+// The runs are in a [registry.Store] of their own. Nothing leaves the [Service] before the changes that led to it are stored: no launch,
+// no acknowledgement, and no answer to a user. An agent keeps a task until its end is acknowledged. So if the store has a launch without
+// an end, and the agent does not know the task, then it never arrived, and it is safe to launch the command again.
+//
+// A Service has no goroutine, clock or file, so tests can simulate it. [Host] runs it, and serves the HTTP API that [Client] uses.
+package runs

@@ -1,0 +1,151 @@
+package runs
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/offertest"
+	"github.com/proffer-go/proffer/transport/inproc"
+)
+
+// night is some work of two users, and what its commands have really done.
+type night struct {
+	*world
+	starts, finishes map[string]int // by the names of tasks, such as a.3
+	ids              map[string]string
+}
+
+var nightRuns = []string{"a", "b", "c", "d"}
+
+const nightCommands = 8
+
+// play is what a command does. Some end before they report that they run.
+func (n *night) play(task *offertest.Task) {
+	name := task.Info.Name
+	n.starts[name]++
+	takes := time.Duration(n.random.IntN(50)) * time.Millisecond
+	if n.random.IntN(2) == 0 {
+		task.Running()
+		takes = time.Duration(n.random.IntN(40)) * time.Second
+	}
+	task.After(takes, func() { n.finishes[name]++; task.Finish() })
+}
+
+// begin submits the runs at random moments.
+func (n *night) begin(w *world, within time.Duration) {
+	*n = night{world: w, starts: map[string]int{}, finishes: map[string]int{}, ids: map[string]string{}}
+	w.disk = 300 * time.Millisecond
+	w.start()
+	for i, name := range nightRuns {
+		spec := job(name, nightCommands, 1+i%2)
+		spec.AtOnce = i
+		submit := func() {
+			w.request(w.submitting([]string{"ann", "bob"}[i/2], spec), func(r any, err error) {
+				require.NoError(w.t, err)
+				n.ids[name] = r.(Receipt).ID
+			})
+		}
+		if i == 0 {
+			submit()
+		} else {
+			w.After(time.Duration(w.random.Int64N(int64(within))), submit)
+		}
+	}
+}
+
+// check compares the stored results with what has happened. If all must succeed, no fault has hit an agent.
+func (n *night) check(allSucceed bool) error {
+	s, err := NewService(Config{Now: n.Now, Wake: func() {}}, n.data)
+	if err != nil {
+		return err
+	}
+	if len(s.runs) != len(nightRuns) || len(n.ids) != len(nightRuns) {
+		return fmt.Errorf("%d runs were accepted, and %d are stored", len(n.ids), len(s.runs))
+	}
+	for _, name := range nightRuns {
+		r := s.runs[parseID(n.ids[name])]
+		if r == nil || r.spec.Name != name || !r.ended() {
+			return fmt.Errorf("run %s is lost, or has not ended", name)
+		}
+		for position := range nightCommands {
+			command, f := fmt.Sprint(name, ".", position+1), r.fate(position)
+			switch starts := n.starts[command]; {
+			case starts > 1:
+				return fmt.Errorf("%s has started %d times", command, starts)
+			case f.State == Succeeded && n.finishes[command] == 0, f.State == Waiting && starts > 0, f.Agent == "" && starts > 0:
+				return fmt.Errorf("%s has started %d times and finished %d times, but is %+v", command, starts, n.finishes[command], f)
+			case allSucceed && f.State != Succeeded:
+				return fmt.Errorf("%s is %+v", command, f)
+			}
+		}
+	}
+	if len(n.Tasks()) > 0 {
+		return fmt.Errorf("%d tasks still run", len(n.Tasks()))
+	}
+	return nil
+}
+
+// Masters die at random moments, with their Service. Each command still runs exactly once, and its result is known.
+func TestMastersDie(t *testing.T) {
+	for seed := range uint64(long.Or(t, 40, 6)) {
+		var n night
+		rules := []offer.Rules{offer.DefaultRules(offer.V1), offer.StrictDRF()}[seed%2]
+		c := offertest.New(t, offertest.WithAgents(2, "cpus:3;mem:128"), offertest.WithSeed(seed), offertest.WithRules(rules), offertest.WithEvents(50),
+			offertest.WithLatency(2*time.Millisecond, 50*time.Millisecond), offertest.WithTasks(n.play))
+		n.begin(newWorld(t, c, seed), 20*time.Second)
+		for range 25 {
+			for steps := n.random.IntN(400); steps > 0 && (steps > 300 || !n.service.journal.writing); steps-- { // often in a write
+				c.Advance(20 * time.Millisecond)
+			}
+			c.Advance(time.Duration(n.random.IntN(400)) * time.Millisecond)
+			if n.crash(); n.random.IntN(3) > 0 { // otherwise only the store has failed
+				c.KillLeader()
+				c.StartMaster()
+			}
+			c.Advance(time.Duration(n.random.IntN(3000)) * time.Millisecond)
+			n.start()
+		}
+		c.Advance(5 * time.Minute)
+		require.NoError(t, n.check(true), "seed %d", seed)
+	}
+}
+
+// Under all faults of agents, masters, links and the Service, and with kills by users, no run is lost and no command starts twice.
+func TestAllFaults(t *testing.T) {
+	for seed := range uint64(long.Or(t, 20, 2)) {
+		var n night
+		faults := inproc.RandomSchedule(seed, 15, inproc.Targets{Masters: []msg.Node{"master"}, Agents: []msg.Node{"agent-1", "agent-2", "agent-3"},
+			Over: 3 * time.Minute, Kinds: []inproc.Kind{inproc.Kill, inproc.Kill, inproc.Reboot, inproc.Destroy, inproc.Pause, inproc.Cut, inproc.Stall,
+				inproc.Mute, inproc.Slow, inproc.Break, inproc.Snip, inproc.Rescind, inproc.FailTask, inproc.KillExecutor}})
+		offertest.CheckScheduler(t, func(c *offertest.Cluster) func() error {
+			n.begin(newWorld(t, c, seed), 3*time.Minute)
+			moment := func() time.Duration { return time.Duration(n.random.Int64N(int64(3 * time.Minute))) }
+			for range 10 {
+				c.After(moment(), func() {
+					if n.service != nil {
+						n.crash()
+						c.After(moment()/30, n.start)
+					}
+				})
+			}
+			for i, index := range []*int{nil, new(5), new(8)} {
+				var kill func()
+				kill = func() {
+					if id := n.ids[nightRuns[i]]; id != "" {
+						n.request(func(s *Service) (any, error) { return s.kill("ann", id, index) }, func(any, error) {})
+					} else {
+						c.After(moment()/10, kill)
+					}
+				}
+				kill()
+			}
+			return func() error { return n.check(false) }
+		}, offertest.WithSeed(seed), offertest.WithRuns(1), offertest.WithFaults(faults.String()), offertest.WithTasks(n.play))
+	}
+}

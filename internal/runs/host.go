@@ -1,0 +1,203 @@
+package runs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/registry"
+	"github.com/proffer-go/proffer/transport"
+	"github.com/proffer-go/proffer/transport/host"
+)
+
+const (
+	tickInterval = time.Second
+	storeTimeout = time.Minute
+	closeTimeout = 2 * time.Second // for the last write
+)
+
+// Host runs a Service beside a master, and serves its HTTP API. If the store fails, the master and the commands go on, and the Host
+// reads the store again. Set the exported fields, and call Run.
+type Host struct {
+	Config // the Host sets Now, Open, Ask and Wake, and needs Log
+	// OpenStore returns the store of the runs. The Host closes it, if it is an io.Closer.
+	OpenStore func() (registry.Store, error)
+	Master    *host.MasterNode
+	Network   transport.Transport // reaches the master as Node
+	Node      msg.Node
+	Leader    func() string // returns the host:port of another master that leads, or ""
+
+	current atomic.Pointer[lead] // nil: there is no Service
+	failing atomic.Bool
+}
+
+// lead is a Service with its lifetime.
+type lead struct {
+	*Service
+	over chan struct{}
+}
+
+// call returns the result of f, when all that it shows is stored.
+func (l *lead) call(ctx context.Context, f func(*Service) (any, error)) (any, error) {
+	type answer struct {
+		result any
+		err    error
+	}
+	answered := make(chan answer, 1)
+	l.serve(func() (any, error) { return f(l.Service) }, func(result any, err error) { answered <- answer{result, err} })
+	select {
+	case a := <-answered:
+		return a.result, a.err
+	case <-l.over:
+	case <-ctx.Done():
+	}
+	return nil, errNotReady
+}
+
+// await returns the current Service, or nil. It waits a little while a new leader reads the store.
+func (h *Host) await() *lead {
+	for began := time.Now(); ; time.Sleep(5 * time.Millisecond) {
+		if l := h.current.Load(); l != nil || !h.Master.Leading() || h.failing.Load() || time.Since(began) > holdTime {
+			return l
+		}
+	}
+}
+
+// Ask makes an operator's call at the master. But it turns the teardown of a lane into a kill of its runs: after a teardown, agents forget
+// tasks whose ends are not stored, and the next leader would launch them again.
+func (h *Host) Ask(ctx context.Context, principal string, call msg.OperatorCall) (master.Result, error) {
+	if t, ok := call.(msg.TeardownFramework); ok && laneID.MatchString(string(t.Framework)) && h.Master.Leading() {
+		var known any
+		err := errNotReady
+		if l := h.await(); l != nil {
+			known, err = l.call(ctx, func(s *Service) (any, error) { return s.killLane(principal, t.Framework) })
+		}
+		if err == errNotReady {
+			err = fmt.Errorf("%w: %v", master.ErrBusy, err)
+		}
+		if known == true || err != nil {
+			return nil, err
+		}
+	}
+	return h.Master.Ask(ctx, principal, call)
+}
+
+// Run keeps a Service while the master leads, until ctx ends. Call it when the master has begun to lead.
+func (h *Host) Run(ctx context.Context) {
+	for logged := ""; ctx.Err() == nil; {
+		if h.Master.Leading() {
+			err := h.lead(ctx, func() { logged = "" })
+			if h.failing.Store(true); ctx.Err() == nil && err.Error() != logged {
+				logged = err.Error()
+				h.Log.Error("cannot use the stored runs; their commands go on, but no more start until this works again", "cause", err)
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(tickInterval):
+		}
+	}
+}
+
+// lead runs one Service until the store fails or ctx ends. The error is never nil.
+func (h *Host) lead(ctx context.Context, started func()) error {
+	store, err := h.OpenStore()
+	if err != nil {
+		return err
+	}
+	if c, ok := store.(io.Closer); ok {
+		defer c.Close()
+	}
+	data := map[string][]byte{}
+	loading, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	at, err := store.Load(loading, func(o registry.Op) error { data[o.Key] = o.Value; return nil })
+	if err != nil {
+		return err
+	}
+	var sessions sync.WaitGroup
+	defer sessions.Wait()
+	wake := make(chan struct{}, 1)
+	s, err := NewService(h.connect(ctx, &sessions, wake), data)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	if at, err = store.Commit(loading, at, nil); err != nil { // from now on an earlier leader gets ErrStale
+		return err
+	}
+	s.Tick()
+	l := &lead{s, make(chan struct{})}
+	h.current.Store(l)
+	h.failing.Store(false)
+	defer close(l.over)
+	defer h.current.Store(nil)
+	started()
+
+	writing, abort := context.WithCancel(context.WithoutCancel(ctx))
+	defer abort()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(closeTimeout, abort) })()
+	for tick := time.Tick(tickInterval); ; {
+		select {
+		case <-wake:
+		case <-tick:
+			s.Tick()
+		case <-ctx.Done():
+		}
+		last := context.Cause(ctx)
+		commits, done := s.Write()
+		for _, ops := range commits {
+			limited, cancel := context.WithTimeout(writing, storeTimeout)
+			at, err = store.Commit(limited, at, ops)
+			if cancel(); err != nil {
+				return err
+			}
+		}
+		if done != nil {
+			done()
+		}
+		if last != nil || !h.Master.Leading() {
+			return cmp.Or(last, errors.New("this master no longer leads"))
+		}
+	}
+}
+
+// connect completes the configuration of a Service.
+func (h *Host) connect(ctx context.Context, sessions *sync.WaitGroup, wake chan struct{}) Config {
+	cfg, start := h.Config, time.Now()
+	cfg.Now = func() offer.Time { return offer.Time(start.UnixNano()).Add(time.Since(start)) }
+	cfg.Wake = func() {
+		select {
+		case wake <- struct{}{}:
+		default:
+		}
+	}
+	cfg.Ask = func(principal string, call msg.OperatorCall, answer func(master.Result)) {
+		sessions.Go(func() {
+			r, _ := h.Master.Ask(ctx, principal, call)
+			answer(r)
+		})
+	}
+	cfg.Open = func(c framework.SchedulerConfig, s framework.Scheduler) (framework.HostDriver, error) {
+		node, err := host.OpenScheduler(ctx, h.Network, c, s, host.Leader(h.Node))
+		if err != nil {
+			return nil, fmt.Errorf("open its session: %w", err)
+		}
+		sessions.Go(func() {
+			if err := node.Run(context.Background()); err != nil { // it ends when the Service stops its driver
+				s.Error(node.Driver(), err)
+			}
+		})
+		return node.Driver().(framework.HostDriver), nil
+	}
+	return cfg
+}

@@ -1,0 +1,193 @@
+package runs
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+
+	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/runner"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+const (
+	// manyFates is the number of fates from which on a run keeps no new texts. Messages may differ for each command.
+	manyFates    = 10_000
+	maxTextBytes = 1000
+)
+
+// run is a stored run. It is the [runner.Listener] of its commands.
+type run struct {
+	header
+	id   int
+	spec *runner.Spec
+	lane *lane
+
+	fates    []Fate
+	numbers  map[Fate]int32 // of fates; nil until it is needed
+	commands []int32        // the number of the fate at each position
+
+	waiting, launched, succeeded, failed int // commands; those that wait may never start
+
+	live    *runner.Run // in the lane's session; nil: there is none, or the run has ended
+	charged usage       // its part of the usage of its user
+}
+
+func newRun(h header, spec *runner.Spec) *run {
+	return &run{header: h, spec: spec, fates: []Fate{{State: Waiting}}, commands: make([]int32, spec.Count()), waiting: spec.Count()}
+}
+
+// name returns the id of a run for users.
+func (r *run) name() string { return "r" + strconv.Itoa(r.id) }
+
+// IsID reports whether a text has the form of the id of a run.
+func IsID(text string) bool { return parseID(text) > 0 }
+
+func parseID(text string) int {
+	if id, _ := strconv.Atoi(strings.TrimPrefix(text, "r")); text == "r"+strconv.Itoa(id) {
+		return id
+	}
+	return 0
+}
+
+func (r *run) fate(position int) Fate { return r.fates[r.commands[position]] }
+
+func (r *run) task(position int) msg.TaskID {
+	return msg.TaskID(r.spec.TaskPrefix(r.name(), position) + r.fate(position).Suffix)
+}
+
+func (r *run) chunk(n int) []int32 {
+	return r.commands[n*chunkSize : min((n+1)*chunkSize, len(r.commands))]
+}
+
+// halted reports whether no more commands start.
+func (r *run) halted() bool {
+	return r.Killed != "" || r.spec.MaxFails > 0 && r.failed >= r.spec.MaxFails
+}
+
+func (r *run) ended() bool { return r.launched == 0 && (r.waiting == 0 || r.halted()) }
+
+// move gives a command the fate with a number.
+func (r *run) move(position int, n int32) {
+	*r.counter(r.fates[r.commands[position]].State)--
+	*r.counter(r.fates[n].State)++
+	r.commands[position] = n
+}
+
+func (r *run) counter(s State) *int {
+	switch s {
+	case Waiting:
+		return &r.waiting
+	case Succeeded:
+		return &r.succeeded
+	case Failed:
+		return &r.failed
+	}
+	return &r.launched
+}
+
+// set stores the fate of a command.
+func (r *run) set(position int, f Fate) {
+	s := r.lane.service
+	if r.numbers == nil {
+		r.numbers = map[Fate]int32{}
+		for n, known := range r.fates {
+			r.numbers[known] = int32(n)
+		}
+	}
+	if _, known := r.numbers[f]; !known && len(r.fates) >= manyFates {
+		f.Text = ""
+	}
+	n, known := r.numbers[f]
+	if !known {
+		n = int32(len(r.fates))
+		r.fates, r.numbers[f] = append(r.fates, f), n
+		s.journal.put(partKey("fate", r.id, int(n)), func() []byte { return encode(f) })
+	}
+	if r.commands[position] != n {
+		r.move(position, n)
+		s.journal.put(partKey("state", r.id, position/chunkSize), func() []byte { return encode(r.chunk(position / chunkSize)) })
+		s.settle(r)
+	}
+}
+
+func (r *run) storeHeader() {
+	r.lane.service.journal.put(headerKey(r.id), func() []byte { return encode(r.header) })
+}
+
+// start adds the run to a scheduler, with all that earlier ones have done.
+func (r *run) start(s *runner.Scheduler) {
+	live := &runner.Run{Spec: r.spec, Unique: r.name(), Listener: r, Failures: r.failed,
+		Past: func(position int) (int, bool) {
+			f := &r.fates[r.commands[position]]
+			return f.Tries, f.State == Waiting
+		}}
+	for position := 0; len(live.Resumed) < r.launched; position++ {
+		if f := &r.fates[r.commands[position]]; f.State == Launched || f.State == Running {
+			c := &runner.Command{Position: position, Tries: f.Tries, Task: r.task(position), Killed: f.Killed, Status: msg.TaskStatus{State: msg.TaskStaging},
+				On: msg.Offer{Agent: f.Agent, Hostname: f.Host, IP: f.IP, Port: f.Port, TLS: f.TLS}}
+			if f.State == Running {
+				c.Status.State = msg.TaskRunning
+			}
+			live.Resumed = append(live.Resumed, c)
+		}
+	}
+	r.live = live
+	if s.Add(live); r.Killed != "" {
+		live.Stop()
+	}
+}
+
+// placed returns a fate with the last launch of a command.
+func (r *run) placed(c *runner.Command, s State) Fate {
+	return Fate{State: s, Tries: c.Tries, Suffix: strings.TrimPrefix(string(c.Task), r.spec.TaskPrefix(r.name(), c.Position)),
+		Killed: r.fate(c.Position).Killed, Agent: c.On.Agent, Host: c.On.Hostname, IP: c.On.IP, Port: c.On.Port, TLS: c.On.TLS}
+}
+
+// Launched implements [runner.Listener].
+func (r *run) Launched(c *runner.Command) { r.set(c.Position, r.placed(c, Launched)) }
+
+// Changed implements [runner.Listener].
+func (r *run) Changed(c *runner.Command) {
+	if s := c.Status.State; s == msg.TaskStarting || s == msg.TaskRunning || s == msg.TaskKilling {
+		r.set(c.Position, r.placed(c, Running))
+	}
+}
+
+// Returned implements [runner.Listener].
+func (r *run) Returned(c *runner.Command) { r.set(c.Position, Fate{State: Waiting, Tries: c.Tries}) }
+
+// Ended implements [runner.Listener].
+func (r *run) Ended(c *runner.Command) {
+	f, last, live := r.placed(c, Succeeded), c.Status, r.live
+	if last.State != msg.TaskFinished {
+		text, status := r.spec.Outcome(c)
+		f.State, f.Status, f.Text = Failed, cmp.Or(status, 1), msg.CutText(text, maxTextBytes)
+	}
+	noFiles := last.State == msg.TaskError || last.State == msg.TaskDropped || last.Reason == msg.ReasonContainerLaunchFailed ||
+		last.Reason == msg.ReasonTaskKilledDuringLaunch
+	f.NoStdout, f.NoStderr = noFiles || builtin.IsEmpty(last, "stdout"), noFiles || builtin.IsEmpty(last, "stderr")
+	r.set(c.Position, f)
+	live.Release()
+}
+
+// kill ends the whole run. why says who has asked.
+func (r *run) kill(why string) {
+	live := r.live
+	r.Killed = cmp.Or(r.Killed, why)
+	r.storeHeader()
+	if r.lane.service.settle(r); live != nil {
+		live.Stop()
+	}
+}
+
+// killOne ends a command that has not ended.
+func (r *run) killOne(position int) {
+	f, live := r.fate(position), r.live
+	if f.Killed = true; f.State == Waiting {
+		f.State, f.Status, f.Text = Failed, 1, "it was killed before its start"
+	}
+	if r.set(position, f); live != nil {
+		live.Kill(position)
+	}
+}

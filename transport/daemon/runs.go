@@ -1,0 +1,53 @@
+package daemon
+
+import (
+	"context"
+
+	"github.com/proffer-go/proffer/internal/runs"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/registry"
+)
+
+// runsHost returns the host for the runs of proffer submit, beside the master of these nodes. Set its Master before use.
+func (c *nodes) runsHost(cfg MasterConfig, self msg.Node) *runs.Host {
+	h := &runs.Host{Config: runs.Config{Authorize: c.rules(), Log: c.Log}, Network: c.network, Node: self, Leader: func() string {
+		if leader := string(c.leader.Node()); leader != c.self {
+			return leader
+		}
+		return ""
+	}}
+	if !c.local {
+		h.Events = c.Log
+	}
+	if len(c.Access.Credentials) > 0 {
+		h.Known = func(principal string) bool {
+			_, listed := c.access.Load().users[principal]
+			return listed
+		}
+	}
+	switch second, has := cfg.Registry.(interface{ Runs() registry.Store }); {
+	case cfg.RegistryDir != "":
+		h.UseDir(cfg.RegistryDir)
+	case has:
+		h.OpenStore = func() (registry.Store, error) { return second.Runs(), nil }
+	default:
+		memory := registry.NewMemory()
+		h.OpenStore, h.Temporary = func() (registry.Store, error) { return memory, nil }, true
+	}
+	return h
+}
+
+// hostRuns runs h until the nodes stop.
+func (c *nodes) hostRuns(h *runs.Host) {
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		h.Run(ctx)
+	}()
+	c.closeLast(func() error {
+		cancel()
+		<-done
+		return nil
+	})
+}

@@ -67,6 +67,17 @@ func TestAgentsComeAndGo(t *testing.T) {
 	withinASecond(t, "an agent that is killed", killed)
 }
 
+// A submitted run is shown with the counts of its commands, and its name stays text.
+func TestSubmittedRuns(t *testing.T) {
+	url := local(t, "--resources", "cpus:2;mem:1024;disk:100")
+	ctx := open(t, 1600)
+	do(t, ctx, chromedp.Navigate(url+"/#runs"))
+	shows(t, ctx, "There is no submitted run")
+	proffer(t, "submit", "--master", url, "--name", "<b>night</b>", "--array", "1-10", "sh", "-c", "case $PROFFER_INDEX in 1) exit 1;; [2-4]) exit;; esac; exec sleep 600")
+	shows(t, ctx, "<b>night</b>")
+	holds(t, ctx, `[...document.querySelectorAll('td.number')].slice(0, 4).map((c) => c.textContent).join() === '4,2,3,1'`)
+}
+
 // The page names the rule that keeps an agent from a framework.
 func TestWhyNot(t *testing.T) {
 	url := local(t, "--resources", "cpus:4;mem:1024;disk:100")

@@ -5,17 +5,18 @@ import { agents } from "./agents.js";
 import { frameworks } from "./frameworks.js";
 import { offers } from "./offers.js";
 import { overview } from "./overview.js";
+import { readRuns, runs } from "./runs.js";
 import { read, task } from "./task.js";
 import { tasks } from "./tasks.js";
 import { ask, change, question, whatif } from "./whatif.js";
 import { why } from "./why.js";
 
-const views = { overview, agents, frameworks, tasks, task, offers, why, whatif };
-const tabs = { overview: "Overview", agents: "Agents", frameworks: "Frameworks", tasks: "Tasks", offers: "Offers", why: "Why not?", whatif: "What if?" };
+const views = { overview, agents, frameworks, runs, tasks, task, offers, why, whatif };
+const tabs = { overview: "Overview", agents: "Agents", frameworks: "Frameworks", runs: "Runs", tasks: "Tasks", offers: "Offers", why: "Why not?", whatif: "What if?" };
 
 let hash = readHash();
 let shown = null; // the master's last document, and the view that it belongs to
-const extra = {}; // data that is loaded separately: the history, the output of a task, the answer to a question
+const extra = {}; // data that is loaded separately: the history, the runs, the output of a task, the answer to a question
 
 const content = document.getElementById("content");
 const connection = document.getElementById("connection");
@@ -75,6 +76,10 @@ async function load() {
     reading = false;
     if (hash.query !== query) return load();
     extra.task = output;
+  } else if (view === "runs" && !reading) {
+    reading = true;
+    extra.runs = await readRuns().catch((error) => ({ problem: String(error) }));
+    reading = false;
   } else return;
   render();
 }
@@ -91,7 +96,7 @@ addEventListener("hashchange", () => {
 setInterval(() => {
   if (document.hidden || !shown) return;
   render(); // update the displayed ages
-  if (hash.view === "task") load();
+  if (hash.view === "task" || hash.view === "runs") load();
 }, 1000);
 
 function go(view, query) {

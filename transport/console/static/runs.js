@@ -1,0 +1,34 @@
+// The runs of proffer submit, the latest first.
+import { h } from "./dom.js";
+import { age, amounts, count } from "./format.js";
+import { state, table } from "./parts.js";
+
+const most = 500;
+
+/** readRuns fetches the latest runs, and those that have not ended. A master without submitted runs gives a problem. */
+export async function readRuns() {
+  const all = new Map();
+  for (const query of [`last=${most}`, `all&last=${most}`]) {
+    const response = await fetch(`runs?${query}`);
+    if (!response.ok) return { problem: response.status === 404 ? "This master keeps no submitted runs." : await response.text() };
+    for (const run of await response.json()) all.set(run.id, run);
+  }
+  return { rows: [...all.values()].sort((a, b) => b.id.slice(1) - a.id.slice(1)) };
+}
+
+export const runs = (page, hash, now, data) => [
+  h("h2", {}, "Submitted runs"),
+  data?.problem && h("p", { class: "problem" }, data.problem),
+  data?.rows && table("Runs", [["Run", "name"], ["State", ""], ["Waiting", "number"], ["Running", "number"], ["Succeeded", "number"], ["Failed", "number"],
+    ["User", "wide"], ["Role", "wide"], ["Each needs", "wide"], ["Since", "number wide"]],
+  data.rows.map((r) => ({
+    key: r.id,
+    cells: [
+      [r.name, h("span", { class: "note" }, ` ${r.id}`), r.command && h("div", { class: "note command", title: r.command }, r.command)],
+      state(r.state === "succeeded" ? "finished" : r.state, r.state),
+      ...["waiting", "running", "succeeded", "failed"].map((name) => count(r.commands[name])),
+      r.user, r.role, amounts(r.needs), age(Date.parse(r.submitted), now),
+    ],
+  })), "There is no submitted run. proffer submit stores one."),
+  data?.rows?.length >= most && h("p", { class: "more" }, "Older runs may be left out. proffer ps --all lists all."),
+].filter(Boolean);

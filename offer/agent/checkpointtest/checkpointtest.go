@@ -1,10 +1,12 @@
-// Package checkpointtest tests implementations of agent.Store. Run it in the tests of your own Store:
+// Package checkpointtest tests implementations of [agent.Store]. Call [Run] in the tests of your own Store:
 //
 //	func TestPromises(t *testing.T) {
 //		checkpointtest.Run(t, checkpointtest.Harness{Open: func(t checkpointtest.TB) agent.Store { return mine.New() }})
 //	}
 //
-// Checks lists the rules that a Store must follow (docs/failures.md §3).
+// [Checks] lists the rules that a Store must follow ([docs/failures.md §6]).
+//
+// [docs/failures.md §6]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#6-restarted-agents
 package checkpointtest
 
 import (

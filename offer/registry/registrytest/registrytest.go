@@ -1,10 +1,12 @@
-// Package registrytest tests implementations of registry.Store. Run it in the tests of your own Store:
+// Package registrytest tests implementations of [registry.Store]. Call [Run] in the tests of your own Store:
 //
 //	func TestPromises(t *testing.T) {
 //		registrytest.Run(t, registrytest.Harness{Open: func(t registrytest.TB) registry.Store { return mine.New() }})
 //	}
 //
-// The suite checks the rules that registry.Store documents (docs/failures.md §7).
+// The suite checks the rules that registry.Store documents ([docs/failures.md §7]).
+//
+// [docs/failures.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#7-masters
 package registrytest
 
 import (

@@ -7,11 +7,12 @@
 //	c.KillAgent("agent-1")
 //	c.AwaitTask("server-2", msg.TaskRunning) // 75 seconds later for the cluster, at once for the test
 //
-// The cluster is an offertest.Cluster, so tasks are simulated and run no commands (see offertest.WithTasks). Its clock starts in 1970
-// and runs at real speed. Advance and AwaitTask move it faster, but let the framework keep up. CheckScheduler plays random faults.
+// The cluster is an [offertest.Cluster], so tasks are simulated and run no commands (see [offertest.WithTasks]). Its clock starts in 1970
+// and runs at real speed. [Cluster.Advance] and [Cluster.AwaitTask] move it faster, but let the framework keep up. [CheckScheduler] plays
+// random faults.
 //
-// Schedulers use POST /api/v1/scheduler, operators POST /api/v1 and the legacy endpoints. Operators cannot SUBSCRIBE, and agents serve
-// no API. URL always reaches the current leader, also after KillLeader. Without a leader, calls get the status 503.
+// Schedulers use POST /api/v1/scheduler, operators POST /api/v1 and the legacy endpoints. Operators cannot SUBSCRIBE, and agents serve no
+// API. [Cluster.URL] always reaches the current leader, also after [Cluster.KillLeader]. Without a leader, calls get the status 503.
 package mesosv1test
 
 import (
@@ -30,8 +31,8 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
-// Cluster is an offertest.Cluster that serves HTTP. Call its methods from the test's goroutine. It stops when the test ends, and logs
-// its state if the test failed.
+// Cluster is an [offertest.Cluster] that serves HTTP. Call its methods from the test's goroutine. It stops when the test ends, and logs its
+// state if the test failed.
 type Cluster struct {
 	t         offertest.TB
 	server    *httptest.Server

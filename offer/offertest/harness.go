@@ -18,11 +18,11 @@ import (
 )
 
 // Cluster is a master, agents and schedulers for one test. Call its methods only from the test's goroutine, and not
-// from callbacks. The methods of a Task may be called from any goroutine. The cluster ends with the test. If the test
+// from callbacks. The methods of a [Task] may be called from any goroutine. The cluster ends with the test. If the test
 // failed, it logs its state.
 //
-// Frameworks are named by FrameworkInfo.Name, or by their id if the name is not unique. Agents are named by their node,
-// and resources are written like "cpus:4;mem:1024" (see resource.Parse).
+// Frameworks are named by FrameworkInfo.Name, or by their id if the name is not unique. Agents are named by their node, and resources are
+// written like "cpus:4;mem:1024" (see [resource.Parse]).
 type Cluster struct {
 	t       TB
 	cfg     config

@@ -19,8 +19,8 @@ import (
 // DefaultLease is how long other masters wait after the leader last renewed its lease.
 const DefaultLease = 10 * time.Second
 
-// Store is a registry in etcd, and the election of its master. See the package comment. Load and Commit are for one caller at a time;
-// the other methods may be called from any goroutine.
+// Store is a registry in etcd, and the election of its master. See the package comment. [Store.Load] and [Store.Commit] are for one caller
+// at a time; the other methods may be called from any goroutine.
 type Store struct {
 	client *clientv3.Client
 	own    io.Closer // client, if it is closed with the Store

@@ -1,14 +1,16 @@
-// Package dirstore keeps an agent's checkpoint in a directory. Once Save has succeeded, its records survive any crash. It implements
-// agent.Store (docs/failures.md §6, §3).
+// Package dirstore keeps an agent's checkpoint in a directory. Once [Store.Save] has succeeded, its records survive any crash. It
+// implements [agent.Store] ([docs/failures.md §6]). Start from [Open].
 //
-// The directory has the three files of package filestore, which does the work: a log that is appended and fsynced, a
-// snapshot that replaces it when it has grown, and a lock. A record that was not written as a whole was never answered; if it is
-// the last one, it is cut off on opening. All other damage is agent.ErrStoreCorrupt, which names the file and the byte, and
-// nothing is changed. Then restore a copy of the directory, or call Salvage: it copies the undamaged data to a new directory.
+// The directory has the three files of package [filestore], which does the work: a log that is appended and fsynced, a snapshot that
+// replaces it when it has grown, and a lock. A record that was not written as a whole was never answered; if it is the last one, it is cut
+// off on opening. All other damage is [agent.ErrStoreCorrupt], which names the file and the byte, and nothing is changed. Then restore a
+// copy of the directory, or call [Salvage]: it copies the undamaged data to a new directory.
 //
-// Tasks share the disk and may fill it. So the store claims room for its records in advance (filestore.Reserve).
+// Tasks share the disk and may fill it. So the store claims room for its records in advance ([filestore.Reserve]).
 //
-// A Store is for one caller at a time, but Close may be called at any time.
+// A [Store] is for one caller at a time, but [Store.Close] may be called at any time.
+//
+// [docs/failures.md §6]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#6-restarted-agents
 package dirstore
 
 import (

@@ -1,13 +1,15 @@
-// Package httplink links nodes on different machines. It implements transport.Transport over upgraded HTTP/1.1 connections. They share
-// the port, TLS and authentication of the HTTP API.
+// Package httplink links nodes on different machines. It implements [transport.Transport] over upgraded HTTP/1.1 connections. They share
+// the port, TLS and authentication of the HTTP API. Start from [New]; [docs/design.md §5] has the rules of links.
 //
 //   - A node is dialed by its name, host:port. A master needs such a name; agents and schedulers only dial, so any name works.
-//   - Nodes that are open on the same Transport, such as an agent and its in-process executors, reach each other without a
-//     network, and without authentication.
+//   - Nodes that are open on the same [Transport], such as an agent and its in-process executors, reach each other without a network, and
+//     without authentication.
 //   - An authenticated principal owns its own name and all names that begin with it and a slash: agent-1 may be the nodes agent-1 and
 //     agent-1/blue, and no other principal may. Without authentication names are not protected.
 //   - Peers agree on a version of the protocol when they link. Without a common version, the Down says what to update.
 //   - A link ends if its peer is silent for 30 s. It also ends if the peer does not read and 100,000 messages or 64 MiB wait.
+//
+// [docs/design.md §5]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#5-links
 package httplink
 
 import (

@@ -1,9 +1,9 @@
-// Package inproc is the reference transport, within one process. A network is either moved by hand under virtual time, or live with
-// one goroutine per port. Latency is drawn from a seed, and tests can inject faults. Cluster puts a master, agents and schedulers
-// on such a network in a few lines, with time moved by hand.
+// Package inproc is the reference transport, within one process. A network is either moved by hand under virtual time, or live with one
+// goroutine per port. Latency is drawn from a seed, and tests can inject faults. [Cluster] puts a master, agents and schedulers on such a
+// network in a few lines, with time moved by hand.
 //
 // By hand, equal calls give equal deliveries, to the byte: events are delivered in order of time, then of sending, and only within
-// Poll.
+// [Network.Poll].
 package inproc
 
 import (
@@ -52,8 +52,8 @@ type Config struct {
 	Principals map[msg.Node]string
 }
 
-// Network is a transport within one process. All methods may be called from any goroutine. By hand, messages are delivered on the
-// goroutine that calls Poll.
+// Network is a transport within one process. All methods may be called from any goroutine. By hand, messages are delivered on the goroutine
+// that calls [Network.Poll].
 type Network struct {
 	cfg   Config
 	live  bool

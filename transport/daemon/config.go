@@ -49,7 +49,7 @@ type Detect struct {
 	Cgroup     bool // offer no more cpus and mem than this process's control groups allow
 }
 
-// MasterConfig configures a master. It needs either RegistryDir or Registry.
+// MasterConfig configures a master. It needs either [MasterConfig.RegistryDir] or [MasterConfig.Registry].
 type MasterConfig struct {
 	Server
 	Allocator        offer.Config // rules and policy
@@ -62,7 +62,7 @@ type MasterConfig struct {
 	Registry registry.Store
 }
 
-// AgentConfig configures an agent. It needs Masters and WorkDir.
+// AgentConfig configures an agent. It needs [AgentConfig.Masters] and [AgentConfig.WorkDir].
 type AgentConfig struct {
 	Server
 	Worker

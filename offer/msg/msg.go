@@ -1,11 +1,17 @@
 // Package msg has the values that masters, agents, schedulers and executors exchange. Their machines take messages and inputs as
 // plain data, and return messages and effects.
 //
-// Memory: a value that is passed to a machine, a transport or a callback must not be changed afterwards, by anybody. This includes
+// A framework mostly meets four types: [FrameworkInfo] describes it, an [Offer] brings resources, a [TaskInfo] launches a task, and a
+// [TaskStatus] reports its state ([docs/frameworks.md]).
+//
+// A value that is passed to a machine, a transport or a callback must not be changed afterwards, by anybody. This includes
 // its slices and everything that it points to. So one value may go to many receivers without a copy.
 //
-// Messages travel over links (docs/design.md §5). Inputs are everything that a machine is stepped with: a delivered message, a link
-// that opened or ended, the result of an effect, a call of an operator or a driver.
+// Messages travel over links ([docs/design.md §5]). Inputs are everything that a machine is stepped with: a delivered message, a link that
+// opened or ended, the result of an effect, a call of an operator or a driver.
+//
+// [docs/frameworks.md]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md
+// [docs/design.md §5]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#5-links
 package msg
 
 import (

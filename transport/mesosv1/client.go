@@ -31,8 +31,8 @@ type Doer interface {
 	Do(r *http.Request) (*http.Response, error)
 }
 
-// Client is a client of the leading master. Schedulers call Subscribe, or use the Client as the transport of host.RunScheduler. Operators
-// call Ask and Follow.
+// Client is a client of the leading master. Schedulers call [Client.Subscribe], or use the Client as the transport of [host.RunScheduler].
+// Operators call [Client.Ask] and [Client.Follow].
 type Client struct {
 	// URL names a master, such as http://127.0.0.1:5050, or several, separated by commas. A standby redirects to the leader. With several
 	// masters, the client works although some are down or frozen, and waits for an election. It never sends a call twice.

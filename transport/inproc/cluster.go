@@ -37,11 +37,11 @@ var (
 // maxRounds limits the rounds of one Settle.
 const maxRounds = 1_000_000
 
-// Cluster is a master, agents and schedulers on one network, controlled by hand. Nodes only run within Settle and Advance, on the
-// caller's goroutine, and only Advance moves time. Equal seeds and equal calls give equal runs, to the byte.
+// Cluster is a master, agents and schedulers on one network, controlled by hand. Nodes only run within [Cluster.Settle] and
+// [Cluster.Advance], on the caller's goroutine, and only Advance moves time. Equal seeds and equal calls give equal runs, to the byte.
 //
-// The first failure stops the cluster: Err and Check return it from then on. A Cluster is for one goroutine. Callbacks
-// of schedulers and executors may only call Now, After, Submit and Fail.
+// The first failure stops the cluster: [Cluster.Err] and [Cluster.Check] return it from then on. A Cluster is for one goroutine. Callbacks
+// of schedulers and executors may only call [Cluster.Now], [Cluster.After], [Cluster.Submit] and [Cluster.Fail].
 type Cluster struct {
 	net       *Network
 	rng       *rand.Rand

@@ -21,7 +21,7 @@ import (
 // ErrCommand means that a command cannot run. The rest of the error says why.
 var ErrCommand = errors.New("cannot run the command")
 
-// Options configures a Launcher. The zero value is valid.
+// Options configures a [Launcher]. The zero value is valid.
 type Options struct {
 	// Env is added to the environment of every command. It overrides the variables that the package documentation names, such as PATH. The
 	// task's variables override Env.
@@ -46,7 +46,7 @@ type Options struct {
 	Limits *Limits
 }
 
-// Launcher runs the commands of one agent's tasks as processes of this host. Use host.WithLauncher.
+// Launcher runs the commands of one agent's tasks as processes of this host. Use [host.WithLauncher].
 type Launcher struct {
 	opts      Options
 	network   transport.Transport

@@ -12,7 +12,9 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Config configures a Machine. Entropy is required. Other zero fields take the defaults named below (docs/design.md §4).
+// Config configures a [Machine]. [Config.Entropy] is required. Other zero fields take the defaults named below ([docs/design.md §4]).
+//
+// [docs/design.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#4-rules-for-all-code
 type Config struct {
 	// Entropy makes the ids of this master unique: 16 bytes from crypto/rand, or in simulations from the seed. Zero is refused.
 	// Every run of a master needs new entropy (docs/design.md §4).

@@ -5,12 +5,14 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// Scheduler has the ten callbacks of the Mesos paper (docs/frameworks.md §3). Implement it to write a framework.
-// Callbacks come one at a time, and none comes after Driver.Stop or Driver.Abort. This interface will never grow. Later
-// callbacks of Mesos are in the optional interfaces OperationHandler and InverseOfferHandler. A callback may call its
-// driver: such calls are queued, and take effect after the callback returns.
+// Scheduler has the ten callbacks of the Mesos paper ([docs/frameworks.md §3]). Implement it to write a framework. Callbacks come one at a
+// time, and none comes after [Driver.Stop] or [Driver.Abort]. This interface will never grow. Later callbacks of Mesos are in the optional
+// interfaces [OperationHandler] and [InverseOfferHandler]. A callback may call its driver: such calls are queued, and take effect after the
+// callback returns.
 //
-// Embed NopScheduler to write only the callbacks that you need.
+// Embed [NopScheduler] to write only the callbacks that you need.
+//
+// [docs/frameworks.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#3-callbacks
 type Scheduler interface {
 	// Registered is called at this driver's first subscription, with the framework's id. It is also called if the id
 	// was set before.

@@ -9,12 +9,14 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Driver has the calls of a scheduler (docs/frameworks.md §3). To answer offers, use the function Answer.
+// Driver has the calls of a scheduler ([docs/frameworks.md §3]). To answer offers, use the function [Answer].
 //
-// Each method checks its arguments, queues an input for the session and returns. A nil error does not mean that the
-// message was delivered. While there is no connection to a master, launches, and operations with an id, fail with a
-// local status update. Suppressed roles, hints and changes of the framework are stored for the next subscription. All
-// other calls are dropped. After Stop or Abort every method returns a *StatusError and does nothing.
+// Each method checks its arguments, queues an input for the session and returns. A nil error does not mean that the message was delivered.
+// While there is no connection to a master, launches, and operations with an id, fail with a local status update. Suppressed roles, hints
+// and changes of the framework are stored for the next subscription. All other calls are dropped. After [Driver.Stop] or [Driver.Abort]
+// every method returns a [*StatusError] and does nothing.
+//
+// [docs/frameworks.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#3-callbacks
 type Driver interface {
 	// Accept uses offers of one agent and role for operations, which are executed in order. Without operations it
 	// declines the offers.
@@ -68,7 +70,9 @@ type Driver interface {
 	Abort() msg.DriverStatus
 }
 
-// ExecutorDriver has the calls of an executor (docs/frameworks.md §3). The rules are the same as for Driver.
+// ExecutorDriver has the calls of an executor ([docs/frameworks.md §3]). The rules are the same as for [Driver].
+//
+// [docs/frameworks.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#3-callbacks
 type ExecutorDriver interface {
 	// SendStatus reports a task's state. It sets the UUID, time, source, executor and container. The session keeps the
 	// status and sends it again until the agent has acknowledged it. The error is ErrState for TASK_STAGING, which also

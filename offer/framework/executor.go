@@ -2,11 +2,13 @@ package framework
 
 import "github.com/proffer-go/proffer/offer/msg"
 
-// Executor is the program that runs a framework's tasks on an agent (docs/frameworks.md §3). Its callbacks come one at
-// a time, and none comes after ExecutorDriver.Stop or ExecutorDriver.Abort. A callback must not wait for the end of a
-// task. Run the task in the background, and report its state by the driver.
+// Executor is the program that runs a framework's tasks on an agent ([docs/frameworks.md §3]). Its callbacks come one at a time, and none
+// comes after [ExecutorDriver.Stop] or [ExecutorDriver.Abort]. A callback must not wait for the end of a task. Run the task in the
+// background, and report its state by the driver.
 //
-// Embed NopExecutor to write only the callbacks that you need.
+// Embed [NopExecutor] to write only the callbacks that you need.
+//
+// [docs/frameworks.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#3-callbacks
 type Executor interface {
 	// Registered is called at the first subscription, with the executor's framework and agent.
 	Registered(d ExecutorDriver, e msg.ExecutorInfo, f msg.FrameworkInfo, a msg.AgentInfo)

@@ -11,8 +11,10 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os/user"
+	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -59,4 +61,12 @@ func TestCommandsAskOnlyForWhatTheyNeed(t *testing.T) {
 		l.fails("ann", "why irst", cli.ExitFail, "no task or framework")
 	}
 	l.fails("ann", "ps --role a//b", cli.ExitUsage, "ROLE")
+}
+
+// A run may outlast its last task, for example if its client has died with the task's machine.
+func TestWhyTellsTheEndOfAnIdleRun(t *testing.T) {
+	l := newLab(t, 1)
+	l.start("proffer run job", "a")
+	l.end("a")
+	require.Eventually(t, func() bool { return strings.HasPrefix(l.do("why job"), "a finished on ") }, time.Minute, 10*time.Millisecond)
 }

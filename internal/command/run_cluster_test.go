@@ -162,6 +162,21 @@ func TestRunInOrder(t *testing.T) {
 	require.Contains(t, told, "2 of 9 commands succeeded; 2 failed: 3-4; 5 did not start, because of --max-fails 2")
 }
 
+// With --here a shell starts the command. An agent that lacks the program still does not fail it.
+func TestRunHereTriesAnotherAgent(t *testing.T) {
+	master, words := startDaemon(t, "master", "--registry", t.TempDir())
+	l, path := runLab{t: t, url: words[1]}, os.Getenv("PATH")
+	for _, agentsPath := range []string{"/nonexistent", path} {
+		t.Setenv("PATH", agentsPath)
+		agent, _ := startDaemon(t, "agent", "--master", l.url, "--work-dir", t.TempDir(), "--limits=false", "--resources", "cpus:2;mem:512;disk:100")
+		defer agent.finish(t)
+	}
+	status, _, told := l.run("--here --array 1-8", "sleep", "0.1")
+	require.Zero(t, status, told)
+	require.Contains(t, told, "could not start a command, which waits again")
+	master.finish(t)
+}
+
 func TestRunWarnsOfAListThatNobodyReads(t *testing.T) {
 	l, list := startRunLab(t), filepath.Join(t.TempDir(), "list")
 	require.NoError(t, os.WriteFile(list, []byte("a\n"), 0o600))

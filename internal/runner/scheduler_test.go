@@ -201,3 +201,15 @@ func TestRestartsFailNoCommand(t *testing.T) {
 		}
 	}
 }
+
+// proffer why prints this message.
+func TestTheMasterSaysThatTheClientHasDied(t *testing.T) {
+	c := offertest.New(t, offertest.WithAgents(1, "cpus:1;mem:128"))
+	start(t, c, 1, "cpus:1;mem:64")
+	c.Advance(time.Second)
+	c.KillScheduler("proffer run job")
+	c.Advance(61 * time.Minute)
+	r, err := c.Ask(msg.GetTasks{})
+	require.NoError(t, err)
+	require.Contains(t, r.(master.TasksResult).Completed[0].Forwarded.Message, "died or lost its connection")
+}

@@ -1,6 +1,7 @@
 package offer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -20,7 +21,7 @@ var ErrConstraint = errors.New("offer: bad constraint: correct it, or leave the 
 // Selector selects the property of an agent that a Constraint checks (docs/allocator.md §5).
 type Selector uint8
 
-// The selectors. An agent may have no region or zone, but always has a hostname.
+// The selectors. An agent may have no region or zone, but always has a hostname: without AgentSpec.Hostname, that is its id.
 const (
 	ByAttribute Selector = iota // the attributes of the constraint's Name
 	ByHostname
@@ -253,7 +254,7 @@ func (t *test) placeOf(g *agent) (value string, is bool) {
 	case ByZone:
 		return g.zone, g.zone != ""
 	}
-	return g.hostname, true
+	return cmp.Or(g.hostname, string(g.id)), true
 }
 
 // judge returns the result of the predicate for value; is tells whether there is a value.

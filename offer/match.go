@@ -25,6 +25,6 @@ func NewMatch(groups []ConstraintGroup) (Match, error) {
 
 // Allows reports whether the attributes of some group hold for the agent that s describes.
 func (m Match) Allows(s AgentSpec) bool {
-	g := agent{hostname: s.Hostname, region: s.Region, zone: s.Zone, attrs: s.Attributes}
+	g := agent{id: s.ID, hostname: s.Hostname, region: s.Region, zone: s.Zone, attrs: s.Attributes}
 	return slices.ContainsFunc(m.groups, func(gr *group) bool { return gr.holds(&g) })
 }

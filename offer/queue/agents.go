@@ -191,7 +191,7 @@ func (q *Queue) leave(g *agent) {
 		q.countAgent(g, -1)
 	}
 	for _, p := range g.places {
-		p.run.doubted = true
+		q.stops.doubt(p.run)
 	}
 }
 
@@ -293,19 +293,15 @@ func (q *Queue) RemoveAgent(now offer.Time, id offer.AgentID) error {
 		return fmt.Errorf("remove agent %q: %w", id, err)
 	}
 	g.active = false
+	q.stops.revokeOn(g)
 	var list []*run
 	for _, p := range g.places {
 		list = append(list, p.run)
 	}
-	slices.SortFunc(list, func(r, s *run) int { return cmp.Compare(r.seq, s.seq) })
+	slices.SortFunc(list, bySeq)
 	for _, r := range slices.Compact(list) {
-		if r.promised {
-			q.stops.withdraw(r)
-			q.enqueue(r.job)
-		} else {
-			q.lost = append(q.lost, r.job.id)
-			q.again(r.job)
-		}
+		q.lost = append(q.lost, r.job.id)
+		q.again(r.job)
 	}
 	q.resize(g, resource.Resources{})
 	q.setSize(g, nil)

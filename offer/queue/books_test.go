@@ -65,6 +65,7 @@ type task struct {
 	devices  [][]int
 	reserved []amounts // what each member has of the reservations
 	since    offer.Time
+	started  int // rises with each start
 	stopFor  queue.JobID
 }
 
@@ -112,8 +113,8 @@ func (b *books) machine(id offer.AgentID) *machine {
 	return nil
 }
 
-func except(list []*task, gone ...*task) []*task {
-	return slices.DeleteFunc(slices.Clone(list), func(k *task) bool { return slices.Contains(gone, k) })
+func except[T any](list []*T, gone ...*T) []*T {
+	return slices.DeleteFunc(slices.Clone(list), func(k *T) bool { return slices.Contains(gone, k) })
 }
 
 // held returns what the jobs of a role and its sub-roles hold.

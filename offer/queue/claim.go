@@ -112,8 +112,6 @@ func (c *claim) outranks(d *claim) bool {
 // mayGet reports whether the plan of c may use g.
 func (c *claim) mayGet(g *agent) bool { return g.claim == nil || g.claim == c || c.outranks(g.claim) }
 
-func (c *claim) isGuaranteed() bool { return c.job.leaf.guarantor(c.job.demand()) != nil }
-
 // isOverAfter reports whether a job that starts now is expected to end before the job of c can start.
 func (c *claim) isOverAfter(now offer.Time, d demand) bool {
 	return c.force == bindsInTime && d.takes() > 0 && now.Add(d.takes()) <= c.at

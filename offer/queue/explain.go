@@ -4,53 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/proffer-go/proffer/role"
-)
-
-// Reason says why a job does not start, or that it runs. Explain says the same in a sentence.
-type Reason struct {
-	Cause Cause
-	// Never says that the job could not start even if no job ran. Only a change of agents or quota can help.
-	Never    bool
-	Resource string    // the resource that is short, or ""
-	Role     role.Name // the role with the limit or the guarantee, or ""
-	Job      JobID     // the other job that Cause is about, or ""
-	NoStop   NoStop
-}
-
-// Cause is the main part of a Reason.
-type Cause uint8
-
-// The causes. Later versions may add more.
-const (
-	NotKnown     Cause = iota // the job was never submitted, or it has ended
-	Runs                      // it runs
-	BeingStopped              // it runs, and is being stopped for Job
-	NextPoll                  // nothing stands in its way but the order of turns
-	NoAgents                  // the queue has no agents
-	Inactive                  // it needs agents that are not active
-	Excluded                  // its constraints allow no agent
-	TooSmall                  // the agents that it may use are too small, or too few
-	TooFull                   // the agents lack Resource now
-	Maintenance               // it would run into planned maintenance
-	Limit                     // Role would exceed its limit of Resource
-	Guarantee                 // the free amount of Resource is kept for the guarantee of Role
-	KeptRoom                  // the free room is kept for Job
-	InLine                    // under Wait, Job comes before it and does not fit
-	AwaitsStop                // it starts when Job, and perhaps others, have stopped
-)
-
-// NoStop says why a waiting job stops no running job. It is 0 without Config.Reclaim, and if the job does not wait for
-// running jobs.
-type NoStop uint8
-
-// The reasons why a job stops nobody.
-const (
-	NotEntitled      NoStop = iota + 1 // no rule of Config.Reclaim lets it stop any running job
-	VictimsProtected                   // it would have to stop a protected job
-	VictimsTooYoung                    // it would have to stop a job that has not run for Config.MinRun
-	NotEnough                          // the jobs that it may stop would not make enough room
 )
 
 // Why returns the reason of Explain as a value. It changes nothing.
@@ -63,13 +16,17 @@ func (q *Queue) Why(id JobID) Reason {
 func (q *Queue) Explain(id JobID) string {
 	j := q.jobs[id]
 	r, text := q.why(j)
-	if j == nil || j.lane == nil || r.Never || r.Cause == NoAgents {
+	if j == nil || j.lane == nil && r.NoStop == 0 || r.Never || r.Cause == NoAgents {
 		return text
+	}
+	young := fmt.Sprintf("; it would have to stop jobs that have not run for %v", q.cfg.MinRun)
+	if q.cfg.MinRun == 0 || q.stops.safe.First != nil {
+		young = "; it would have to stop jobs that have not run long enough"
 	}
 	return text + j.turnText() + [...]string{
 		NotEntitled:      "; it may stop no running job",
 		VictimsProtected: "; it would have to stop protected jobs",
-		VictimsTooYoung:  fmt.Sprintf("; it would have to stop jobs that have not run for %v", q.cfg.MinRun),
+		VictimsTooYoung:  young,
 		NotEnough:        "; the jobs that it may stop would not make enough room",
 	}[r.NoStop]
 }
@@ -78,7 +35,7 @@ func (q *Queue) why(j *job) (Reason, string) {
 	switch {
 	case j == nil:
 		return Reason{Cause: NotKnown}, "is not known: it was never submitted, or it has ended"
-	case j.run != nil && j.run.stopping:
+	case j.run != nil && j.run.state == stopping:
 		return Reason{Cause: BeingStopped, Job: j.run.stopFor}, fmt.Sprintf("runs on %s, and is being stopped for job %s", j.run.where(), j.run.stopFor)
 	case j.run != nil:
 		return Reason{Cause: Runs}, "runs on " + j.run.where()
@@ -91,12 +48,11 @@ func (q *Queue) why(j *job) (Reason, string) {
 		r.Never = true
 		return r, "can never start: " + text
 	}
-	if p := j.promise; p != nil {
-		if len(p.links.others) == 0 {
-			return Reason{Cause: NextPoll}, "waits for its turn"
+	if p := j.promise; p != nil && p.state == promised {
+		if r := q.stops.awaitedBy(p); r != nil {
+			return Reason{Cause: AwaitsStop, Job: r.job.id}, fmt.Sprintf("waits until job %s has stopped", r.job.id)
 		}
-		k := p.links.others[len(p.links.others)-1].job.id
-		return Reason{Cause: AwaitsStop, Job: k}, fmt.Sprintf("waits until job %s has stopped", k)
+		return Reason{Cause: NextPoll}, "waits for its turn"
 	}
 	if fits && q.fitsNow(j, obeysAll) {
 		return Reason{Cause: NextPoll}, "waits for its turn"
@@ -109,7 +65,11 @@ func (q *Queue) why(j *job) (Reason, string) {
 		return Reason{Cause: KeptRoom, Job: k}, fmt.Sprintf("waits: the free resources are kept for job %s", k)
 	}
 	r, text := q.whyBlocked(j)
-	if r.Cause != KeptRoom && r.Cause != Maintenance {
+	switch {
+	case r.Cause == KeptRoom || r.Cause == Maintenance || r.Cause == NextPoll:
+	case j.promise != nil:
+		r.NoStop = VictimsTooYoung
+	default:
 		r.NoStop = q.whyNoStop(j)
 	}
 	return r, "waits: " + text
@@ -141,19 +101,25 @@ func (q *Queue) whyBlocked(j *job) (Reason, string) {
 		}
 	}()
 	if len(promises) > 0 && q.fitsNow(j, passesAll) {
-		at := slices.IndexFunc(promises, func(p *run) bool {
+		others := slices.DeleteFunc(slices.Clone(promises), func(p *run) bool { return p.job == j })
+		if len(others) == 0 {
+			return Reason{Cause: NextPoll}, "its turn has not come yet"
+		}
+		at := slices.IndexFunc(others, func(p *run) bool {
 			return slices.ContainsFunc(p.places, func(p place) bool { return p.agent.seen == q.stamp && p.agent.slot >= 0 })
 		})
-		k := promises[max(at, 0)].job.id
+		k := others[max(at, 0)].job.id
 		return Reason{Cause: KeptRoom, Job: k}, fmt.Sprintf("the free resources are kept for job %s", k)
 	}
-	if t := q.tally(j, false); t.fit < j.count() {
-		if t.fit+t.fitDown >= j.count() {
+	short := q.shortageOf(j)
+	if !short.isLimit() { // a limit comes first, because more agents would not help
+		switch t := q.tally(j, false); {
+		case t.fit+t.fitDown < j.count():
+			return Reason{Cause: TooFull, Resource: q.names.List[t.shortest()]}, t.text(q)
+		case t.fit < j.count():
 			return Reason{Cause: Maintenance}, t.text(q)
 		}
-		return Reason{Cause: TooFull, Resource: q.names.List[t.shortest()]}, t.text(q)
 	}
-	short := q.shortageOf(j)
 	if short.guarantee {
 		t := q.guaranteed(short, j.leaf, firm)
 		return q.reasonOf(short, t), fmt.Sprintf("the free resources are kept for guarantees of other roles (role %s is guaranteed %s)",
@@ -188,8 +154,7 @@ func (q *Queue) guaranteed(short allowance, leaf *team, l ledger) (best *team) {
 // whyNever explains a job that would not fit if no job ran.
 func (q *Queue) whyNever(j *job) (Reason, string) {
 	t := q.tally(j, true)
-	if t.fit >= j.count() {
-		short := q.shortage(j.leaf, j.class, j.demand(), idle)
+	if short := q.shortage(j.leaf, j.class, j.demand(), idle); short.isLimit() || t.fit >= j.count() {
 		needs, r := q.needsText(j, short.resource), short.resource
 		if !short.guarantee {
 			return q.reasonOf(short, short.team), fmt.Sprintf("needs %s, but role %s may have at most %s", needs, short.team.name, q.names.Text(r, short.amount))
@@ -239,30 +204,27 @@ func (q *Queue) needsText(j *job, r int) string {
 }
 
 // whyNoStop returns why a job that does not fit stops nobody.
-func (q *Queue) whyNoStop(j *job) NoStop {
+func (q *Queue) whyNoStop(j *job) (why NoStop) {
 	if q.cfg.Reclaim == 0 {
 		return 0
 	}
 	q.settle()
-	steps, retry := q.stops.steps, q.stops.retry
-	defer func() { q.stops.steps, q.stops.retry = steps, retry }()
-	found := false
-	for _, why := range []NoStop{0, VictimsTooYoung, VictimsProtected} {
-		for rule := range rules {
-			h := stopSearch{rule: 1 << rule, explains: true, young: why != 0, protected: why == VictimsProtected}
-			if q.cfg.Reclaim&h.rule == 0 {
+	why = NotEntitled
+	farthest := protectedJobs
+	q.stops.lookAhead(func() {
+		for rule := ForGuarantees; rule <= ForPriority && why != 0; rule <<= 1 {
+			if q.cfg.Reclaim&rule == 0 || !q.isEntitled(j.leaf, j.class, j.demand(), rule) {
 				continue
 			}
-			if h.run(q, j) == madeRoom {
-				return why // if it is 0, the job stops others when its turn comes
+			switch h := (stopSearch{rule: rule, farthest: farthest}); {
+			case h.run(q, j) == madeRoom: // 0 says that the job stops others when its turn comes
+				why, farthest = [...]NoStop{youngJobs: VictimsTooYoung, protectedJobs: VictimsProtected}[h.reach], h.reach
+			case h.found && why == NotEntitled:
+				why = NotEnough
 			}
-			found = found || h.found
 		}
-	}
-	if found {
-		return NotEnough
-	}
-	return NotEntitled
+	})
+	return why
 }
 
 // turnText says how many jobs of its role come before j.

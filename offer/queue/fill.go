@@ -13,7 +13,6 @@ func (q *Queue) choose(a *query) []slot {
 	s, count := &q.search, a.demand.count()
 	hasGPUs := func(s slot) bool { return s.agent.size.total[gpus] > 0 }
 	isNew := func(g *agent) bool { return g.seen != q.stamp && (!s.owned || a.usesReservation(g)) }
-	s.found = nil // the slots may change
 	onGPUs := slices.ContainsFunc(s.slots, hasGPUs)
 	switch {
 	case !s.plenty || q.cfg.Fill == Pack || q.cfg.Fill == Spread && count == 1 || q.cfg.Fill == LeastWaste && !onGPUs:
@@ -104,7 +103,7 @@ func (q *Queue) distribute(j *job, rank func(*agent) key) []slot {
 			c.at = len(chosen)
 		}
 		chosen[c.at-1].count++
-		parts[c.at-1] = c.agent.take(parts[c.at-1], j, 1, nil)
+		parts[c.at-1] = c.agent.take(parts[c.at-1], j, 1, nil, nil)
 		q.touch(c.agent)
 		if chosen[c.at-1].count == c.count {
 			h.Pop()

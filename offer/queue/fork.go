@@ -12,7 +12,7 @@ import (
 // Fork returns an independent copy of the queue. After equal calls, both start equal jobs. It copies all records.
 func (q *Queue) Fork() *Queue {
 	f := newQueue(q.cfg)
-	f.now, f.weights, f.quota, f.changed, f.input = q.now, q.weights, q.quota, q.changed, q.input
+	f.now, f.weights, f.quota, f.changed = q.now, q.weights, q.quota, q.changed
 	f.names = vector.Names{Index: maps.Clone(q.names.Index), List: slices.Clone(q.names.List)}
 	c := copier{from: q, to: f, teams: map[*team]*team{}, matches: map[*match]*match{}, runs: map[*run]*run{}}
 	c.roles()
@@ -139,19 +139,19 @@ func (c *copier) jobs() {
 			f.enqueue(k)
 		}
 	}
+	f.number = q.number
 	f.seq, f.starts, f.services, f.lost = q.seq, q.starts, q.services, slices.Clone(q.lost)
 	for _, t := range q.teams {
 		u := c.team(t)
-		u.served, u.looked = t.served, t.looked
-		u.stoppedAt, u.stoppedBy = t.stoppedAt, copies(t.stoppedBy, c.team)
+		u.served = t.served
 	}
 }
 
 // copyRun copies a run or promise for the job k. The rooms of the agents have it already.
 func (c *copier) copyRun(r *run, k *job) *run {
 	s := newRun(k)
-	s.seq, s.since, s.stopping, s.promised, s.doubted, s.stopFor = r.seq, r.since, r.stopping, r.promised, r.doubted, r.stopFor
-	s.wasLate = r.wasLate
+	s.seq, s.since, s.wasLate = r.seq, r.since, r.wasLate
+	c.to.stops.copyState(s, r)
 	for _, p := range r.places {
 		s.places = append(s.places, place{agent: c.agent(p.agent), run: s, count: p.count, parts: slices.Clone(p.parts), left: slices.Clone(p.left)})
 	}
@@ -192,14 +192,24 @@ func (k *keeper) copy(c *copier) {
 	}
 }
 
+func (*stopper) copyState(to, from *run) {
+	to.state, to.doubted, to.stopFor = from.state, from.doubted, from.stopFor
+}
+
 func (t *stopper) copy(c *copier) {
 	s := &c.from.stops
-	t.stopping, t.promises = copies(s.stopping, c.run), copies(s.promises, c.run)
-	t.rounds, t.polls, t.retry, t.unfinished = s.rounds, s.polls, s.retry, s.unfinished
+	t.leaving, t.promises = copies(s.leaving, c.run), copies(s.promises, c.run)
+	t.rounds, t.polls, t.lentAt, t.retry, t.unfinished = s.rounds, s.polls, s.lentAt, s.retry, s.unfinished
+	for id := range s.yields.to {
+		t.yields.restore(id, s.yields.list(id))
+	}
+	for _, leaf := range c.from.leaves {
+		c.team(leaf).looked = leaf.looked
+	}
 	for _, j := range s.newcomers {
 		t.newcomers = append(t.newcomers, cmp.Or(c.job(j), &job{})) // it counts, even if it has ended
 	}
-	for _, r := range slices.Concat(s.stopping, s.promises) {
+	for _, r := range slices.Concat(s.leaving, s.promises) {
 		made := &links{others: copies(r.links.others, c.run), credits: slices.Clone(r.links.credits)}
 		for i := range made.credits {
 			made.credits[i].from = c.run(made.credits[i].from)

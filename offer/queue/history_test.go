@@ -37,6 +37,8 @@ type history struct {
 	seen    map[string]int // what has happened in all histories
 
 	quotas, reservations, exact bool
+	manyGuarantees, oddWeights  bool
+	restarted                   bool // the twin was restored from Jobs
 }
 
 // eachSeed runs a test with many seeds.
@@ -165,7 +167,11 @@ func (h *history) setQuota() {
 	var list []quota.Config
 	for _, name := range slices.Backward(someRoles) { // children first
 		g := h.guarantees[name]
-		if h.oneIn(3) && slices.Contains(h.roles, name) {
+		switch {
+		case !slices.Contains(h.roles, name):
+		case h.manyGuarantees && h.oneIn(2):
+			g = g.plus(amounts{1000 * pick(h, 0, 2, 3, 5), 1000 * pick(h, 0, 0, 8), 1000 * pick(h, 0, 0, 1, 2)}, 1)
+		case h.oneIn(3):
 			g = g.plus(amounts{1000 * h.n(5), 0, 1000 * pick(h, 0, 0, 1)}, 1)
 		}
 		if parent, ok := name.Parent(); ok {
@@ -179,6 +185,15 @@ func (h *history) setQuota() {
 		list = append(list, c)
 	}
 	h.call(func(q *queue.Queue) error { return q.SetQuota(h.now, list...) }, "guarantees %v, limits %v", h.guarantees, h.limits)
+}
+
+func (h *history) setWeight(name role.Name) {
+	w := role.Weight{Role: name, Weight: float64(1 + h.n(3))}
+	if h.oddWeights {
+		w.Weight += h.rand.Float64()
+	}
+	h.weights[name] = w.Weight
+	h.call(func(q *queue.Queue) error { return q.SetWeights(h.now, w) }, "weight %v", w)
 }
 
 func (h *history) changeMachine(m *machine) {
@@ -248,9 +263,7 @@ func (h *history) step() {
 	case n < 63 && h.quotas:
 		h.setQuota()
 	case n < 64:
-		w := role.Weight{Role: pick(h, h.roles...), Weight: float64(1 + h.n(3))}
-		h.weights[w.Role] = w.Weight
-		h.call(func(q *queue.Queue) error { return q.SetWeights(h.now, w) }, "weight %v", w)
+		h.setWeight(pick(h, h.roles...))
 	case n < 65:
 		h.refuse()
 	case n < 68:
@@ -270,14 +283,18 @@ func (h *history) step() {
 	}
 }
 
-// play makes a random history. Then all jobs end, and every job that can ever start must have started.
-func (h *history) play(steps int) {
+func (h *history) begin() {
 	for range 1 + h.n(3) {
 		h.addMachine(h.anyMachine())
 	}
 	if h.quotas {
 		h.setQuota()
 	}
+}
+
+// play makes a random history. Then all jobs end, and every job that can ever start must have started.
+func (h *history) play(steps int) {
+	h.begin()
 	for range steps {
 		if h.step(); h.cfg.Reclaim != 0 && h.oneIn(15) {
 			h.settleStops()
@@ -304,6 +321,7 @@ func wantSeen(t *testing.T, seen map[string]int, situations ...string) {
 // Promises for every history: calls return, refused calls and questions change nothing, starts are safe, nothing stays
 // due, no job that fits waits without a reason, and each reason is true.
 func TestPropertyRandomHistories(t *testing.T) {
+	t.Parallel()
 	seen := map[string]int{}
 	eachSeed(t, 600, 45, func(seed uint64) { newHistory(t, seed, seen, func(*history) {}).play(120) })
 	wantSeen(t, seen, "start", "lost", "plain order", "too full", "limit", "guarantee", "kept room", "in line", "never", "maintenance")
@@ -311,6 +329,7 @@ func TestPropertyRandomHistories(t *testing.T) {
 
 // The same promises, and the rules of stops, hold with every combination of the settings.
 func TestPropertyRandomHistoriesWithStops(t *testing.T) {
+	t.Parallel()
 	seen := map[string]int{}
 	eachSeed(t, 840, 42, func(seed uint64) {
 		newHistory(t, seed, seen, func(h *history) {

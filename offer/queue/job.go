@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"time"
@@ -48,11 +49,12 @@ type job struct {
 	run       *run  // nil: it waits
 	promise   *run  // the room that it gets when other jobs have stopped
 	priority  int
-	seq       int64 // number in the order of submission
+	number    int64 // in the order of submission
+	seq       int64 // decides between equal numbers, which only a restore can cause
 	submitted offer.Time
 	attempt   int
-	spared    uint64 // the job is not stopped while Queue.input has this value
-	front     bool   // the job was lost or requeued, and comes before all that were not
+	lost      time.Duration // see Status.Lost
+	front     bool          // the job was lost or requeued, and comes before all that were not
 	standing
 }
 
@@ -75,6 +77,16 @@ func (d demand) atLeast(e demand, long bool) bool {
 	return d.count() >= e.count() && d.needs().Holds(e.needs()) && (!long || d.takes() >= e.takes())
 }
 
+// needsOnly reports whether d needs no resource that needs does not have.
+func (d demand) needsOnly(needs vec) bool {
+	for r, need := range d.needs() {
+		if need > 0 && needs.At(r) == 0 {
+			return false
+		}
+	}
+	return true
+}
+
 func (j *job) demand() demand { return demand(j.node.Own) }
 func (j *job) needs() vec     { return j.demand().needs() }
 func (j *job) count() int     { return j.demand().count() }
@@ -82,15 +94,20 @@ func (j *job) count() int     { return j.demand().count() }
 // turn returns the place of j among the waiting jobs of its role.
 func (j *job) turn() key {
 	if j.front {
-		return key{^int64(j.priority), 0, j.seq}
+		return key{^int64(j.priority), j.number - maxNumber, j.seq}
 	}
-	return key{^int64(j.priority), 1, j.seq}
+	return key{^int64(j.priority), j.number, j.seq}
+}
+
+func bySubmission(j, k *job) int {
+	return cmp.Or(cmp.Compare(j.number, k.number), cmp.Compare(j.seq, k.seq))
 }
 
 // before reports whether j comes before k. Both wait in lanes of the same role.
 func (j *job) before(k *job) bool { return j.node.Key.Before(&k.node.Key) }
 
 const (
+	maxNumber  = 1 << 62   // of jobs that are ever submitted
 	maxMembers = 1_000_000 // the largest Job.Count
 	maxDevices = 1 << 16   // for a job with more gpus, they are a plain amount
 )
@@ -184,8 +201,8 @@ func (q *Queue) add(spec *Job, m *match) *job {
 		use, d[gpus] = gpusOf(spec)
 	}
 	d = append(d, int64(max(spec.Count, 1)), int64(spec.Takes), 0)
-	q.seq++
-	j := &job{id: spec.ID, leaf: q.leafFor(spec.Role), priority: spec.Priority, seq: q.seq, submitted: q.now}
+	q.seq, q.number = q.seq+1, q.number+1
+	j := &job{id: spec.ID, leaf: q.leafFor(spec.Role), priority: spec.Priority, number: q.number, seq: q.seq, submitted: q.now}
 	q.adopt(j, d, use, m, spec.Protected)
 	q.waste.see(j)
 	return j
@@ -209,6 +226,9 @@ func (q *Queue) adopt(j *job, d vec, use gpuUse, m *match, protected bool) {
 // forget removes the record of a job that neither waits nor runs.
 func (q *Queue) forget(j *job) {
 	delete(q.jobs, j.id)
+	if q.cfg.Reclaim != 0 {
+		q.stops.yields.forget(j.id)
+	}
 	j.leaf.jobs--
 	if j.leaf.jobs == 0 {
 		q.busyRoles--

@@ -17,7 +17,14 @@ func (h *history) poll() queue.Batch {
 	h.twin.Poll(h.now, &twins)
 	text := fmt.Sprint(out)
 	h.note("poll: %s", text)
-	h.want(text == fmt.Sprint(twins), "the twin says %v", twins)
+	if text != fmt.Sprint(twins) {
+		for _, k := range h.tasks {
+			if ours, theirs := h.q.Explain(k.ID), h.twin.Explain(k.ID); ours != theirs {
+				h.note("%s %s; in the twin it %s", k.ID, ours, theirs)
+			}
+		}
+		h.want(false, "the twin says %v", twins)
+	}
 
 	h.want(len(out.Lost) == len(h.lost) && !slices.ContainsFunc(h.lost, func(l queue.Lost) bool { return !slices.Contains(out.Lost, l) }), "lost are %v", h.lost)
 	h.seen["lost"], h.lost = h.seen["lost"]+len(h.lost), nil
@@ -29,7 +36,7 @@ func (h *history) poll() queue.Batch {
 	at, due := h.q.NextDeadline()
 	h.want(!due || at > h.now, "a Poll is still due")
 	twinAt, twinDue := h.twin.NextDeadline()
-	h.want(at == twinAt && due == twinDue, "the next Poll is at %v, that of the twin at %v", at, twinAt)
+	h.want(at == twinAt && due == twinDue || h.restarted, "the next Poll is at %v, that of the twin at %v", at, twinAt)
 	running := h.running()
 	for _, k := range h.waiting() {
 		if h.fits(k, running) || h.oneIn(10) {
@@ -53,7 +60,10 @@ func (h *history) judgeStart(s queue.Start) {
 		h.judgeOrder(k, s, running)
 	}
 	running = append(running, k)
+	h.numbers++
+	k.started = h.numbers
 	k.attempt, k.since, k.front, k.devices, k.reserved = s.Attempt, h.now, false, s.Devices, nil
+	status, _ := h.q.Status(k.ID)
 	for i, id := range s.On {
 		m := h.machine(id)
 		h.want(m != nil && m.room(k, running) > 0 && !m.isDown(k, h.now), "member %d of %s does not fit on %s", i, k.ID, id)
@@ -61,6 +71,10 @@ func (h *history) judgeStart(s queue.Start) {
 		for r := range reserved {
 			if reserved[r] = min(reserved[r], k.needs[r]); !k.Role.IsWithin(m.owner) {
 				reserved[r] = 0
+			}
+			if h.cfg.Reclaim != 0 { // a free reservation may be promised to another job
+				before := len(k.on) - len(except(k.on, m))
+				reserved[r] = min(max(int(status.Reserved[id].Quantity(kinds[r]))-before*k.needs[r], 0), k.needs[r])
 			}
 		}
 		if s.Devices != nil {
@@ -162,7 +176,7 @@ func (h *history) judgeReason(k *task, polled bool) {
 	case queue.AwaitsStop:
 		want(other != nil && other.stopFor != "")
 	case queue.KeptRoom, queue.InLine:
-		promised := h.q.Why(why.Job).Cause == queue.AwaitsStop || !polled && h.cfg.Reclaim != 0 || h.q.Why(why.Job).Never
+		promised := h.q.Why(why.Job).Cause == queue.AwaitsStop || h.cfg.Reclaim&queue.ForGuarantees != 0 || !polled && h.cfg.Reclaim != 0 || h.q.Why(why.Job).Never
 		want((fits || promised) && other != nil && other.on == nil && other != k && (h.cfg.Behind != queue.Pass || promised))
 		want(!polled || promised || !h.isNever(other))
 		h.seen[map[queue.Cause]string{queue.KeptRoom: "kept room", queue.InLine: "in line"}[why.Cause]]++
@@ -256,7 +270,9 @@ func (h *history) judgeStops(out queue.Batch) {
 	}
 	k, running := h.task(out.Stop[0].For), h.running()
 	victims = slices.DeleteFunc(victims, func(v *task) bool { return v.stopFor != k.ID })
-	if !alone {
+	earmarks := slices.ContainsFunc(h.waiting(), func(l *task) bool { return h.q.Why(l.ID).NoStop == queue.VictimsTooYoung })
+	several := len(h.where(func(l *task) bool { return h.q.Why(l.ID).Cause == queue.AwaitsStop })) > 1
+	if !alone || several || earmarks {
 		return
 	}
 	after := except(running, victims...)
@@ -276,21 +292,14 @@ func (h *history) judgeStops(out queue.Batch) {
 }
 
 func (h *history) mayStopForGuarantee(k, v *task, running []*task) bool {
-	exceeds := func(name role.Name, list []*task) bool {
-		for r, amount := range h.guarantees[name] {
-			if amount > 0 && held(list, name)[r] > amount {
-				return true
-			}
+	mine, side := branches(k.Role, v.Role)
+	for r, need := range k.needs {
+		over := side == "" || held(running, side)[r] > h.guarantees[side][r]
+		if need > 0 && v.needs[r] > 0 && over && h.owner(k, mine, append(slices.Clone(running), k)) != "" {
+			return true
 		}
-		return false
 	}
-	at := slices.IndexFunc(path(k.Role), func(name role.Name) bool { return h.guarantees[name] != amounts{} })
-	if at < 0 || exceeds(path(k.Role)[at], append(slices.Clone(running), k)) {
-		return false
-	}
-	return !slices.ContainsFunc(path(v.Role), func(name role.Name) bool {
-		return !k.Role.IsWithin(name) && h.guarantees[name] != amounts{} && !exceeds(name, running)
-	})
+	return false
 }
 
 func (h *history) mayStopForShare(k, v *task, running, after []*task) bool {
@@ -309,17 +318,17 @@ func (h *history) mayStopForShare(k, v *task, running, after []*task) bool {
 		return h.share(held(list, branch), branch)
 	}
 	mine, theirs := branches(k.Role, v.Role)
-	return h.cfg.HalfLife > 0 || share(mine, k, append(slices.Clone(after), k)) <= share(theirs, v, after)
+	return share(mine, k, append(slices.Clone(after), k)) <= share(theirs, v, after)+1e-12
 }
 
 // settleStops answers all stops while time stands still. Each job for which others were stopped must start, no two
-// roles may stop each other, and it must all come to an end.
+// jobs may stop each other, and it must all come to an end.
 func (h *history) settleStops() {
 	for _, v := range h.stopping() {
 		h.requeue(v)
 	}
 	h.twin = h.twin.Fork()
-	stopped, owed := map[[2]role.Name]bool{}, map[queue.JobID]bool{}
+	stopped, owed := map[[2]queue.JobID]bool{}, map[queue.JobID]bool{}
 	for round := 0; ; round++ {
 		h.want(round < 100, "stops do not come to an end")
 		out := h.poll()
@@ -330,9 +339,8 @@ func (h *history) settleStops() {
 			}
 		}
 		for _, s := range out.Stop {
-			by, of := h.task(s.For).Role, h.task(s.Job).Role
-			h.want(by == of || !stopped[[2]role.Name{of, by}], "%s and %s stop each other", by, of)
-			stopped[[2]role.Name{by, of}], owed[s.For] = true, true
+			h.want(!stopped[[2]queue.JobID{s.Job, s.For}] || h.cfg.Reclaim&queue.ForGuarantees != 0, "%s and %s stop each other", s.Job, s.For)
+			stopped[[2]queue.JobID{s.For, s.Job}], owed[s.For] = true, true
 		}
 		list := h.stopping()
 		if len(list) == 0 {

@@ -48,7 +48,7 @@ const (
 
 // keepsUnguaranteed reports whether room may be kept for a job that is not within a guarantee.
 func (k *keeper) keepsUnguaranteed() bool {
-	return k.sharedLimits > 0 || slices.ContainsFunc(k.onAgents, func(c *claim) bool { return c.isBinding() && !c.isGuaranteed() })
+	return k.sharedLimits > 0 || slices.ContainsFunc(k.onAgents, func(c *claim) bool { return c.isBinding() && !k.q.isGuaranteed(c.job.leaf, c.job.demand()) })
 }
 
 // newClaim gives j a claim without a plan.

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"regexp/syntax"
 	"slices"
 	"strings"
@@ -34,7 +35,7 @@ func (m *match) isNarrow() bool { return m != nil && m.labels != nil }
 
 func (g *agent) labels() []label {
 	s := &g.spec
-	list := []label{{by: offer.ByHostname, value: s.Hostname}, {by: offer.ByRegion, value: s.Region}, {by: offer.ByZone, value: s.Zone}}
+	list := []label{{by: offer.ByHostname, value: cmp.Or(s.Hostname, string(s.ID))}, {by: offer.ByRegion, value: s.Region}, {by: offer.ByZone, value: s.Zone}}
 	for a := range s.Attributes.All() {
 		list = append(list, label{name: a.Name, value: a.Text, notText: a.Kind != resource.KindText})
 	}

@@ -19,7 +19,7 @@ func (t *team) senior() *job {
 	for _, l := range t.lanes {
 		for n := l.jobs.First; n != nil && n.Item.priority >= best.priority; n = n.Next() {
 			if j := n.Item; !j.demand().hopeless() {
-				if j.seq < best.seq {
+				if bySubmission(j, best) < 0 {
 					best = j
 				}
 				if !j.front {
@@ -128,4 +128,15 @@ func (k *keeper) reconsider() {
 		}
 	}
 	k.hopeless = nil
+}
+
+// firstPossible returns the first job of a leaf that can get room, or nil. It gives up the jobs before that one.
+func (k *keeper) firstPossible(t *team) *job {
+	for {
+		j := firstHopeful(t.lanes, nil, anyLane, anyJob)
+		if j == nil || j.claim.isAwake() || !k.q.isNever(j) && k.isPossible(&claim{job: j}) {
+			return j
+		}
+		k.giveUp(j)
+	}
 }

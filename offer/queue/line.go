@@ -15,13 +15,13 @@ import (
 // lane has the jobs of one role and one class, in their order. Within a class little more than mem and the estimate
 // differ, so the least values of a branch say well whether one of its jobs fits.
 type lines struct {
-	jobs      map[JobID]*job
-	seq       int64
-	classes   []*class // by id; nil: unused
-	classOf   map[classKey]*class
-	freeIDs   []int
-	matchOf   map[string]*match
-	someLanes []*lane // memory for lanesIn
+	jobs        map[JobID]*job
+	seq, number int64    // the highest of any job
+	classes     []*class // by id; nil: unused
+	classOf     map[classKey]*class
+	freeIDs     []int
+	matchOf     map[string]*match
+	someLanes   []*lane // memory for lanesIn
 
 	constraints int // matches with classes
 	wide        set // the classes whose match is not narrow
@@ -36,10 +36,8 @@ type line struct {
 	lanes   []*lane        // sorted by their first jobs
 	largest vec            // no waiting job needs more in all
 	laneOf  map[*class]*lane
-	jobs    int           // waiting and running
-	runs    []keyed       // by the end of their estimates, and by seq; never: no estimate
-	victims jobTree       // running jobs that can be stopped; the first is stopped first
-	looked  [rules]uint64 // the round in which none of its jobs could stop others
+	jobs    int     // waiting and running
+	runs    []keyed // by the end of their estimates, and by seq; never: no estimate
 }
 
 // classKey has what all jobs of a class have in common.

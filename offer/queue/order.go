@@ -20,7 +20,7 @@ type rank struct {
 
 	counts       vec     // the holdings that its share is computed from
 	now          float64 // the weighted share of counts
-	plain        float64 // like share, but never rescaled
+	plain        float64 // like now, but never rescaled
 	richest      float64 // the largest plain of the children
 	richestKnown bool
 	dominant     int  // the resource that decides its share, or that it waits for
@@ -80,9 +80,6 @@ func (q *Queue) dominantOf(held vec) (share float64, dominant int) {
 	}
 	return share, dominant
 }
-
-// weighted returns the number by which t is compared with its siblings, if it has this share now.
-func (t *team) weighted(share float64) float64 { return (share + t.past.mean) / t.weight }
 
 func compareRanks(t, u *team) int {
 	switch {
@@ -178,13 +175,11 @@ func (q *Queue) rate(t *team) {
 		return
 	}
 	share := q.shareOf(t.counts)
-	t.now, t.share = share/t.weight, t.weighted(share)
-	t.plain = t.share
+	t.now, t.share = share/t.weight, (share+t.past.counted)/t.weight
+	t.plain = t.now
 	if !t.isLeaf && q.cfg.Reclaim&ForShares != 0 {
 		q.scratch = t.uses(q.scratch)
-		if !slices.Equal(q.scratch, t.counts) {
-			t.plain = t.weighted(q.shareOf(q.scratch))
-		}
+		t.plain = q.shareOf(q.scratch) / t.weight
 	}
 }
 

@@ -33,6 +33,7 @@ func (k *keeper) resetPassing(j *job, passed uint8) { j.passed, j.missed, j.disp
 func (k *keeper) displace(g *agent, j *job) {
 	if c := g.claim; c != nil && c.job != j {
 		k.doubt(c)
+		c.force = min(c.force, binds) // if its job starts later now, the estimates are not to blame
 		if c.displacedAt != k.q.now+1 && c.job.displaced < maxDisplaced {
 			c.displacedAt, c.job.displaced = k.q.now+1, c.job.displaced+1
 		}

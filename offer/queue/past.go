@@ -3,7 +3,6 @@ package queue
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/role"
@@ -18,20 +17,22 @@ type PastUse struct {
 	Share float64   `json:"share"` // 1: the role always had the whole cluster
 }
 
-// past has the past use of a team. The mean changes only at the end of each tick, so that the order of roles does not
-// change with every call.
+// past has the past use of a team. In a queue with many roles, the mean counts only as of the end of each tick, so that
+// their order need not be computed anew for every call.
 type past struct {
-	mean  float64    // at the beginning of the tick
-	sum   float64    // share × nanoseconds in this tick,
-	at    offer.Time // until this time
-	rate  float64    // the share since then
-	stale bool       // rate is outdated; in the root: all rates are
+	counted float64    // the mean by which the team is ordered
+	mean    float64    // at the beginning of the tick
+	sum     float64    // share × nanoseconds in this tick,
+	at      offer.Time // until this time
+	rate    float64    // the share since then
+	stale   bool       // rate is outdated; in the root: all rates are
 }
 
 const (
 	ticksPerHalfLife = 256
 	keptPerTick      = 0.9972960560854701 // 2^(-1/256)
-	settled          = 1e-6               // a mean that is this close to the share no longer moves
+	forgotten        = 1e-15              // less than any start adds to a mean
+	fewTeams         = 64
 )
 
 func (q *Queue) tick() offer.Time { return max(offer.Time(q.cfg.HalfLife/ticksPerHalfLife), 1) }
@@ -64,7 +65,12 @@ func (q *Queue) remember(now offer.Time) {
 			t.past.advance(now, tick)
 		}
 		q.reorder = true
-		q.changed = q.changed || q.followsPast()
+	}
+	if len(q.teams) <= fewTeams {
+		for _, t := range q.teams {
+			t.past.counted = t.past.meanAt(now, q.tick())
+		}
+		q.reorder = true
 	}
 }
 
@@ -100,10 +106,10 @@ func (p *past) advance(now, tick offer.Time) {
 		}
 	}
 	p.mean = p.rate + gap
-	if gap > -settled && gap < settled {
-		p.mean = p.rate
+	if p.rate == 0 && p.mean < forgotten {
+		p.mean = 0
 	}
-	p.sum, p.at = 0, now/tick*tick
+	p.counted, p.sum, p.at = p.mean, 0, now/tick*tick
 }
 
 // pastAt returns the mean share of t until now, which is not before q.now.
@@ -111,28 +117,14 @@ func (q *Queue) pastAt(t *team, now offer.Time) float64 {
 	if q.cfg.HalfLife == 0 {
 		return 0
 	}
-	p, tick := q.currentPast(t, t.past.stale || q.root.past.stale), q.tick()
+	return q.currentPast(t, t.past.stale || q.root.past.stale).meanAt(now, q.tick())
+}
+
+func (p past) meanAt(now, tick offer.Time) float64 {
 	p.advance(now, tick)
 	p.sumUntil(now)
 	more := p.sum - float64(p.mean*float64(now%tick))
 	return p.mean + float64(more/float64(tick)*(1-keptPerTick))
-}
-
-// followsPast reports whether the passing of time alone can let a job stop others.
-func (q *Queue) followsPast() bool {
-	return q.cfg.HalfLife > 0 && q.cfg.Reclaim&ForShares != 0 && q.root.waiting > 0 && q.running > 0 && len(q.leaves) > 1
-}
-
-// nextTick returns when the past changes enough to look at stops again, or never.
-func (q *Queue) nextTick() offer.Time {
-	if !q.followsPast() {
-		return never
-	}
-	moves := func(t *team) bool { return t.past.stale || t.past.mean != t.past.rate }
-	if !q.root.past.stale && len(q.changedUse) == 0 && !slices.ContainsFunc(q.teams, moves) {
-		return never
-	}
-	return (q.now - q.now%q.tick()).Add(time.Duration(q.tick()))
 }
 
 // PastUse returns the past use of all roles that have some, sorted by role. A role's use includes that of the roles
@@ -179,7 +171,7 @@ func (q *Queue) SetPastUse(now offer.Time, list ...PastUse) error {
 }
 
 func (q *Queue) setPast(t *team, share float64) {
-	t.past.mean, t.past.sum, t.past.at = share, float64(share*float64(q.now%q.tick())), q.now
+	t.past.counted, t.past.mean, t.past.sum, t.past.at = share, share, float64(share*float64(q.now%q.tick())), q.now
 	q.shareChanged(t)
 }
 

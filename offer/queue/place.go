@@ -15,18 +15,20 @@ const (
 
 // query is the question whether a job fits. Without job, it is about the least values of several jobs.
 type query struct {
+	q      *Queue
 	job    *job
 	leaf   *team
 	class  *class
 	demand demand
 	passes passing
-	empty  bool     // would it fit if no job ran?
-	claim  *claim   // with empty: only on the agents that this claim could get
-	among  []*agent // if not nil: only on these agents
+	empty  bool           // would it fit if no job ran?
+	claim  *claim         // with empty: only on the agents that this claim could get
+	among  []*agent       // if not nil: only on these agents
+	most   map[*agent]int // if not nil: at most so many members on each of them
 }
 
 func (q *Queue) queryFor(j *job, p passing) query {
-	return query{job: j, leaf: j.leaf, class: j.class, demand: j.demand(), passes: p}
+	return query{q: q, job: j, leaf: j.leaf, class: j.class, demand: j.demand(), passes: p}
 }
 
 func (q *Queue) queryOfLane(l *lane, p passing) query {
@@ -35,7 +37,7 @@ func (q *Queue) queryOfLane(l *lane, p passing) query {
 			p = passesAll // one of its jobs may use some kept room
 		}
 	}
-	return query{leaf: l.leaf, class: l.class, demand: l.least, passes: p}
+	return query{q: q, leaf: l.leaf, class: l.class, demand: l.least, passes: p}
 }
 
 // obeys reports whether the job must leave the room of c alone.
@@ -45,7 +47,7 @@ func (a *query) obeys(c *claim) bool {
 		return false
 	case c.place != onAgents && a.job != nil && a.job.late: // or each could wait for the other
 		return false
-	case a.passes == passesUnguaranteed && c.job.leaf != a.leaf && !c.isGuaranteed():
+	case a.passes == passesUnguaranteed && c.job.leaf != a.leaf && !a.q.isGuaranteed(c.job.leaf, c.job.demand()):
 		return false
 	}
 	return a.job == nil || !a.job.claim.isBinding() || !a.job.claim.outranks(c)
@@ -108,7 +110,8 @@ type slot struct {
 
 // gathering is the state of gather, and its result.
 type gathering struct {
-	found   *job // the job for which slots has room; nil if the last one did not fit
+	found   *job   // the job for which slots has room; nil if the last one did not fit
+	foundAt uint64 // Queue.stamp at that time
 	slots   []slot
 	missing int            // members without room
 	blocker *claim         // a claim that has kept the job from an agent
@@ -129,7 +132,7 @@ func (q *Queue) fits(a *query) bool {
 		return false
 	}
 	if !a.empty && a.among == nil {
-		s.found = a.job
+		s.found, s.foundAt = a.job, q.stamp
 	}
 	return true
 }
@@ -259,6 +262,12 @@ func (q *Queue) consider(a *query, g *agent, most int, spare bool) {
 	if g.slot >= 0 {
 		have = s.slots[g.slot].count
 	}
+	if a.most != nil {
+		most = min(most, a.most[g]-have)
+	}
+	if most <= 0 {
+		return
+	}
 	n := g.unitsOf(m, j, have+most)
 	for r, budget := range s.budget {
 		if need := j.needs()[r]; need > 0 {
@@ -326,7 +335,7 @@ func (g *agent) unitsBeside(needs vec, lose, most int) int {
 
 // lossBy returns how many members the claim of g loses if n members of j start there.
 func (g *agent) lossBy(j *job, n int) int {
-	parts := g.take(make([]part, 0, 16), j, n, nil)
+	parts := g.take(make([]part, 0, 16), j, n, nil, nil)
 	g.room.give(parts, 1)
 	g.later.give(parts, -1)
 	left := g.unitsOf(&g.later, g.claim.job, g.members)

@@ -98,7 +98,7 @@ func (q *Queue) liftUntilDone(t *trial, list iter.Seq[*run]) offer.Time {
 	if t.done() {
 		return until
 	}
-	for _, r := range q.stops.stopping {
+	for _, r := range q.stops.leaving {
 		if t.matters(r, top) {
 			t.lift(r)
 		}
@@ -107,10 +107,10 @@ func (q *Queue) liftUntilDone(t *trial, list iter.Seq[*run]) offer.Time {
 		return until
 	}
 	for r := range list {
-		if r.stopping || !t.matters(r, top) {
+		if r.isLeaving() || !t.matters(r, top) {
 			continue
 		}
-		if !r.promised {
+		if !r.isPromise() {
 			from := q.lastsFrom(r)
 			if from <= q.now {
 				continue
@@ -181,7 +181,7 @@ func (q *Queue) liftByEnds(t *trial, c *claim) (at, until offer.Time) {
 		if sameEnd > maxSameEnd || done && q.expectedEnd(r) > at {
 			break
 		}
-		if r.stopping || !t.matters(r, top) {
+		if r.isLeaving() || !t.matters(r, top) {
 			continue
 		}
 		if from, end := q.lastsFrom(r), q.expectedEnd(r); from > q.now && end != never {

@@ -24,7 +24,7 @@ func (q *Queue) decide() {
 	// 1. See what the time has changed. Room that was kept only for the last Poll is open again.
 	q.invalidate()
 	q.endWindows()
-	q.stops.beginStops()
+	q.stops.beginPoll()
 	q.kept.beginPoll()
 
 	// 2. Start the jobs for which others were stopped.
@@ -32,12 +32,13 @@ func (q *Queue) decide() {
 
 	for progress := true; progress; {
 		// 3. Start the jobs whose kept room has come free, and the jobs that have waited for too long.
+		q.stops.followUp()
 		q.kept.tendAll()
 
 		// 4. Start the first job that fits, after keeping room for the jobs before it. If there is none:
 		// 5. start a job within its guarantee in room that is kept for others. If there is none:
-		// 6. stop jobs for one that waits.
-		progress = q.startNext() || q.startGuaranteed() || q.stops.reclaim() || q.kept.handOverAgain()
+		// 6. stop jobs for one that waits, and at last take back the stops that have become needless.
+		progress = q.startNext() || q.startGuaranteed() || q.stops.reclaim() || q.kept.handOverAgain() || q.stops.spareOne()
 	}
 
 	// 7. Prepare the next Poll.
@@ -54,6 +55,9 @@ func (q *Queue) report(out *Batch) {
 		if j.run != r {
 			continue // its room went to a job that may stop it
 		}
+		if q.cfg.MinRun > 0 {
+			q.stops.refile(r)
+		}
 		if len(q.ids)+j.count() > cap(q.ids) {
 			q.ids = make([]offer.AgentID, 0, max(j.count(), 256))
 		}
@@ -62,7 +66,7 @@ func (q *Queue) report(out *Batch) {
 		out.Start = append(out.Start, Start{Job: j.id, On: q.ids[from:len(q.ids):len(q.ids)], Attempt: j.attempt, Devices: r.devices()})
 	}
 	q.begun = q.begun[:0]
-	out.Stop, q.stops.named = append(out.Stop, q.stops.named...), q.stops.named[:0]
+	out.Stop = q.stops.report(out.Stop)
 }
 
 // NextDeadline returns when the next Poll has something to do. It returns false if nothing will happen before the next
@@ -74,7 +78,7 @@ func (q *Queue) NextDeadline() (offer.Time, bool) {
 	if len(q.jobs) == q.running {
 		return 0, false
 	}
-	at := min(firstTime(&q.kept.due), firstTime(&q.windows), firstTime(&q.stops.young), q.stops.retry, q.nextTick())
+	at := min(firstTime(&q.kept.due), firstTime(&q.windows), q.stops.deadline())
 	if at == never {
 		return 0, false
 	}
@@ -91,7 +95,8 @@ func (q *Queue) startNext() bool {
 		if j == nil {
 			continue
 		}
-		if !q.kept.keepAhead(j, st) && !(st == byShares && q.blockFailed(j.leaf)) {
+		orderChanged := q.stops.beforeLending(j) || q.kept.keepAhead(j, st) || st == byShares && q.blockFailed(j.leaf)
+		if !orderChanged {
 			q.start(q.queryFor(j, obeysAll))
 		}
 		return true
@@ -117,7 +122,7 @@ func (q *Queue) startGuaranteed() bool {
 
 // start starts a job that fits.
 func (q *Queue) start(a query) {
-	if q.search.found != a.job {
+	if q.search.found != a.job || q.search.foundAt != q.stamp {
 		q.fits(&a)
 	}
 	q.launch(&a, q.choose(&a))
@@ -129,15 +134,15 @@ func (q *Queue) launch(a *query, slots []slot) {
 	r := newRun(j)
 	r.wasLate, r.before = j.late, waited{j.front, j.passed}
 	for _, s := range slots {
-		q.occupy(r, s.agent, s.count, nil)
+		q.occupy(r, s.agent, s.count, nil, nil)
 	}
 	q.kept.started(a, r)
 	if j.lane != nil {
 		q.dequeue(j)
 	}
 	j.attempt++
-	q.begin(r, q.now)
 	r.fresh, q.begun = true, append(q.begun, r)
+	q.begin(r, q.now)
 }
 
 // startIfFits starts j out of turn, if it fits.
@@ -147,4 +152,14 @@ func (q *Queue) startIfFits(j *job) bool {
 		q.start(q.queryFor(j, obeysAll))
 	}
 	return fits
+}
+
+// unstart undoes launch, for a start that the program has not seen yet.
+func (q *Queue) unstart(r *run) {
+	j := r.job
+	q.end(r)
+	j.attempt--
+	j.front = r.before.front
+	q.kept.resetPassing(j, r.before.passed)
+	q.enqueue(j)
 }

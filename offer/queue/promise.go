@@ -1,17 +1,26 @@
 package queue
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+)
 
 // A job for which others are stopped gets a promise: a run that has its agents, but has not begun. It takes the part
 // of its room that is free at once. It gets the rest from the jobs that stop, which no other job ever sees as free.
+//
+// A job within its guarantee whose borrowers are too young gets an earmark: a promise for which nobody is stopped yet.
+// It keeps the free part of the room from being lent again. Polls make earmarks anew, so they hold no state of their own.
 
-// links connects promises with the stopping jobs that they wait for.
+// links connects promises with the leaving jobs that they wait for.
 type links struct {
-	others  []*run   // of a promise: the stopping jobs; of a stopping job: the promises
+	others  []*run   // of a promise: the leaving jobs; of a leaving job: the promises
 	credits []credit // of a promise
 }
 
-// credit is a part of the room of a promise that a stopping job still holds.
+// credit is a part of the room of a promise that a leaving job still holds.
 type credit struct {
 	from        *run
 	place, part int // indices in from
@@ -23,87 +32,117 @@ func (c credit) asPart() (*agent, []part) {
 	return p.agent, []part{{p.parts[c.part].source, p.parts[c.part].at, c.amount}}
 }
 
-// promise stops the jobs that a search has chosen, and keeps their room for j.
-func (s *stopper) promise(j *job, h *stopSearch) {
+// hasLeft reports whether a part of the room of a leaving job is promised to no other job.
+func (r *run) hasLeft() bool {
+	return slices.ContainsFunc(r.places, func(p place) bool {
+		return slices.ContainsFunc(p.left, func(p part) bool { return p.amount > 0 })
+	})
+}
+
+// hasJustArrived reports whether r has taken the room of others, and starts at this very time. It is not stopped before
+// the next Poll, or they would have left in vain.
+func (s *stopper) hasJustArrived(r *run) bool {
+	return r.since == s.q.now && s.yields.from[r.job.id] != nil
+}
+
+// takeRoom stops or marks the jobs that a search has chosen, and keeps their room for j.
+func (s *stopper) takeRoom(j *job, h *stopSearch) {
+	q, state, leave := s.q, promised, stopping
+	if h.reach > ripeJobs {
+		state, leave = earmarked, marked
+	}
 	var waits []*run
 	for _, r := range h.chosen {
 		switch {
-		case r.stopping:
+		case r.isLeaving():
 			waits = append(waits, r)
-		case r.fresh:
-			s.takeBack(r)
+		case r.fresh && !s.hasJustArrived(r):
+			s.takeBack(r, j, state)
 		default:
-			s.stop(r, j)
+			s.stop(r, j, leave)
 			waits = append(waits, r)
 		}
 	}
-	for _, slot := range h.slots {
-		s.q.kept.displace(slot.agent, j)
+	p := s.promise(j, state, h.slots, waits)
+	for _, place := range p.places {
+		if state == promised {
+			q.kept.displace(place.agent, j)
+		}
+		q.kept.doubt(place.agent.claim)
 	}
-	a := s.q.queryFor(j, passesAll)
-	if len(waits) == 0 {
-		s.q.launch(&a, h.slots)
-		return
+	if state == promised {
+		a := q.queryFor(j, passesAll)
+		q.kept.started(&a, p)
+		q.serve(j.leaf)
 	}
-	p := newRun(j)
-	p.promised, p.links = true, &links{others: waits}
-	s.q.giveLeft(waits, 1)
-	for _, slot := range h.slots {
-		s.q.occupy(p, slot.agent, slot.count, nil)
+	q.dequeue(j)
+	s.maySpare = s.maySpare || slices.ContainsFunc(waits, s.isEnoughForOthers)
+}
+
+// promise keeps the room of slots for j. What the jobs of waits have left is enough for that.
+func (s *stopper) promise(j *job, state runState, slots []slot, waits []*run) *run {
+	q, p := s.q, newRun(j)
+	p.state, p.links = state, &links{others: waits}
+	q.giveLeft(waits, 1)
+	for _, slot := range slots {
+		q.occupy(p, slot.agent, slot.count, nil, nil)
 	}
-	p.borrow()
-	s.q.giveLeft(waits, -1)
-	s.q.kept.started(&a, p)
-	s.q.dequeue(j)
-	s.q.list(p)
-	j.promise, s.promises = p, append(s.promises, p)
+	s.borrow(p)
+	q.giveLeft(waits, -1)
+	q.list(p)
+	j.promise, s.promises, s.mayStart = p, append(s.promises, p), s.mayStart || p.isReady()
+	return p
 }
 
 // takeBack lets a job wait again whose start the program has not seen yet.
-func (s *stopper) takeBack(r *run) {
-	q, j := s.q, r.job
-	q.end(r)
-	j.attempt--
-	j.front, j.spared = r.before.front, q.input
-	q.kept.resetPassing(j, r.before.passed)
-	q.enqueue(j)
+func (s *stopper) takeBack(r *run, taker *job, state runState) {
+	j := r.job
+	s.q.unstart(r)
+	if state == promised {
+		s.yields.add(j.id, taker.id)
+	}
 }
 
-// stop names r in Batch.Stop.
-func (s *stopper) stop(r *run, j *job) {
-	q, k := s.q, r.job
-	s.dropVictim(r)
-	q.book(r, -1)
-	r.stopping, r.stopFor, r.links, k.spared = true, j.id, &links{}, q.input
-	q.book(r, 1)
-	q.shareChanged(k.leaf)
+// stop marks r, or names it in Batch.Stop.
+func (s *stopper) stop(r *run, j *job, state runState) {
+	s.setState(r, state)
+	r.stopFor, r.links = j.id, &links{}
 	for i := range r.places {
 		p := &r.places[i]
 		p.left = slices.Clone(p.parts)
-		q.kept.doubt(p.agent.claim)
+		s.q.kept.doubt(p.agent.claim)
 	}
-	s.stopping = append(s.stopping, r)
-	s.named = append(s.named, Stop{Job: k.id, For: j.id, Attempt: k.attempt})
-	q.invalidate()
-	if k.leaf == j.leaf {
-		return
-	}
-	side, other := k.leaf.branch(j.leaf), j.leaf.branch(k.leaf)
-	if side.stoppedAt != q.input {
-		side.stoppedAt, side.stoppedBy = q.input, nil
-	}
-	if !slices.Contains(side.stoppedBy, other) {
-		side.stoppedBy = append(side.stoppedBy, other)
+	s.leaving, s.leftovers = append(s.leaving, r), append(s.leftovers, r)
+	if state == stopping {
+		s.dropVictim(r)
+		s.named, r.namedIn = append(s.named, r), s.reports
 	}
 }
 
-// branch returns the highest team at or above leaf t that leaf u is not within.
-func (t *team) branch(u *team) *team {
-	for !u.within(t.parent) {
-		t = t.parent
+// unstop undoes stop. No promise may count on r.
+func (s *stopper) unstop(r *run) {
+	s.setState(r, running)
+	r.stopFor, r.links, s.leaving = "", nil, remove(s.leaving, r)
+	for _, p := range r.places {
+		s.q.kept.doubt(p.agent.claim)
 	}
-	return t
+	s.refile(r)
 }
+
+// setState changes the state of a run that has begun, and its place in the books.
+func (s *stopper) setState(r *run, state runState) {
+	if !s.isOffBooks(r) {
+		s.q.book(r, -1)
+	}
+	r.state = state
+	if !s.isOffBooks(r) {
+		s.q.book(r, 1)
+	}
+	s.q.shareChanged(r.job.leaf)
+	s.q.invalidate()
+}
+
+func (s *stopper) isOffBooks(r *run) bool { return s.ahead && r.state == stopping }
 
 func (q *Queue) giveLeft(list []*run, sign int64) {
 	for _, r := range list {
@@ -114,8 +153,8 @@ func (q *Queue) giveLeft(list []*run, sign int64) {
 	}
 }
 
-// borrow moves the parts of a new promise out of what its stopping jobs have left.
-func (p *run) borrow() {
+// borrow moves the parts of a new promise out of what its leaving jobs have left.
+func (s *stopper) borrow(p *run) {
 	type spot struct {
 		agent      *agent
 		source, at int32
@@ -141,14 +180,35 @@ func (p *run) borrow() {
 	}
 }
 
-// stopped is called when a stopping job has ended.
-func (s *stopper) stopped(r *run) {
+// ended is called when a run has ended.
+func (s *stopper) ended(r *run) {
+	s.dropVictim(r)
+	if !r.isLeaving() {
+		return
+	}
 	for _, p := range r.links.others {
 		p.links.others = remove(p.links.others, r)
 		p.links.credits = slices.DeleteFunc(p.links.credits, func(c credit) bool { return c.from == r })
+		p.doubted = p.doubted || p.state == earmarked
 	}
-	s.stopping = remove(s.stopping, r)
+	s.leaving = remove(s.leaving, r)
 }
+
+// requeued is called before the job of r waits again.
+func (s *stopper) requeued(r *run) {
+	j := r.job
+	if r.state != stopping {
+		s.yields.renew(j.id)
+		return
+	}
+	j.lost = time.Duration(offer.Time(j.lost).Add(max(s.q.now.Sub(r.since), 0)))
+	if s.q.jobs[r.stopFor] != nil {
+		s.yields.add(j.id, r.stopFor)
+	}
+}
+
+// doubt records that the agents or the quota of r have changed. It matters only for promises.
+func (s *stopper) doubt(r *run) { r.doubted = r.isPromise() }
 
 // withdraw ends a promise. Its job is in no lane.
 func (s *stopper) withdraw(p *run) {
@@ -162,79 +222,63 @@ func (s *stopper) withdraw(p *run) {
 	}
 	s.q.unlist(p)
 	p.job.promise, s.promises = nil, remove(s.promises, p)
-}
-
-// release makes the room free that a promise has already if sign is 1, and takes it again if sign is -1.
-func (q *Queue) release(p *run, sign int64) {
-	for _, c := range p.links.credits {
-		g, parts := c.asPart()
-		g.room.give(parts, -sign)
-	}
-	for _, place := range p.places {
-		place.agent.room.give(place.parts, sign)
-		q.touch(place.agent)
-	}
-}
-
-// isReady reports whether all jobs that were stopped for p have ended, and its room is free.
-func (p *run) isReady() bool {
-	return len(p.links.credits) == 0 && !slices.ContainsFunc(p.links.others, func(r *run) bool { return r.stopFor == p.job.id })
-}
-
-// keepPromises starts the jobs with a promise that fit.
-func (s *stopper) keepPromises() {
-	if len(s.promises) == 0 {
-		return
-	}
-	// Promises and the jobs that stop for them both count under a limit. That must not hold up a promise that is ready.
-	list := slices.Clone(s.promises)
-	if slices.ContainsFunc(list, (*run).isReady) {
-		for _, p := range list {
-			s.q.book(p, -1)
-		}
-		for _, p := range list {
-			if p.isReady() {
-				s.redeem(p)
-			}
-		}
-		for _, p := range s.promises {
-			s.q.book(p, 1)
-		}
-	}
-	for _, p := range slices.Clone(s.promises) {
-		s.q.book(p, -1)
-		if s.redeem(p) {
-			continue
-		}
-		s.q.book(p, 1)
-		if p.doubted || len(p.links.others) == 0 {
-			s.withdraw(p)
-			s.q.enqueue(p.job)
-			s.stopByAnyRule(p.job, false)
+	for _, r := range p.links.others {
+		if r.state == marked && len(r.links.others) == 0 {
+			s.unstop(r)
 		}
 	}
 }
 
-// redeem starts the job of a promise that is off the books, if it fits. Its own agents come first.
-func (s *stopper) redeem(p *run) bool {
-	q, j := s.q, p.job
-	a := q.queryFor(j, passesAll)
-	for _, place := range p.places {
-		a.among = append(a.among, place.agent)
-	}
-	q.release(p, 1)
-	ok := q.fits(&a)
-	if !ok {
-		a.among = nil
-		ok = q.fits(&a)
-	}
-	q.release(p, -1)
-	if !ok {
-		return false
-	}
-	q.book(p, 1)
+// revoke ends a promise, and lets its job wait in its lane.
+func (s *stopper) revoke(p *run) {
 	s.withdraw(p)
-	q.launch(&a, q.search.slots)
-	j.spared = q.input
-	return true
+	s.q.enqueue(p.job)
+}
+
+// revokeOn revokes the promises that have room on g.
+func (s *stopper) revokeOn(g *agent) {
+	for _, p := range g.promises() {
+		s.revoke(p)
+	}
+}
+
+// promises returns the promises that have room on g, the oldest first.
+func (g *agent) promises() (list []*run) {
+	for _, p := range g.places {
+		if p.run.isPromise() {
+			list = append(list, p.run)
+		}
+	}
+	slices.SortFunc(list, bySeq)
+	return slices.Compact(list)
+}
+
+func bySeq(r, s *run) int { return cmp.Compare(r.seq, s.seq) }
+
+// awaitedBy returns a stopping job that p waits for, or nil. Without links, it waits for quota.
+func (s *stopper) awaitedBy(p *run) *run {
+	if n := len(p.links.others); n > 0 {
+		return p.links.others[n-1]
+	}
+	top := cmp.Or(p.job.leaf.topLimit(), s.q.root)
+	for _, r := range slices.Backward(s.leaving) {
+		if r.state == stopping && s.q.quota.Len() > 0 && (r.job.leaf.within(top) || s.q.isBound(r.job.class)) {
+			return r
+		}
+	}
+	return nil
+}
+
+// withLeftovers yields the leaving jobs whose room is not all promised. It is called within lookAhead.
+func (s *stopper) withLeftovers(yield func(*run) bool) {
+	for i := 0; i < len(s.leftovers); {
+		switch r := s.leftovers[i]; {
+		case !r.hasLeft():
+			s.leftovers = slices.Delete(s.leftovers, i, i+1)
+		case !yield(r):
+			return
+		default:
+			i++
+		}
+	}
 }

@@ -82,7 +82,6 @@ type Queue struct {
 	weights role.Weights
 	quota   quota.Tree
 	changed bool   // the next Poll has something to look at
-	input   uint64 // counts changes from outside, and of the time; the answers to stops do not count
 	stamp   uint64 // the last number that a search has used to mark agents
 
 	cluster
@@ -95,8 +94,8 @@ type Queue struct {
 	search  search
 	trial   trial
 	keyed   []keyed  // memory for sorted
-	sources []victim // memory for stop searches
-	cursors []cursor
+	sources []source // memory for stop searches
+	cursors []*source
 	ids     []offer.AgentID // memory for Start.On
 }
 
@@ -148,14 +147,14 @@ func New(cfg Config) (*Queue, error) {
 }
 
 func newQueue(cfg Config) *Queue {
-	q := &Queue{cfg: cfg, input: 1}
+	q := &Queue{cfg: cfg}
 	q.names = vector.Names{Index: map[string]int{"cpus": cpus, "mem": mem, "gpus": gpus}, List: []string{"cpus", "mem", "gpus"}}
 	q.agentOf, q.sizeOf, q.teamOf = map[offer.AgentID]*agent{}, map[string]*size{}, map[role.Name]*team{}
 	q.jobs, q.classOf, q.matchOf = map[JobID]*job{}, map[classKey]*class{}, map[string]*match{}
 	q.labelled = map[label]labelled{}
 	q.root = &team{weight: 1}
 	q.stranger = &team{parent: q.root}
-	q.lasts, q.kept, q.stops, q.search.pass = lastsUnderBackfill, keeper{q: q, version: 1}, stopper{q: q}, 1
+	q.lasts, q.kept, q.stops, q.search.pass = lastsUnderBackfill, keeper{q: q, version: 1}, stopper{q: q, reports: 1}, 1
 	if cfg.Behind == Wait {
 		q.lasts = lastsUnderWait
 	}
@@ -170,7 +169,6 @@ func (q *Queue) advance(now offer.Time) {
 	if now > q.now {
 		q.remember(now)
 		q.now = now
-		q.input++
 	}
 }
 
@@ -178,7 +176,6 @@ func (q *Queue) advance(now offer.Time) {
 func (q *Queue) change(now offer.Time) {
 	q.advance(now)
 	q.changed = true
-	q.input++
 	q.stops.earn()
 	if len(q.teams) > q.tidyAt {
 		q.tidy(true)
@@ -218,7 +215,7 @@ func (q *Queue) Requeue(now offer.Time, id JobID) error {
 	if err != nil {
 		return fmt.Errorf("requeue: %w", err)
 	}
-	if j.run.stopping {
+	if j.run.state == stopping {
 		q.advance(now)
 		q.changed = true
 	} else {
@@ -265,6 +262,7 @@ func (q *Queue) runningJob(id JobID) (*job, error) {
 
 // again ends the run of j and lets it wait before all others.
 func (q *Queue) again(j *job) {
+	q.stops.requeued(j.run)
 	q.end(j.run)
 	j.front = true
 	q.enqueue(j)

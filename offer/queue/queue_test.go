@@ -177,7 +177,7 @@ func TestALimitRefusesAllMembers(t *testing.T) {
 	r.submit("three", "a", "cpus:1", count(3))
 	r.submit("other", "b", "cpus:1", count(3))
 	require.ElementsMatch(t, []queue.JobID{"single", "other"}, r.poll())
-	require.Equal(t, "waits: of 2 agents 2 are too full (not enough cpus)", r.Explain("three"))
+	require.Equal(t, "waits: role a has cpus:1 of its limit of cpus:3", r.Explain("three"), "more agents would not help")
 	r.finish("other")
 	require.Empty(t, r.poll())
 	require.Equal(t, "waits: role a has cpus:1 of its limit of cpus:3", r.Explain("three"))

@@ -65,8 +65,9 @@ func (q *Queue) SetQuota(now offer.Time, cs ...quota.Config) error {
 		q.ease(q.teamOf[c.Role])
 	}
 	for _, p := range q.stops.promises {
-		p.doubted = true
+		q.stops.doubt(p)
 	}
+	q.stops.yields.clear()
 	q.kept.reconsider()
 	return nil
 }
@@ -133,10 +134,10 @@ func (q *Queue) bookAmounts(r *run, sign int64) {
 	needs, n := j.needs(), sign*int64(j.count())
 	for t := j.leaf; t != nil; t = t.parent {
 		t.taken.AddTimes(needs, n)
-		if r.stopping {
+		if r.isLeaving() {
 			t.stopping.AddTimes(needs, n)
 		}
-		if r.promised {
+		if r.isPromise() {
 			t.promised.AddTimes(needs, n)
 		}
 	}
@@ -160,7 +161,7 @@ func (q *Queue) bind(r *run, sign int64) {
 			switch {
 			case p.source == onDevice:
 				continue
-			case p.source == unreserved && r.promised: // counts in full, even if a stopping job still holds it
+			case p.source == unreserved && r.isPromise(): // counts in full, even if a stopping job still holds it
 				q.free[firm].Add(at, -sign*p.amount)
 			case p.source == unreserved:
 				before := max(g.empty.free.At(at)-g.bound.At(at), 0)
@@ -258,21 +259,21 @@ func (t *team) fillsGuarantee(needs vec) bool {
 	return false
 }
 
-// guarantor returns the team within whose guarantee a job of leaf t is, or nil. It is the nearest role with a
+// guarantor returns the team within whose guarantee a job of leaf t is if nothing is lent, or nil. It is the nearest role with a
 // guarantee. The job must need something that this guarantee names, and the role must not exceed it with the job.
 func (t *team) guarantor(d demand) *team {
 	for t != nil && t.guarantee == nil {
 		t = t.parent
 	}
-	if t == nil || t.isTooSmallFor(d) || t.exceedsGuarantee() {
+	if t == nil || t.isTooSmallFor(d) || !t.covers(d, 1) {
 		return nil
 	}
 	for r, amount := range t.guarantee {
-		if amount > 0 && d.total(r) > 0 {
-			return t
+		if amount > 0 && t.isOver(r) {
+			return nil
 		}
 	}
-	return nil
+	return t
 }
 
 // allowance is an amount of one resource that quota lets a role take.

@@ -228,21 +228,17 @@ func TestPastUse(t *testing.T) {
 	require.ErrorIs(t, newRig(t, queue.Config{}).SetPastUse(0, past...), queue.ErrConfig)
 }
 
-// As the past fades, a role gets its part back by stops. NextDeadline says when.
-func TestStopsFollowThePast(t *testing.T) {
+// Past use decides who starts next. It stops no job, and shields none.
+func TestStopsIgnoreThePast(t *testing.T) {
 	f := newFloor(t, queue.Config{HalfLife: time.Hour, Reclaim: queue.ForShares}, "cpus:4")
 	require.NoError(t, f.SetPastUse(0, queue.PastUse{Role: "a", Share: 1}))
-	f.add(4, "a", 1, 0)
 	f.add(4, "b", 1, 0)
-	var held []int
-	for f.settle(); ; f.settle() {
-		held = slices.Compact(append(held, f.cpus("a")))
-		at, due := f.NextDeadline()
-		if f.now = at; !due {
-			break
-		}
-	}
-	require.Equal(t, []int{0, 1, 2}, held)
+	f.settle()
+	f.add(4, "a", 1, 0)
+	f.settle()
+	require.Equal(t, 2, f.cpus("a"))
+	_, due := f.NextDeadline()
+	require.False(t, due)
 }
 
 // A large queue spreads its search over several Polls. It finds the one job that can stop another, and then rests.

@@ -79,7 +79,7 @@ func (t *team) raiseFloor() {
 
 // areAlike reports whether the guarantees of others leave the same to all roles, beyond their own guarantees.
 func (q *Queue) areAlike() bool {
-	return q.guarantees > 0 && !q.lends() && q.reservers == 0 && len(q.stops.stopping) == 0
+	return q.guarantees > 0 && !q.lends() && q.reservers == 0 && len(q.stops.leaving) == 0
 }
 
 // excess returns what each job in the live lanes of leaf t needs beyond the unmet guarantees of its roles, at least.

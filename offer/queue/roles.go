@@ -51,10 +51,8 @@ type team struct {
 	promised vec // the part of taken that is only promised
 	account
 	teamClaims
+	teamStops
 	past past
-
-	stoppedBy []*team // the siblings that have stopped its jobs
-	stoppedAt uint64  // while Queue.input had this value
 
 	owns                int // agents that list the team as an owner of reservations
 	agents, emptyAgents index
@@ -217,6 +215,7 @@ func (q *Queue) SetWeights(now offer.Time, ws ...role.Weight) error {
 	}
 	q.change(now)
 	q.weights = next
+	q.stops.yields.clear()
 	for _, w := range ws {
 		if t := q.teamOf[w.Role]; t != nil {
 			t.weight = next.Of(w.Role)
@@ -256,3 +255,6 @@ func (t *team) eachBelow(visit func(*team) bool) {
 		}
 	}
 }
+
+// isNested reports whether some role may have a sub-role.
+func (q *Queue) isNested() bool { return len(q.teams) > len(q.root.kids)+len(q.leaves) }

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/proffer-go/proffer/offer/queue/internal/vector"
@@ -128,14 +129,18 @@ func (g *agent) deviceUnits(m *room, amount int64) int {
 }
 
 // take takes n members of j from the room of g, reserved resources first, and appends their parts. devices has the
-// devices of each member; nil lets take pick them.
-func (g *agent) take(parts []part, j *job, n int, devices [][]int) []part {
+// devices of each member; nil lets take pick them. If reserved is not nil, take uses up its reserved amounts in place of
+// those that are free.
+func (g *agent) take(parts []part, j *job, n int, devices [][]int, reserved *room) []part {
 	m, first := &g.room, len(parts)
 	for r, need := range j.needs() {
 		left := need * int64(n)
 		for t := j.leaf; t != nil && left > 0 && len(g.owners) > 0; t = t.parent {
-			if i := slices.Index(g.owners, t); i >= 0 && m.reserved[i].At(r) > 0 {
-				amount := min(left, m.reserved[i][r])
+			if i := slices.Index(g.owners, t); i >= 0 && cmp.Or(reserved, m).reserved[i].At(r) > 0 {
+				amount := min(left, cmp.Or(reserved, m).reserved[i][r])
+				if reserved != nil {
+					reserved.reserved[i][r] -= amount
+				}
 				parts, left = append(parts, part{int32(i + 1), int32(r), amount}), left-amount
 			}
 		}
@@ -201,3 +206,10 @@ func (g *agent) fill() float64 {
 
 // seemsToHold is a quick test whether a member with these needs may fit on g.
 func (g *agent) seemsToHold(needs vec) bool { return len(g.owners) > 0 || g.room.free.Holds(needs) }
+
+// isShortOf reports whether m has too little of resource r for n members of j.
+func (g *agent) isShortOf(m *room, j *job, r, n int) bool {
+	reserved, open := g.usable(m, j.leaf, r)
+	need := j.needs()[r]
+	return reserved+open < vector.Times(need, n) || r == gpus && j.class.gpus != noDevices && g.deviceUnits(m, need) < n
+}

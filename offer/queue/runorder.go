@@ -99,7 +99,7 @@ func (q *Queue) sortedOn(agents []*agent, pass func(*run) (key, bool)) iter.Seq[
 		q.keyed = q.keyed[:0]
 		for _, g := range agents {
 			for _, p := range g.places {
-				if key, ok := pass(p.run); ok && !p.run.promised {
+				if key, ok := pass(p.run); ok && !p.run.isPromise() {
 					q.keyed = append(q.keyed, keyed{key, p.run})
 				}
 			}

@@ -38,17 +38,11 @@ type run struct {
 	prev, next *run
 	at         int // index in line.runs
 
-	fresh    bool // it began in this Poll, so the program does not know of it yet
-	before   waited
-	wasLate  bool // it is not stopped for shares, or it would never get to its end
-	lifted   bool // a trial has taken it off the books
-	stopping bool
-	promised bool
-	doubted  bool // a promise whose agents or quota have changed
-	young    bool // victim is in stops.young
-	victim   *node
-	stopFor  JobID
-	links    *links
+	fresh   bool // it began in this Poll, so the program does not know of it yet
+	before  waited
+	wasLate bool // it is not stopped for shares, or it would never get to its end
+	lifted  bool // a trial has taken it off the books
+	runStop
 
 	onePlace [1]place // memory for the usual case
 	twoParts [2]part
@@ -77,12 +71,12 @@ func newRun(j *job) *run {
 }
 
 // occupy puts n members of a new run on g.
-func (q *Queue) occupy(r *run, g *agent, n int, devices [][]int) {
+func (q *Queue) occupy(r *run, g *agent, n int, devices [][]int, reserved *room) {
 	var parts []part
 	if len(r.places) == 0 {
 		parts = r.twoParts[:0]
 	}
-	parts = g.take(parts, r.job, n, devices)
+	parts = g.take(parts, r.job, n, devices, reserved)
 	r.places = append(r.places, place{agent: g, run: r, count: int32(n), parts: parts, left: parts})
 	q.touch(g)
 }
@@ -93,7 +87,7 @@ func (q *Queue) list(r *run) {
 	r.seq = q.starts
 	r.attach()
 	q.book(r, 1)
-	q.serve(r.job.leaf)
+	q.shareChanged(r.job.leaf)
 }
 
 func (r *run) attach() {
@@ -127,6 +121,7 @@ func (q *Queue) begin(r *run, since offer.Time) {
 	j.front = false
 	q.kept.resetPassing(j, 0)
 	q.list(r)
+	q.serve(j.leaf)
 	q.link(r, q.expectedEnd(r))
 	q.updates = min(q.updates+updatesPerStart, maxUpdates)
 	q.useChanged(j.leaf)
@@ -162,10 +157,7 @@ func (q *Queue) end(r *run) {
 	j, t := r.job, r.job.leaf
 	q.unlist(r)
 	q.useChanged(t)
-	q.stops.dropVictim(r)
-	if r.stopping {
-		q.stops.stopped(r)
-	}
+	q.stops.ended(r)
 	if q.tracksEnd(j) {
 		q.ends.Remove(&j.node)
 	}

@@ -18,7 +18,7 @@ type search struct {
 	sweptAt [stages]uint64 // the pass for which open is right
 	failed  []*team        // the leaves that the last walk has passed
 	blocked []*team
-	visits int // the agents with room that wasteLeast has seen last
+	visits  int // the agents with room that wasteLeast has seen last
 
 	gathering
 }
@@ -192,18 +192,18 @@ func (q *Queue) firstGuaranteed(t *team) (best *job) {
 	q.reindex()
 	top := t.topLimit()
 	alone := top == nil || top.hasOneLeaf() // then it passes no claim under a limit
-	if alone && (t.live.IsEmpty() || t.parent.isTooSmallFor(t.floor[:])) {
+	if alone && (t.live.IsEmpty() || !q.lends() && t.parent.isTooSmallFor(t.floor[:])) {
 		return nil
 	}
 	for _, l := range t.lanes {
 		if best != nil && !l.head.Before(&best.node.Key) {
 			break
 		}
-		if t.guarantor(l.least) == nil || !q.mayHaveRoom(t, l.class, l.least) || alone && !q.isLive(l) {
+		if !q.isGuaranteed(t, l.least) || !q.mayHaveRoom(t, l.class, l.least) || alone && !q.isLive(l) {
 			continue
 		}
 		best = q.firstIn(l, best, passesUnguaranteed, func(d demand) bool {
-			return t.guarantor(d) != nil && q.mayHaveRoom(t, l.class, d)
+			return q.isGuaranteed(t, d) && q.mayHaveRoom(t, l.class, d)
 		})
 	}
 	return best

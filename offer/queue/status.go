@@ -1,13 +1,12 @@
 package queue
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/proffer-go/proffer/offer"
-	"github.com/proffer-go/proffer/offer/queue/internal/vector"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -39,6 +38,14 @@ type Status struct {
 	Submitted offer.Time
 	Started   offer.Time // of the running attempt
 	For       JobID      // the job for which it is being stopped
+
+	// The other fields let [Queue.RestoreStatus] continue exactly where the queue was. They may be left out.
+
+	Number    int64         // rises in the order of submission
+	Lost      time.Duration // how long its stopped attempts have run
+	YieldedTo []JobID       // the jobs that have taken its room, once for each time
+	// Reserved has what the members hold of reservations, for each of its agents that has some.
+	Reserved map[offer.AgentID]resource.Resources
 }
 
 // Status returns the status of a job, and false if the queue has no such job.
@@ -65,7 +72,7 @@ func (q *Queue) Jobs() []Status {
 // waitingJobs returns all waiting jobs, in the order of submission.
 func (q *Queue) waitingJobs() []*job {
 	list := slices.DeleteFunc(slices.Collect(maps.Values(q.jobs)), func(j *job) bool { return j.run != nil })
-	slices.SortFunc(list, func(j, k *job) int { return cmp.Compare(j.seq, k.seq) })
+	slices.SortFunc(list, bySubmission)
 	return list
 }
 
@@ -85,130 +92,36 @@ func (q *Queue) statusOf(j *job) Status {
 	if m := j.class.match; m != nil {
 		spec.Constraints = cloneGroups(m.groups)
 	}
-	s := Status{Job: spec, Attempt: j.attempt, Submitted: j.submitted}
+	s := Status{Job: spec, Attempt: j.attempt, Submitted: j.submitted, Number: j.number, Lost: j.lost, YieldedTo: q.stops.yields.list(j.id)}
 	if r := j.run; r != nil {
 		s.State, s.On, s.Devices, s.Started = Running, r.agents(nil), r.devices(), r.since
-		if r.stopping {
+		s.Reserved = q.reservedBy(r)
+		if r.state == stopping {
 			s.State, s.For = Stopping, r.stopFor
 		}
 	}
 	return s
 }
 
-// Restore adds a job that already runs, for a new queue after a restart. on names the agent of each member, and since
-// the time of the start. First restore the running jobs in the order of their starts, then submit the waiting ones in
-// their order. Then the queue makes the same decisions as before the restart, except that it does not know which jobs
-// others have passed. You can also restore a job that has ended, without agents. Do this if its role has no more
-// running jobs, to keep the role's place in the order of equal shares.
-//
-// RestoreStatus also restores attempts and devices.
-func (q *Queue) Restore(now, since offer.Time, j Job, on ...offer.AgentID) error {
-	if len(on) > 0 {
-		return q.RestoreStatus(now, Status{Job: j, State: Running, On: on, Submitted: since, Started: since})
-	}
-	if _, err := q.admit(&j); err != nil {
-		return fmt.Errorf("restore job %q: %w", j.ID, err)
-	}
-	q.change(now)
-	q.serve(q.leafFor(j.Role))
-	return nil
-}
-
-// RestoreStatus adds a waiting or running job as Status describes it. After a restart, add the agents, and then pass
-// it each element of Jobs. A job that was being stopped runs again; the queue names it again if it still has to stop.
-// If s.Devices is nil, the queue picks the devices. A running job is restored even if its agent has become too small
-// for it.
-func (q *Queue) RestoreStatus(now offer.Time, s Status) error {
-	m, err := q.admit(&s.Job)
-	if err == nil {
-		err = q.checkStatus(&s)
-	}
-	if err != nil {
-		return fmt.Errorf("restore job %q: %w", s.Job.ID, err)
-	}
-	q.change(now)
-	j := q.add(&s.Job, m)
-	j.submitted, j.attempt = s.Submitted, s.Attempt
-	if s.State == Waiting {
-		j.front = s.Attempt > 0
-		q.enqueue(j)
-		return nil
-	}
-	r := newRun(j)
-	for from, to := 0, 0; from < len(s.On); from = to {
-		for to < len(s.On) && s.On[to] == s.On[from] {
-			to++
+// reservedBy returns Status.Reserved.
+func (q *Queue) reservedBy(r *run) (held map[offer.AgentID]resource.Resources) {
+	for _, p := range r.places {
+		g := p.agent
+		if len(g.owners) == 0 {
+			continue
 		}
-		var devices [][]int
-		if s.Devices != nil {
-			devices = s.Devices[from:to]
-		}
-		q.occupy(r, q.agentOf[s.On[from]], to-from, devices)
-	}
-	j.attempt = max(j.attempt, 1)
-	q.begin(r, s.Started)
-	q.kept.doubtAll()
-	return nil
-}
-
-// checkStatus checks the parts of s besides the job, which is valid.
-func (q *Queue) checkStatus(s *Status) error {
-	count := max(s.Job.Count, 1)
-	switch {
-	case s.State > Stopping || s.Attempt < 0:
-		return fmt.Errorf("has state %v and attempt %d; take both from Status: %w", s.State, s.Attempt, ErrJob)
-	case s.State == Waiting && len(s.On)+len(s.Devices) > 0:
-		return fmt.Errorf("the job waits, but has agents or devices; set State to Running: %w", ErrJob)
-	case s.State == Waiting:
-		return nil
-	case len(s.On) != count:
-		return fmt.Errorf("the job has %d members, but %d agents are named; name one agent for each member: %w", count, len(s.On), ErrJob)
-	}
-	for _, id := range s.On {
-		if q.agentOf[id] == nil {
-			return fmt.Errorf("agent %q: %w", id, offer.ErrUnknownAgent)
-		}
-	}
-	for name, need := range s.Job.Needs.ScalarQuantities().All() {
-		sum := vector.Times(int64(need), count)
-		if i, known := q.names.Index[name]; known {
-			sum += q.root.taken.At(i)
-		}
-		if sum >= huge {
-			return fmt.Errorf("needs %d times %s:%s: %w", count, name, need, offer.ErrClusterTotal)
-		}
-	}
-	if s.Devices == nil {
-		return nil
-	}
-	return q.checkDevices(s)
-}
-
-// checkDevices returns an error if s.Devices does not suit the job, or would overbook a device.
-func (q *Queue) checkDevices(s *Status) error {
-	use, amount := gpusOf(&s.Job)
-	if use == noDevices || len(s.Devices) != len(s.On) {
-		return fmt.Errorf("has devices for %d members, which does not match its Count and gpus; take them from Start: %w", len(s.Devices), ErrJob)
-	}
-	type device struct {
-		agent  *agent
-		number int
-	}
-	added := map[device]int64{}
-	for i, list := range s.Devices {
-		if want := int((amount + whole - 1) / whole); len(list) != want {
-			return fmt.Errorf("member %d has %d devices, but needs %d: %w", i, len(list), want, ErrJob)
-		}
-		g := q.agentOf[s.On[i]]
-		for _, n := range list {
-			if n < 0 || n >= max(g.gpus, maxDevices) {
-				return fmt.Errorf("agent %q has no device %d: %w", g.spec.ID, n, ErrJob)
-			}
-			added[device{g, n}] += min(amount, whole)
-			if added[device{g, n}]+g.room.devices.At(n) > whole {
-				return fmt.Errorf("device %d of agent %q would be overbooked; check the devices of its jobs: %w", n, g.spec.ID, ErrJob)
+		var list []resource.Resource
+		for _, part := range p.parts {
+			if part.source > unreserved {
+				owner := []resource.Reservation{{Type: resource.Static, Role: g.owners[part.source-1].name}}
+				list = append(list, resource.Resource{Name: q.names.List[part.at], Kind: resource.KindScalar, Scalar: resource.Scalar(part.amount), Reservations: owner})
 			}
 		}
+		if held == nil {
+			held = map[offer.AgentID]resource.Resources{}
+		}
+		more, _ := resource.Build([]resource.Option{resource.ForeignNames(), resource.Stored()}, list...) // they were valid before
+		held[g.spec.ID] = held[g.spec.ID].Add(more)
 	}
-	return nil
+	return held
 }

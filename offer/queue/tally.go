@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/proffer-go/proffer/offer/queue/internal/vector"
 )
 
 // tally counts the agents by the reason why a job cannot use them.
@@ -49,10 +47,10 @@ func (q *Queue) tally(j *job, empty bool) tally {
 			t.fit += n
 		}
 		counts := empty || n < g.unitsOf(&g.empty, j, t.count)
-		for r, need := range j.needs() {
+		for r := range j.needs() {
 			reserved, open := g.usable(m, j.leaf, r)
 			t.largest[r] = max(t.largest[r], reserved+open)
-			if counts && (reserved+open < vector.Times(need, n+1) || r == gpus && j.class.gpus != noDevices && g.deviceUnits(m, need) <= n) {
+			if counts && g.isShortOf(m, j, r, n+1) {
 				t.lacking[r]++
 			}
 		}

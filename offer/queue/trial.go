@@ -13,6 +13,7 @@ type trial struct {
 	seen   []*agent // the agents that it has looked at and may use
 	extent extent
 	lifted []*run
+	moves  int
 }
 
 // agentTrial is what the latest trial knows of an agent.
@@ -20,6 +21,7 @@ type agentTrial struct {
 	number  uint64
 	usable  bool
 	units   int
+	lacked  resourceSet
 	pending []victim // jobs that may be stopped here, but were not yet enough for a member
 }
 
@@ -81,7 +83,8 @@ func (t *trial) move(r *run, sign int64) {
 		p.agent.room.give(p.left, sign)
 		t.count(p.agent)
 	}
-	if t.books {
+	t.moves++
+	if t.books && !t.q.stops.isOffBooks(r) {
 		t.q.bookAmounts(r, -sign)
 	}
 }

@@ -3,69 +3,118 @@ package queue
 import (
 	"iter"
 	"slices"
-
-	"github.com/proffer-go/proffer/offer/queue/internal/tree"
-	"github.com/proffer-go/proffer/offer/queue/internal/vector"
 )
 
-// stopSearch looks for the running jobs that one rule lets a waiting job stop, so that it can start.
+// stopSearch looks for the running jobs that one rule lets a waiting job stop, so that it can start. It changes nothing.
 type stopSearch struct {
 	*trial
-	rule    Reclaim
-	sources []victim // the leaves whose jobs may be stopped
-	cross   bool     // a job may be stopped although its role then holds less than its guarantee
+	rule       Reclaim
+	farthest   reach
+	skipsFresh bool // it leaves out the starts of this Poll
 
-	// For Explain: also look at the jobs that are too young, or protected. It sets found if there is a job to stop.
-	young, protected, explains, found bool
+	sources    []source
+	sourceOf   map[*team]*source
+	displacers map[JobID]bool // see yields
+	taken      map[JobID]int  // how often the waiting job has taken the room of others
+	cross      bool           // a job may be stopped although one of its roles then holds less than its guarantee
+	postponed  []victim       // jobs that are old enough for MinRun, but safe for some more time
 
 	// The jobs are tried agent by agent. Those of an agent count only when together they make room for a member.
 	open    *agent // the agent whose pending jobs are lifted
 	sure    int    // the number of lifts that count
 	sureFit int
 
-	chosen []*run // the result, with the jobs that are being stopped already
-	slots  []slot
+	reach            reach  // how far the search has gone
+	chosen           []*run // the result, with the jobs that are leaving already
+	slots            []slot
+	found            bool // the rule allows to stop some job
+	metFresh         bool // it has tried a start of this Poll that MinRun will protect
+	postponedBriefly bool // it has met a job that is safe only at this very time
+	steps            int
 }
 
-// victim is a job that may be stopped, or a leaf with such jobs.
-type victim struct {
-	run   *run
-	leaf  *team
-	side  *team   // the team above leaf where its branch leaves that of the waiting job
-	share float64 // the share that the waiting job's branch would have
-}
+// reach says which jobs a search tries, besides those of a lower value.
+type reach uint8
+
+const (
+	ripeJobs      reach = iota // those that may be stopped now
+	youngJobs                  // those that may be stopped later
+	protectedJobs              // only for Why
+)
+
+// outcome is the result of a search.
+type outcome uint8
+
+const (
+	noRoom   outcome = iota
+	madeRoom         // or it is on its way
+	noNeed           // the job does not wait for running jobs
+)
 
 // maxDisplaced is how often stops may take room that is kept for another job. Then they leave its agents alone.
 const maxDisplaced = 10
 
-// run does the search for j. It leaves all books as they were.
+// run does the search for j.
 func (h *stopSearch) run(q *Queue, j *job) outcome {
 	h.findSources(q, j)
 	if len(h.sources) == 0 {
 		return noRoom
 	}
+	h.displacers, h.taken = q.stops.yields.displacers(j.id), q.stops.yields.from[j.id]
+	h.steps += len(h.displacers)
+	result := h.search(q, j, func(c *claim) bool { return c.job.displaced < maxDisplaced || c.job == j || h.rule == ForGuarantees })
+	if result != noNeed || h.rule != ForGuarantees {
+		return result
+	}
+	// The job fits, but perhaps only in room that is kept for another one. Borrowers must not hold up its guarantee.
+	a := q.queryFor(j, obeysAll)
+	if q.fits(&a) || q.search.blocker == nil {
+		return noNeed
+	}
+	hasBorrower := func(g *agent) bool {
+		return slices.ContainsFunc(g.places, func(p *place) bool { return p.run.borrowsFrom(j.leaf) })
+	}
+	if slices.ContainsFunc(q.search.blocker.agents, hasBorrower) {
+		return h.place(nil)
+	}
+	if h.search(q, j, func(c *claim) bool { return !a.obeys(c) }) == madeRoom {
+		return madeRoom
+	}
+	return noNeed
+}
+
+// search is run for the agents without a claim, and those whose claim passes.
+func (h *stopSearch) search(q *Queue, j *job, passes func(*claim) bool) outcome {
 	h.trial = q.newTrial(j, func(g *agent) bool {
-		c := g.claim
-		return !g.isDown(q.now, q.now, j.demand().takes()) && (c == nil || c.job.displaced < maxDisplaced || c.job == j || h.rule == ForGuarantees)
+		return !g.isDown(q.now, q.now, j.demand().takes()) && (g.claim == nil || passes(g.claim))
 	}, true)
-	h.books = true
+	h.books, h.cross, h.reach, h.postponed, h.open = true, false, ripeJobs, nil, nil
 	defer h.putBack(0)
 	if h.done() {
 		return noNeed
 	}
-	quota := h.short().team != nil
-	for _, r := range q.stops.stopping {
-		if quota || r.hasLeft() && h.isOnUsable(r) {
+	for r := range q.stops.withLeftovers {
+		if h.fit >= j.count() {
+			break
+		}
+		if r.state == stopping && h.isOnUsable(r) {
 			h.lift(r)
 		}
 	}
 	h.commit()
-	h.eachVictim(func() bool { return h.fit >= j.count() }, h.tryOnAgents)
-	h.close()
-	if h.fit < j.count() {
-		return noRoom
+	if h.rule != ForGuarantees {
+		h.try(h.ripe)
+	} else if !h.try(h.freshThenRipe) {
+		h.cross = true
+		for _, g := range h.seen {
+			g.trial.pending = nil
+		}
+		h.try(h.freshThenRipe)
 	}
-	h.eachVictim(h.done, h.tryForQuota)
+	for !h.done() && h.reach < h.farthest {
+		h.reach++
+		h.tryMore()
+	}
 	if !h.done() {
 		return noRoom
 	}
@@ -77,162 +126,75 @@ func (h *stopSearch) run(q *Queue, j *job) outcome {
 		}
 	}
 	slices.Reverse(h.chosen)
-	a := q.queryFor(j, passesAll)
-	a.among = h.seen
-	if !q.fits(&a) {
+	return h.place(h.seen)
+}
+
+// place finds the slots of the job among some agents, or among all.
+func (h *stopSearch) place(among []*agent) outcome {
+	a := h.q.queryFor(h.job, passesAll)
+	a.among = among
+	if !h.q.fits(&a) {
 		return noRoom
 	}
-	h.slots = slices.Clone(q.search.slots)
+	h.slots = slices.Clone(h.q.search.slots)
 	return madeRoom
 }
 
-// hasLeft reports whether a part of the room of a stopping job is promised to no other job.
-func (r *run) hasLeft() bool {
-	return slices.ContainsFunc(r.places, func(p place) bool {
-		return slices.ContainsFunc(p.left, func(p part) bool { return p.amount > 0 })
-	})
-}
-
-// findSources finds the leaves whose jobs the rule lets j stop.
-func (h *stopSearch) findSources(q *Queue, j *job) {
-	h.sources = q.sources[:0]
-	defer func() { q.sources = h.sources }()
-	from := j.leaf
-	switch h.rule {
-	case ForPriority:
-		if first := from.victims.First; h.explains || first != nil && first.Item.priority < j.priority {
-			h.sources = append(h.sources, victim{leaf: from, side: from})
-		}
+// tryMore tries the jobs that h.reach adds.
+func (h *stopSearch) tryMore() {
+	s := &h.q.stops
+	if h.reach == protectedJobs {
+		h.try(h.listedIn(&s.protected))
 		return
-	case ForGuarantees:
-		from = from.guarantor(j.demand())
 	}
-	for mine := from; mine != nil && mine != q.root; mine = mine.parent {
-		share := 0.0
-		if h.rule == ForShares && len(mine.parent.kids) > 1 {
-			share = q.shareWith(mine, j.demand(), 1)
+	for _, r := range s.leaving {
+		if r.state == marked && (h.quota || r.hasLeft() && h.isOnUsable(r)) {
+			h.lift(r)
 		}
-		q.stops.steps += len(mine.parent.kids) / 16
-		for _, side := range mine.parent.kids {
-			if side == mine || h.rule == ForShares && (side.plain <= mine.plain || side.plain < share) {
-				continue
-			}
-			if mine.stoppedAt == q.input && slices.Contains(mine.stoppedBy, side) {
-				continue // two roles do not take turns
-			}
-			side.eachBelow(func(t *team) bool {
-				if t.victims.First != nil || h.explains && len(t.runs) > 0 {
-					h.sources = append(h.sources, victim{leaf: t, side: side, share: share})
-					q.stops.steps++
-				}
-				return h.rule != ForGuarantees || t.guarantee == nil || t.exceedsGuarantee()
-			})
-		}
+	}
+	h.commit()
+	if !h.try(slices.Values(h.postponed)) {
+		h.try(h.listedIn(&s.young)) // the oldest first, so that the wait is short
 	}
 }
 
-func (t *team) exceedsGuarantee() bool {
-	for r, amount := range t.guarantee {
-		if amount > 0 && t.use(r) > amount {
-			return true
-		}
-	}
-	return false
-}
-
-// eachVictim calls try for the jobs of the sources, the one to stop first first, until done returns true. Under
-// ForGuarantees it goes through them again, with cross set.
-func (h *stopSearch) eachVictim(done func() bool, try func(victim)) {
-	for _, h.cross = range []bool{false, true} {
-		if done() || h.cross && h.rule != ForGuarantees {
-			return
-		}
-		for v := range h.victims() {
-			h.q.stops.steps++
-			if h.rule == ForPriority && v.run.job.priority >= h.job.priority {
+// try lifts jobs of list: first for room on the agents, then for quota. It reports whether the job fits.
+func (h *stopSearch) try(list iter.Seq[victim]) bool {
+	if h.fit < h.job.count() {
+		for v := range list {
+			if h.isCandidate(v) && h.tryOnAgents(v) && h.fit >= h.job.count() {
 				break
 			}
-			if v.run.job.spared == h.q.input {
-				if v.run.fresh {
-					h.q.stops.retry = h.q.now.Add(retryAfter)
-				}
-				continue
-			}
-			if !v.run.lifted {
-				try(v)
-				if done() {
-					return
-				}
+		}
+		h.close()
+	}
+	if h.fit >= h.job.count() && !h.done() {
+		for v := range list {
+			if h.isCandidate(v) && h.tryForQuota(v) && h.done() {
+				break
 			}
 		}
+		h.commit()
 	}
+	return h.done()
 }
 
-func (h *stopSearch) victims() iter.Seq[victim] {
-	if h.explains {
-		var list []victim
-		for _, v := range h.sources {
-			for _, k := range v.leaf.runs {
-				v.run = k.run
-				young := h.q.cfg.MinRun > 0 && v.run.since.Add(h.q.cfg.MinRun) > h.q.now
-				if !v.run.stopping && (h.young || !young) && (h.protected || !v.run.job.class.protected) {
-					list = append(list, v)
-				}
-			}
-		}
-		slices.SortFunc(list, func(v, w victim) int {
-			a, b := v.run.victimKey(), w.run.victimKey()
-			return slices.Compare(a[:], b[:])
-		})
-		return slices.Values(list)
-	}
-	return func(yield func(victim) bool) {
-		cursors := h.q.cursors[:0]
-		for i, v := range h.sources {
-			cursors = append(cursors, cursor{v.leaf.victims.First, i})
-		}
-		h.q.cursors = cursors
-		next := tree.NewHeap(cursors, func(a, b *cursor) bool { return a.node.Key.Before(&b.node.Key) })
-		for len(next.Items) > 0 {
-			c := &next.Items[0]
-			v := h.sources[c.source]
-			v.run = c.node.Item.run
-			if !yield(v) {
-				return
-			}
-			c.node = c.node.Next()
-			if c.node == nil {
-				next.Pop()
-			} else {
-				next.Sink(0)
-			}
-		}
-	}
-}
-
-// cursor is the next job of a source.
-type cursor struct {
-	node   *node
-	source int
-}
-
-// may reports whether the rule allows to stop v in addition to the lifted jobs.
-func (h *stopSearch) may(v victim) bool {
-	d := v.run.job.demand()
-	if h.rule == ForShares && (v.run.wasLate || h.q.shareWith(v.side, d, -1) < v.share) {
+// isCandidate reports whether the search may try v at its present reach.
+func (h *stopSearch) isCandidate(v victim) bool {
+	r, q := v.run, h.q
+	h.steps++
+	if r.lifted || r.state != running || r.fresh && h.skipsFresh {
 		return false
 	}
-	for t := v.leaf; t != v.side.parent; t = t.parent {
-		if t.guarantee != nil && h.rule == ForGuarantees && !t.exceedsGuarantee() {
-			return false
-		}
-		for r, amount := range t.guarantee {
-			if total := d.total(r); !h.cross && amount > 0 && total > 0 && t.use(r)-total < amount {
-				return false
-			}
-		}
+	h.metFresh = h.metFresh || r.fresh && q.cfg.MinRun > 0
+	if h.reach > ripeJobs {
+		return true
 	}
-	h.found = true
+	briefly := q.stops.hasJustArrived(r)
+	if briefly || h.rule == ForShares && r.safety != nil {
+		h.postponed, h.postponedBriefly = append(h.postponed, v), h.postponedBriefly || briefly
+		return false
+	}
 	return true
 }
 
@@ -255,23 +217,24 @@ func (h *stopSearch) reopen(g *agent) {
 	h.close()
 	h.open = g
 	for _, v := range g.trial.pending {
-		h.q.stops.steps++
-		if !v.run.lifted && h.may(v) {
+		h.steps++
+		if !v.run.lifted && h.may(v, &g.trial.lacked) {
 			h.lift(v.run)
 		}
 	}
 }
 
-// tryOnAgents looks whether v makes room on one of its agents, together with the jobs that are pending there.
-func (h *stopSearch) tryOnAgents(v victim) {
+// tryOnAgents reports whether v makes room on one of its agents, together with the jobs that are pending there.
+func (h *stopSearch) tryOnAgents(v victim) bool {
 	for i := range v.run.places {
 		g := v.run.places[i].agent
-		if !h.mayUse(g) {
-			continue
-		}
 		if h.open != g {
-			if len(g.trial.pending) == 0 && !h.may(v) {
-				return
+			h.close()
+			if h.rule != ForGuarantees && !h.may(v, nil) {
+				return false
+			}
+			if !h.mayUse(g) || !h.lacks(g, v.run.job) {
+				continue
 			}
 			h.reopen(g)
 		}
@@ -280,14 +243,16 @@ func (h *stopSearch) tryOnAgents(v victim) {
 		}
 		if h.fit > h.sureFit {
 			h.commit()
-			return
+			return true
 		}
 	}
+	return false
 }
 
 // add lifts v as one more pending job of g. If the rule allows no more, it tries v in place of the smaller ones.
 func (h *stopSearch) add(g *agent, v victim) {
-	if h.may(v) {
+	lacked := &g.trial.lacked
+	if h.may(v, lacked) {
 		h.lift(v.run)
 		g.trial.pending = append(g.trial.pending, v)
 		return
@@ -297,13 +262,13 @@ func (h *stopSearch) add(g *agent, v victim) {
 		return
 	}
 	h.close()
-	if !h.may(v) {
+	if !h.may(v, lacked) {
 		return
 	}
 	h.lift(v.run)
 	h.open = g
 	for _, w := range g.trial.pending {
-		if h.fit == h.sureFit && !w.run.lifted && h.may(w) {
+		if h.fit == h.sureFit && !w.run.lifted && (v.run.fresh || !w.run.fresh) && h.may(w, lacked) {
 			h.lift(w.run)
 		}
 	}
@@ -312,34 +277,36 @@ func (h *stopSearch) add(g *agent, v victim) {
 	}
 }
 
-// lacks reports whether k holds a resource that g lacks for one more member.
-func (h *stopSearch) lacks(g *agent, k *job) bool {
+// lacks reports whether k holds a resource that g lacks for one more member. It adds all such resources to g.trial.lacked.
+func (h *stopSearch) lacks(g *agent, k *job) (helps bool) {
 	j := h.job
 	for r, need := range j.needs() {
-		if need == 0 || k.needs().At(r) == 0 {
-			continue
-		}
-		reserved, open := g.usable(&g.room, j.leaf, r)
-		if reserved+open < vector.Times(need, g.trial.units+1) || r == gpus && j.class.gpus != noDevices && g.deviceUnits(&g.room, need) <= g.trial.units {
-			return true
+		if need > 0 && g.isShortOf(&g.room, j, r, g.trial.units+1) {
+			g.trial.lacked.add(r)
+			helps = helps || k.needs().At(r) > 0
 		}
 	}
-	return false
+	return helps
 }
 
-// tryForQuota lifts v if it holds something of an allowance that is too small.
-func (h *stopSearch) tryForQuota(v victim) {
+// tryForQuota lifts v if it holds something of an allowance that is too small, and reports whether it did.
+func (h *stopSearch) tryForQuota(v victim) bool {
 	j, k := h.job, v.run.job
 	var buffer [4]allowance
+	var lacked resourceSet
 	for r, need := range j.needs() {
 		if need == 0 || k.needs().At(r) == 0 {
 			continue
 		}
 		for _, a := range h.q.allowances(buffer[:0], j.leaf, r, h.q.isBound(j.class), firm) {
-			if a.amount < j.demand().total(r) && k.leaf.within(a.team) && h.may(v) {
-				h.lift(v.run)
-				return
+			if a.amount < j.demand().total(r) && k.leaf.within(a.team) && (!a.guarantee || h.q.isBound(k.class)) {
+				lacked.add(r)
 			}
 		}
 	}
+	helps := lacked != resourceSet{} && h.may(v, &lacked)
+	if helps {
+		h.lift(v.run)
+	}
+	return helps
 }

@@ -267,7 +267,7 @@ func (w *waste) rank(g *agent, j *job) key {
 	}
 	loss := g.worth.sum
 	if loss > 0 {
-		parts := g.take(make([]part, 0, 16), j, 1, nil)
+		parts := g.take(make([]part, 0, 16), j, 1, nil, nil)
 		loss -= w.worthOf(g)
 		g.room.give(parts, 1)
 	}

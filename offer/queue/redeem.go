@@ -1,0 +1,123 @@
+package queue
+
+import "slices"
+
+// This file starts the jobs that have promises.
+
+// release makes the room free that a promise has already if sign is 1, and takes it again if sign is -1.
+func (q *Queue) release(p *run, sign int64) {
+	for _, c := range p.links.credits {
+		g, parts := c.asPart()
+		g.room.give(parts, -sign)
+	}
+	for _, place := range p.places {
+		place.agent.room.give(place.parts, sign)
+		q.touch(place.agent)
+	}
+}
+
+// isReady reports whether all jobs that were stopped for p have ended, and its room is free.
+func (p *run) isReady() bool {
+	own := func(r *run) bool { return r.stopFor == p.job.id }
+	return p.state == promised && len(p.links.credits) == 0 && !slices.ContainsFunc(p.links.others, own)
+}
+
+// keepPromises begins a Poll. It starts the jobs with a promise that fit, and searches again for those whose promise
+// is outdated.
+func (s *stopper) keepPromises() {
+	q := s.q
+	if len(s.promises) == 0 {
+		return
+	}
+	var again []*job
+	for _, p := range slices.Clone(s.promises) {
+		if p.state == earmarked && (s.isSmall() || s.isOutdated(p)) {
+			s.revoke(p)
+			s.welcome(p.job)
+		}
+	}
+	s.startReady()
+	for _, p := range slices.Clone(s.promises) {
+		if p.state == earmarked {
+			continue
+		}
+		q.book(p, -1)
+		if s.redeem(p) {
+			continue
+		}
+		awaitsQuota := q.shortageOf(p.job).team != nil && s.awaitedBy(p) != nil
+		q.book(p, 1)
+		if p.doubted || len(p.links.others) == 0 && !awaitsQuota {
+			s.revoke(p)
+			again = append(again, p.job)
+		}
+	}
+	if len(again) > 0 {
+		s.lookAhead(func() {
+			for _, j := range again {
+				s.stopByAnyRule(j, false)
+			}
+		})
+	}
+}
+
+// isOutdated reports whether a new search may find something better than an earmark.
+func (s *stopper) isOutdated(p *run) bool {
+	j := p.job
+	young := func(r *run) bool { return r.listed == &s.young }
+	return p.doubted || !slices.ContainsFunc(p.links.others, young) || s.q.mayHaveRoom(j.leaf, j.class, j.demand())
+}
+
+// followUp does what the last stops have made possible.
+func (s *stopper) followUp() {
+	for s.maySpare && s.spareOne() {
+		s.maySpare = true
+	}
+	if s.mayStart {
+		s.startReady()
+	}
+}
+
+// startReady starts the jobs whose promises are ready. Promises and the jobs that stop for them both count under a
+// limit, and that must not hold them up.
+func (s *stopper) startReady() {
+	s.mayStart = false
+	if !slices.ContainsFunc(s.promises, (*run).isReady) {
+		return
+	}
+	list := slices.Clone(s.promises)
+	for _, p := range list {
+		s.q.book(p, -1)
+	}
+	for _, p := range list {
+		if p.isReady() {
+			s.redeem(p)
+		}
+	}
+	for _, p := range s.promises {
+		s.q.book(p, 1)
+	}
+}
+
+// redeem starts the job of a promise that is off the books, if it fits. Its own agents come first.
+func (s *stopper) redeem(p *run) bool {
+	q := s.q
+	a := q.queryFor(p.job, passesAll)
+	a.most = make(map[*agent]int, len(p.places))
+	for _, place := range p.places {
+		a.among, a.most[place.agent] = append(a.among, place.agent), int(place.count)
+	}
+	q.release(p, 1)
+	ok := q.fits(&a)
+	if !ok {
+		a.among, a.most = nil, nil
+		ok = q.fits(&a)
+	}
+	q.release(p, -1)
+	if ok {
+		q.book(p, 1)
+		s.withdraw(p)
+		q.launch(&a, q.search.slots)
+	}
+	return ok
+}

@@ -1,0 +1,164 @@
+package queue
+
+import "slices"
+
+// Each search stops only what its own job needs. But a later stop of the same Poll may free more than its job needs,
+// and make an earlier one needless. This file takes such stops back, before the program sees them.
+
+// spareOne takes back a stop of this Poll that no promise needs, and reports whether there is one.
+func (s *stopper) spareOne() bool {
+	s.maySpare = false
+	if len(s.named) == 0 {
+		return false
+	}
+	var spare *run
+	s.lookAhead(func() {
+		slack := map[*agent]*slack{}
+		for _, v := range slices.Backward(s.named) {
+			if s.isNeedless(v, slack) {
+				spare = v
+				return
+			}
+		}
+	})
+	if spare != nil {
+		s.spare(spare)
+	}
+	return spare != nil
+}
+
+// isEnoughForOthers reports whether the leftovers of r make a stop of this Poll on one of its agents needless. That stop
+// is taken back at once, before a job that could not have caused it gets the room.
+func (s *stopper) isEnoughForOthers(r *run) bool {
+	slack := map[*agent]*slack{}
+	return r.hasLeft() && slices.ContainsFunc(r.places, func(p place) bool {
+		return slices.ContainsFunc(p.agent.places, func(p *place) bool {
+			return p.run != r && p.run.state == stopping && p.run.namedIn == s.reports && s.isNeedless(p.run, slack)
+		})
+	})
+}
+
+func (s *stopper) isNeedless(v *run, slack map[*agent]*slack) bool {
+	return v.sparedIn != s.reports && s.hasRoomWith(v, slack) && s.hasQuotaWith(v)
+}
+
+// slack is what stays free on an agent when all stopping jobs have left and all promises have started.
+type slack struct {
+	room   room
+	needed vec // the sum of the needs of its promises
+}
+
+func (g *agent) slack() *slack {
+	s := &slack{}
+	s.room.copy(&g.room)
+	for _, p := range g.places {
+		switch p.run.state {
+		case stopping:
+			s.room.give(p.left, 1)
+		case earmarked:
+			s.room.give(p.parts, 1)
+		case promised:
+			s.needed.AddTimes(p.run.job.needs(), 1)
+		}
+	}
+	return s
+}
+
+// hasRoomWith reports whether all promises fit on their agents if v stays.
+func (s *stopper) hasRoomWith(v *run, known map[*agent]*slack) bool {
+	for _, p := range v.places {
+		g := p.agent
+		if known[g] == nil {
+			known[g] = g.slack()
+		}
+		for r, need := range v.job.needs() { // this is quick, and mostly enough
+			if need > 0 && known[g].needed.At(r) > 0 && known[g].room.all(r) < need*int64(p.count) {
+				return false
+			}
+		}
+	}
+	return !slices.ContainsFunc(v.places, func(p place) bool { return !p.agent.holdsPromisesWith(v) })
+}
+
+// holdsPromisesWith reports whether the promises of g fit beside v and the jobs that are not stopping.
+func (g *agent) holdsPromisesWith(v *run) bool {
+	was := g.room
+	defer func() { g.room = was }()
+	g.room = room{}
+	g.room.copy(&g.empty)
+	for _, p := range g.places {
+		if p.run == v || p.run.state == running || p.run.state == marked {
+			g.room.give(p.parts, -1)
+		}
+	}
+	for _, r := range g.promises() {
+		for _, p := range r.places {
+			if p.agent != g || r.state == earmarked {
+				continue
+			}
+			if g.unitsOf(&g.room, r.job, int(p.count)) < int(p.count) {
+				return false
+			}
+			g.take(nil, r.job, int(p.count), nil, nil)
+		}
+	}
+	return true
+}
+
+// hasQuotaWith reports whether quota allows all promises if v stays. It is called within lookAhead.
+func (s *stopper) hasQuotaWith(v *run) bool {
+	q := s.q
+	isShort := func(p *run) bool {
+		q.bookAmounts(p, -1)
+		defer q.bookAmounts(p, 1)
+		return p.state == promised && q.shortageOf(p.job).team != nil
+	}
+	needsIt := func(p *run) bool {
+		q.bookAmounts(v, 1)
+		with := isShort(p)
+		q.bookAmounts(v, -1)
+		return with
+	}
+	return q.quota.Len() == 0 || !slices.ContainsFunc(v.links.others, needsIt) &&
+		!slices.ContainsFunc(s.promises, func(p *run) bool { return needsIt(p) && !isShort(p) })
+}
+
+// spare takes back the stop of v. The promises on its agents get their room from the other stopping jobs.
+func (s *stopper) spare(v *run) {
+	list := slices.Clone(v.links.others)
+	for _, p := range v.places {
+		list = append(list, p.agent.promises()...)
+	}
+	slices.SortFunc(list, bySeq)
+	list = slices.Compact(list)
+	for _, p := range list {
+		s.withdraw(p)
+	}
+	s.unstop(v)
+	s.named, v.sparedIn = remove(s.named, v), s.reports // only once, so that the Poll ends
+	for _, p := range list {
+		waits := remove(p.links.others, v)
+		var slots []slot
+		for _, place := range p.places {
+			slots = append(slots, slot{place.agent, int(place.count)})
+			for _, other := range place.agent.places {
+				if other.run.state == stopping && other.run.hasLeft() && !slices.Contains(waits, other.run) {
+					waits = append(waits, other.run)
+				}
+			}
+		}
+		if p.state == promised && s.isEnough(waits, p.job, slots) {
+			s.promise(p.job, promised, slots, waits)
+		} else {
+			s.q.enqueue(p.job)
+		}
+	}
+	s.polls++ // the rounds must see that
+}
+
+// isEnough reports whether j fits into slots when the jobs of waits have left.
+func (s *stopper) isEnough(waits []*run, j *job, slots []slot) bool {
+	s.q.giveLeft(waits, 1)
+	defer s.q.giveLeft(waits, -1)
+	return !slices.ContainsFunc(slots, func(s slot) bool { return s.agent.unitsOf(&s.agent.room, j, s.count) < s.count })
+}

@@ -1,0 +1,328 @@
+package queue_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+// This file checks what stops achieve (docs/sharing.md §1), with the books of a random history.
+
+const allRules = queue.ForGuarantees | queue.ForShares | queue.ForPriority
+
+// stopHistory returns a history with stops, after some random steps. Its cluster is crowded.
+func stopHistory(t *testing.T, seed uint64, seen map[string]int, adjust func(*history)) *history {
+	h := newHistory(t, seed, seen, func(h *history) {
+		h.cfg.Reclaim, h.cfg.MinRun = pick(h, allRules, allRules, queue.Reclaim(1+h.n(7))), pick(h, 0, 0, minutes(3))
+		h.cfg.HalfLife, h.roles = pick(h, 0, 0, minutes(30)), someRoles[:pick(h, 2, 3, 6, 6)]
+		h.quotas, h.reservations, h.manyGuarantees = !h.oneIn(4), h.oneIn(5), true
+		adjust(h)
+	})
+	h.begin()
+	return h
+}
+
+// arrive makes some random calls, and submits some jobs.
+func (h *history) arrive() {
+	for range h.n(12) {
+		h.step()
+	}
+	for range min(1+h.n(4), 25-len(h.tasks)) {
+		h.submit(h.anyTask())
+	}
+}
+
+// rest answers all stops and follows all deadlines, while no job ends. It returns the number of stops.
+func (h *history) rest() (stops int) {
+	for {
+		stops += len(h.poll().Stop)
+		h.want(stops <= 3*len(h.tasks), "stops do not end")
+		if list := h.stopping(); len(list) > 0 {
+			h.now = h.now.Add(pick(h, 0, 0, time.Second))
+			h.requeue(pick(h, list...))
+			continue
+		}
+		at, due := h.q.NextDeadline()
+		if !due || at > h.now.Add(10_000*time.Hour) {
+			return stops
+		}
+		h.now = at
+	}
+}
+
+// S1: without new jobs or changes, stops end.
+func TestPropertyStopsEnd(t *testing.T) {
+	t.Parallel()
+	seen := map[string]int{}
+	eachSeed(t, 1000, 40, func(seed uint64) {
+		h := stopHistory(t, seed, seen, func(*history) {})
+		for range 6 {
+			h.arrive()
+			if h.rest() > 2 {
+				seen["many stops"]++
+			}
+		}
+	})
+	wantSeen(t, seen, "many stops", "stop for guarantee", "stop for share", "stop for priority")
+}
+
+// owner returns the highest role up to top within whose guarantee k is, if the jobs of list run. k is one of them.
+func (b *books) owner(k *task, top role.Name, list []*task) (owner role.Name) {
+	for _, name := range path(k.Role) {
+		named, over := false, false
+		for r, amount := range b.guarantees[name] {
+			if amount > 0 && k.needs[r] > 0 {
+				named, over = true, over || held(list, name)[r] > amount
+			}
+		}
+		if named && !over && top != "" && name.IsWithin(top) && (owner == "" || owner.IsWithin(name)) {
+			owner = name
+		}
+	}
+	return owner
+}
+
+// borrows reports whether v holds resource r as a borrower, as the waiting job k sees it.
+func (b *books) borrows(v, k *task, r int, running []*task) bool {
+	mine, side := branches(k.Role, v.Role)
+	owner := b.owner(k, mine, append(slices.Clone(running), k))
+	switch {
+	case v.Protected || v.Role == k.Role || owner == "" || v.needs[r] == 0 || k.needs[r] == 0:
+		return false
+	case side != "" && held(running, side)[r] <= b.guarantees[side][r]:
+		return false
+	}
+	return b.owner(v, side, running) == "" || b.guarantees[owner][r] > 0
+}
+
+// mayCircle reports whether v is within its own guarantee, and could take something back from k.
+func (b *books) mayCircle(v, k *task, running []*task) bool {
+	mine, side := branches(k.Role, v.Role)
+	own := b.owner(v, side, running)
+	for r, need := range k.needs {
+		if own != "" && need > 0 && v.needs[r] > 0 && b.guarantees[own][r] > 0 && held(running, mine)[r]+k.all()[r] > b.guarantees[mine][r] {
+			return true
+		}
+	}
+	return false
+}
+
+// withoutBorrowers returns the running jobs that stay if k takes all borrowers in their order.
+func (h *history) withoutBorrowers(k *task) []*task {
+	running := h.running()
+	lacks := func(v *task, r int) bool {
+		return k.needs[r] > 0 && slices.ContainsFunc(v.on, func(m *machine) bool { return m.roomIn(r, k, h.running()) == 0 })
+	}
+	list := slices.Clone(running)
+	slices.SortFunc(list, stopOrder)
+	for _, v := range list {
+		for r := range kinds {
+			if lacks(v, r) && h.borrows(v, k, r, running) && !h.mayCircle(v, k, running) && !h.hasDisplaced(v, k) {
+				running = except(running, v)
+			}
+		}
+	}
+	return running
+}
+
+// hasDisplaced reports whether v is within its guarantee, and k has yielded to some job. Then there may be a circle.
+func (h *history) hasDisplaced(v, k *task) bool {
+	_, side := branches(k.Role, v.Role)
+	s, _ := h.q.Status(k.ID)
+	return len(s.YieldedTo) > 0 && h.owner(v, side, h.running()) != ""
+}
+
+func stopOrder(v, w *task) int {
+	return slices.Compare([]int{v.Priority, -int(v.since), -v.started}, []int{w.Priority, -int(w.since), -w.started})
+}
+
+// S2: when all stops are over, no job within a guarantee waits for borrowers.
+func TestPropertyGuaranteesComeBack(t *testing.T) {
+	t.Parallel()
+	seen := map[string]int{}
+	eachSeed(t, 1500, 60, func(seed uint64) {
+		h := stopHistory(t, seed, seen, func(h *history) {
+			h.cfg.Reclaim, h.quotas, h.reservations = h.cfg.Reclaim|queue.ForGuarantees, true, false
+		})
+		for range 6 {
+			h.arrive()
+			h.rest()
+			for _, k := range h.waiting() {
+				inLine := h.cfg.Behind == queue.Wait && slices.ContainsFunc(h.waiting(), func(l *task) bool { return l.Role == k.Role && l.before(k) })
+				stay := h.withoutBorrowers(k)
+				if len(stay) == len(h.running()) || inLine || h.fits(k, h.running()) || h.isBehindGate(k) {
+					continue
+				}
+				seen["borrowers stay"]++
+				h.want(!h.fits(k, stay), "%s would start without its borrowers, but %s", k.ID, h.q.Explain(k.ID))
+			}
+		}
+	})
+	wantSeen(t, seen, "stop for guarantee", "borrowers stay")
+}
+
+// S2: the owner waits for at most MinRun, however many borrowers come and go.
+func TestPropertyLendingCostsOnlyMinRun(t *testing.T) {
+	t.Parallel()
+	seen := map[string]int{}
+	eachSeed(t, 600, 30, func(seed uint64) {
+		h := stopHistory(t, seed, seen, func(h *history) {
+			h.cfg.Reclaim, h.cfg.MinRun, h.quotas, h.reservations = h.cfg.Reclaim|queue.ForGuarantees, minutes(10), false, false
+		})
+		h.guarantees["a"] = amounts{100_000, 100_000, 100_000, 100_000}
+		h.call(func(q *queue.Queue) error { return q.SetQuota(h.now, quotaOf("a", h.guarantees["a"].text(""), "")) }, "guarantee %v", h.guarantees)
+		borrow := func() {
+			for range 8 - len(h.waiting()) {
+				k := h.anyTask()
+				if k.Role, k.Protected = pick(h, someRoles[1:]...), false; !h.isNever(k) {
+					h.submit(k)
+				}
+			}
+			if running := h.running(); len(running) > 0 && h.oneIn(2) {
+				h.finish(pick(h, running...))
+			}
+			for h.poll(); len(h.stopping()) > 0; h.poll() {
+				h.requeue(h.stopping()[0])
+			}
+		}
+		for range 1 + h.n(15) {
+			borrow()
+			h.now = h.now.Add(time.Minute)
+		}
+		k := h.anyTask()
+		k.Role, k.Takes, k.needs[0] = "a", 0, 1000*(1+h.n(6))
+		hasWindow := slices.ContainsFunc(h.machines, func(m *machine) bool { return !m.window.IsZero() })
+		if hasWindow || h.isNever(k) {
+			return
+		}
+		h.submit(k)
+		for minute := 0; k.attempt == 0; minute++ {
+			h.want(minute <= 10, "after MinRun, %s %s", k.ID, h.q.Explain(k.ID))
+			borrow()
+			h.now = h.now.Add(time.Minute)
+			if minute > 5 {
+				seen["long wait"]++
+			}
+		}
+	})
+	wantSeen(t, seen, "long wait", "kept room")
+}
+
+// S3: none of the jobs that a Poll stops could be spared.
+func TestPropertyNoStopInVain(t *testing.T) {
+	t.Parallel()
+	seen := map[string]int{}
+	eachSeed(t, 1500, 60, func(seed uint64) {
+		h := stopHistory(t, seed, seen, func(h *history) { h.reservations = false })
+		for range 8 {
+			h.rest()
+			for range min(1+h.n(4), 25-len(h.tasks)) {
+				h.submit(h.anyTask())
+			}
+			h.judgeNeed(h.poll())
+			h.step()
+		}
+	})
+	wantSeen(t, seen, "needed by all", "several takers")
+}
+
+// judgeNeed answers the stops of a Poll. Then it checks that with any of these jobs, a job that has waited for them
+// would not fit where it starts.
+func (h *history) judgeNeed(out queue.Batch) {
+	takers := h.where(func(k *task) bool { return h.q.Why(k.ID).Cause == queue.AwaitsStop })
+	stay := except(h.running(), h.stopping()...)
+	var victims []task
+	for _, v := range h.stopping() {
+		victims = append(victims, *v)
+		h.requeue(v)
+	}
+	h.poll()
+	for _, s := range out.Stop {
+		k := h.task(s.For)
+		h.want(k.on != nil || h.isBehindGate(k), "jobs were stopped for %s, but it %s", k.ID, h.q.Explain(k.ID))
+	}
+	if slices.ContainsFunc(takers, func(k *task) bool { return k.on == nil }) {
+		return // a job that waited only for leftovers has lost them
+	}
+	if len(takers) > 1 {
+		h.seen["several takers"]++
+	}
+	for _, v := range victims {
+		all := slices.Concat(stay, takers, []*task{&v})
+		isShort := func(k *task) bool {
+			others := except(all, k)
+			lacksRoom := func(m *machine) bool { return m.room(k, others) < len(k.on)-len(except(k.on, m)) }
+			return slices.ContainsFunc(k.on, lacksRoom) || !h.quotaAllows(k, others)
+		}
+		h.want(slices.ContainsFunc(takers, isShort), "%s was stopped in vain: %v", v.ID, out.Stop)
+		h.seen["needed by all"]++
+	}
+}
+
+// restart returns a new queue with all that a program can store.
+func (h *history) restart() *queue.Queue {
+	cfg := h.cfg
+	for _, name := range someRoles {
+		cfg.Quota = append(cfg.Quota, quotaOf(string(name), h.guarantees[name].text(""), h.limits[name].text("")))
+		cfg.Weights = append(cfg.Weights, role.Weight{Role: name, Weight: h.weights[name]})
+	}
+	q, err := queue.New(cfg)
+	h.want(err == nil, "%v", err)
+	for _, m := range h.machines {
+		attributes, _ := resource.ParseAttributes("pool:" + m.pool)
+		err := q.AddAgent(h.now, offer.AgentSpec{ID: m.id, Total: m.resources(), Attributes: attributes, Inactive: m.drained, Window: m.window})
+		h.want(err == nil, "%v", err)
+	}
+	for _, s := range h.q.Jobs() {
+		err := q.RestoreStatus(h.now, s)
+		h.want(err == nil, "%v", err)
+	}
+	if cfg.HalfLife > 0 {
+		h.want(q.SetPastUse(h.now, h.q.PastUse(h.now)...) == nil, "cannot restore the past")
+	}
+	return q
+}
+
+// S5: a restored queue decides like the old one. Under Pass no job remembers who has passed it.
+func TestPropertyARestartChangesNoDecision(t *testing.T) {
+	t.Parallel()
+	seen := map[string]int{}
+	eachSeed(t, 1500, 60, func(seed uint64) {
+		h := stopHistory(t, seed, seen, func(h *history) {
+			h.cfg.Behind, h.cfg.Fill, h.cfg.Share, h.reservations = queue.Pass, queue.Fill(h.n(2)), nil, h.oneIn(2)
+			h.cfg.Reclaim, h.oddWeights = queue.Reclaim(h.n(8))|pick(h, 0, allRules), true
+		})
+		for _, name := range someRoles {
+			h.setWeight(name)
+		}
+		for range 6 {
+			h.arrive()
+			for h.poll(); len(h.stopping()) > 0; h.poll() {
+				h.requeue(h.stopping()[0])
+			}
+			h.twin = h.restart()
+			h.note("the twin restarts")
+			var out queue.Batch
+			h.twin.Poll(h.now, &out)
+			h.want(len(out.Start)+len(out.Stop) == 0, "after a restart: %v", out)
+			h.restarted = true
+			for _, name := range someRoles { // a restart forgets the order of equal shares
+				h.call(func(q *queue.Queue) error {
+					return q.Restore(h.now, 0, queue.Job{ID: "ended", Role: name, Needs: scalars(1, 0, 0)})
+				}, "serve %s", name)
+			}
+			for range 15 {
+				h.step()
+			}
+			h.twin, h.restarted = h.q.Fork(), false
+		}
+	})
+	wantSeen(t, seen, "stop for share", "stop for guarantee")
+}
+
+func (h *history) isBehindGate(*task) bool { return false }

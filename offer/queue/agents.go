@@ -35,6 +35,7 @@ type agent struct {
 	active bool
 	moved  bool
 	index  int
+	asks   int  // see Queue.Ask
 	room   room // what is free now
 	window offer.Window
 	owners []*team // the roles with reservations, in the order of room.reserved
@@ -45,15 +46,16 @@ type agent struct {
 	bound  vec      // unreserved resources that count in the ledger firm
 	agentClaim
 
-	seen    uint64 // the search that has visited the agent last
-	slot    int    // its index in search.slots, or -1
-	tight   bool   // it is in search.tight
-	trial   agentTrial
-	worth   agentWorth
-	entries []*entry
-	matches []*match           // the narrow ones that allow it
-	end     *tree.Node[*agent] // in cluster.windows
-	spec    offer.AgentSpec
+	seen      uint64 // the search that has visited the agent last
+	slot      int    // its index in search.slots, or -1
+	tight     bool   // it is in search.tight
+	usedSpare bool   // the search has tried the spare members of its claim
+	trial     agentTrial
+	worth     agentWorth
+	entries   []*entry
+	matches   []*match           // the narrow ones that allow it
+	end       *tree.Node[*agent] // in cluster.windows
+	spec      offer.AgentSpec
 }
 
 const (
@@ -97,6 +99,10 @@ func (q *Queue) AddAgent(now offer.Time, s offer.AgentSpec) error {
 	q.resize(g, s.Total)
 	q.setWindow(g, s.Window)
 	q.enter(g)
+	q.gate.doubt(reviewSkipping)
+	if len(g.owners) > 0 || g.end != nil { // reservations can change what guarantees leave
+		q.gate.doubt(reviewAll)
+	}
 	return nil
 }
 
@@ -208,6 +214,7 @@ func (q *Queue) agentToChange(now offer.Time, id offer.AgentID, check func(*agen
 	}
 	q.change(now)
 	q.leave(g)
+	q.gate.doubt(reviewAll)
 	return g, nil
 }
 

@@ -155,15 +155,14 @@ func (k *keeper) hasUnclaimedRoom(j *job) bool {
 			return false
 		}
 	}
-	a := k.q.queryFor(j, passesAll)
-	a.empty, a.claim = true, &claim{rank: k.ranks + 1}
+	a := k.q.queryIn(emptyAgents, j, passesAll)
+	a.claim = &claim{rank: k.ranks + 1}
 	return len(k.onAgents) == 0 || len(k.onAgents) < maxClaims && k.q.fits(&a)
 }
 
 // overlaps reports whether j and k can use the same agent.
 func (q *Queue) overlaps(j, k *job) (both bool) {
-	a := q.queryFor(j, passesAll)
-	a.empty = true
+	a := q.queryIn(emptyAgents, j, passesAll)
 	q.eachAgent(&a, false, func(g *agent) bool {
 		both = g.couldHold(j) && g.couldHold(k)
 		return !both

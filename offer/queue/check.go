@@ -74,6 +74,16 @@ func (q *Queue) checkLanes() error {
 		}
 		waiting += count
 	}
+	for _, j := range q.waitingJobs() {
+		l := j.keyLine()
+		passed := j.lane != nil || j.promise != nil
+		if passed != (!j.hold && (l == nil || l.open == j)) || l != nil && q.gate.keys[l.name] != l {
+			return fmt.Errorf("job %q is on the wrong side of the gate", j.id)
+		}
+		if !passed {
+			waiting++
+		}
+	}
 	if waiting+q.running != len(q.jobs) {
 		return fmt.Errorf("%d jobs wait and %d run, but there are %d", waiting, q.running, len(q.jobs))
 	}

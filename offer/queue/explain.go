@@ -16,7 +16,7 @@ func (q *Queue) Why(id JobID) Reason {
 func (q *Queue) Explain(id JobID) string {
 	j := q.jobs[id]
 	r, text := q.why(j)
-	if j == nil || j.lane == nil && r.NoStop == 0 || r.Never || r.Cause == NoAgents {
+	if j == nil || j.lane == nil && r.NoStop == 0 || r.Cause == KeyBusy || r.Never || r.Cause == NoAgents {
 		return text
 	}
 	young := fmt.Sprintf("; it would have to stop jobs that have not run for %v", q.cfg.MinRun)
@@ -39,30 +39,30 @@ func (q *Queue) why(j *job) (Reason, string) {
 		return Reason{Cause: BeingStopped, Job: j.run.stopFor}, fmt.Sprintf("runs on %s, and is being stopped for job %s", j.run.where(), j.run.stopFor)
 	case j.run != nil:
 		return Reason{Cause: Runs}, "runs on " + j.run.where()
-	case len(q.agentOf) == 0:
-		return Reason{Cause: NoAgents}, "waits: there are no agents"
+	case j.hold:
+		return Reason{Cause: OnHold}, "waits: it is on hold"
 	}
-	fits := q.fitsNow(j, passesAll)
-	if !fits && q.isNever(j) {
+	fits := q.fitsIfAsked(j, passesAll)
+	if !fits && len(q.agentOf) > 0 && q.isNever(j) {
 		r, text := q.whyNever(j)
 		r.Never = true
 		return r, "can never start: " + text
 	}
-	if p := j.promise; p != nil && p.state == promised {
-		if r := q.stops.awaitedBy(p); r != nil {
-			return Reason{Cause: AwaitsStop, Job: r.job.id}, fmt.Sprintf("waits until job %s has stopped", r.job.id)
+	if k := q.gate.blocker(j); k != nil {
+		does := "runs with"
+		if k.run == nil {
+			does = "comes first for"
 		}
-		return Reason{Cause: NextPoll}, "waits for its turn"
+		return Reason{Cause: KeyBusy, Job: k.id}, fmt.Sprintf("waits: job %s %s its key %q", k.id, does, j.keyLine().name)
 	}
-	if fits && q.fitsNow(j, obeysAll) {
-		return Reason{Cause: NextPoll}, "waits for its turn"
+	if len(q.agentOf) == 0 {
+		return Reason{Cause: NoAgents}, "waits: there are no agents"
+	}
+	if p := j.promise; p != nil && p.state == promised {
+		return q.whyPromised(p)
 	}
 	if fits {
-		k := q.search.blocker.job.id
-		if q.cfg.Behind == Wait {
-			return Reason{Cause: InLine, Job: k}, fmt.Sprintf("waits: job %s comes before it and does not fit yet", k)
-		}
-		return Reason{Cause: KeptRoom, Job: k}, fmt.Sprintf("waits: the free resources are kept for job %s", k)
+		return q.whyNotStarted(j)
 	}
 	r, text := q.whyBlocked(j)
 	switch {
@@ -73,6 +73,35 @@ func (q *Queue) why(j *job) (Reason, string) {
 		r.NoStop = q.whyNoStop(j)
 	}
 	return r, "waits: " + text
+}
+
+const notAsked = "waits: it fits, but too few of the agents with room ask for a job"
+
+// whyPromised explains a job for which others were stopped.
+func (q *Queue) whyPromised(p *run) (Reason, string) {
+	if r := q.stops.awaitedBy(p); r != nil {
+		return Reason{Cause: AwaitsStop, Job: r.job.id}, fmt.Sprintf("waits until job %s has stopped", r.job.id)
+	}
+	if q.cfg.Pull && slices.ContainsFunc(p.places, func(p place) bool { return p.agent.asks < int(p.count) }) {
+		return Reason{Cause: NotAsked}, notAsked
+	}
+	return Reason{Cause: NextPoll}, "waits for its turn"
+}
+
+// whyNotStarted explains a job for which the agents have room.
+func (q *Queue) whyNotStarted(j *job) (Reason, string) {
+	switch {
+	case q.fitsNow(j, obeysAll):
+		return Reason{Cause: NextPoll}, "waits for its turn"
+	case q.cfg.Pull && !q.fitsNow(j, passesAll):
+		return Reason{Cause: NotAsked}, notAsked
+	}
+	q.fitsNow(j, obeysAll)
+	k := q.search.blocker.job.id
+	if q.cfg.Behind == Wait {
+		return Reason{Cause: InLine, Job: k}, fmt.Sprintf("waits: job %s comes before it and does not fit yet", k)
+	}
+	return Reason{Cause: KeptRoom, Job: k}, fmt.Sprintf("waits: the free resources are kept for job %s", k)
 }
 
 // where lists the agents of r.
@@ -100,7 +129,7 @@ func (q *Queue) whyBlocked(j *job) (Reason, string) {
 			q.book(p, 1)
 		}
 	}()
-	if len(promises) > 0 && q.fitsNow(j, passesAll) {
+	if len(promises) > 0 && q.fitsIfAsked(j, passesAll) {
 		others := slices.DeleteFunc(slices.Clone(promises), func(p *run) bool { return p.job == j })
 		if len(others) == 0 {
 			return Reason{Cause: NextPoll}, "its turn has not come yet"
@@ -229,9 +258,9 @@ func (q *Queue) whyNoStop(j *job) (why NoStop) {
 
 // turnText says how many jobs of its role come before j.
 func (j *job) turnText() string {
-	before := 0
+	before, turn := 0, j.turn()
 	for _, l := range j.leaf.lanes {
-		for n := l.jobs.First; n != nil && n.Item.before(j); n = n.Next() {
+		for n := l.jobs.First; n != nil && n.Key.Before(&turn); n = n.Next() {
 			before++
 		}
 	}

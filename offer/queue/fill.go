@@ -10,32 +10,41 @@ import (
 
 // choose returns the agents of a job that fits. It continues where fits has stopped.
 func (q *Queue) choose(a *query) []slot {
-	s, count := &q.search, a.demand.count()
-	hasGPUs := func(s slot) bool { return s.agent.size.total[gpus] > 0 }
-	isNew := func(g *agent) bool { return g.seen != q.stamp && (!s.owned || a.usesReservation(g)) }
-	onGPUs := slices.ContainsFunc(s.slots, hasGPUs)
-	switch {
-	case !s.plenty || q.cfg.Fill == Pack || q.cfg.Fill == Spread && count == 1 || q.cfg.Fill == LeastWaste && !onGPUs:
-		return s.slots
-	case q.cfg.Fill == Spread:
-		q.stamp++
-		s.slots = s.slots[:0]
-		q.eachAgent(a, s.owned, func(g *agent) bool {
-			if isNew(g) && (onGPUs || g.size.total[gpus] == 0) {
-				q.consider(a, g, count, false)
-			}
-			return len(s.slots) < count
-		})
-		return q.distribute(a.job, q.rankOf)
+	s := &q.search
+	if prefer := a.job.prefer; prefer != nil && !q.gather(a, prefer) { // another order of agents can need more of a budget
+		a.only = nil
+		q.gather(a, nil)
 	}
-	return q.wasteLeast(a, isNew)
+	settled := slices.Clone(s.slots[:s.settled])
+	count := 0 // the members whose agents are left to Fill
+	for _, slot := range s.slots[s.settled:] {
+		count += slot.count
+	}
+	onGPUs := slices.ContainsFunc(s.slots[s.settled:], func(s slot) bool { return s.agent.size.total[gpus] > 0 })
+	if !s.plenty || q.cfg.Fill == Pack || q.cfg.Fill == Spread && count == 1 || q.cfg.Fill == LeastWaste && !onGPUs {
+		return s.slots
+	}
+	q.stamp++
+	s.slots = s.slots[:0]
+	for _, slot := range settled {
+		slot.agent.seen = q.stamp
+	}
+	isNew := func(g *agent) bool { return g.seen != q.stamp && (!s.owned || a.usesReservation(g)) }
+	if q.cfg.Fill == LeastWaste {
+		return append(settled, q.wasteLeast(a, count, isNew)...)
+	}
+	q.eachAgent(a, s.owned, func(g *agent) bool {
+		if isNew(g) && (onGPUs || g.size.total[gpus] == 0) {
+			q.consider(a, g, count, false)
+		}
+		return len(s.slots) < count
+	})
+	return append(settled, q.distribute(a.job, count, q.rankOf)...)
 }
 
 // wasteLeast is choose for LeastWaste.
-func (q *Queue) wasteLeast(a *query, isNew func(*agent) bool) []slot {
-	s, count := &q.search, a.demand.count()
-	q.stamp++
-	s.slots = s.slots[:0]
+func (q *Queue) wasteLeast(a *query, count int, isNew func(*agent) bool) []slot {
+	s := &q.search
 	q.waste.prepare()
 	best, visits := key{huge}, 0
 	visit := func(g *agent) bool {
@@ -58,7 +67,7 @@ func (q *Queue) wasteLeast(a *query, isNew func(*agent) bool) []slot {
 		}
 		return true
 	}
-	if 4*s.visits > len(q.agents) && !a.class.match.isNarrow() { // most agents have room, so the index does not help
+	if 4*s.visits > len(q.agents) && !a.narrowest().isNarrow() { // most agents have room, so the index does not help
 		for _, g := range q.agents {
 			if g != nil {
 				visit(g)
@@ -66,14 +75,14 @@ func (q *Queue) wasteLeast(a *query, isNew func(*agent) bool) []slot {
 		}
 	} else {
 		for t := a.leaf.parent; t != nil && (t != q.root || !s.owned); t = t.parent {
-			t.agents.each(a.class.match, a.demand.needs(), visit)
+			t.agents[a.view].each(a.narrowest(), a.demand.needs(), visit)
 		}
 	}
 	s.visits = visits
 	if count == 1 {
 		return s.slots
 	}
-	return q.distribute(a.job, func(g *agent) key { return q.waste.rank(g, a.job) })
+	return q.distribute(a.job, count, func(g *agent) key { return q.waste.rank(g, a.job) })
 }
 
 // isBetter reports whether agent g with rank k comes before h with rank l.
@@ -81,8 +90,8 @@ func isBetter(k key, g *agent, l key, h *agent) bool {
 	return k.Before(&l) || k == l && g.spec.ID < h.spec.ID
 }
 
-// distribute places the members of j one by one, each on the agent of search.slots with the lowest rank.
-func (q *Queue) distribute(j *job, rank func(*agent) key) []slot {
+// distribute places count members of j one by one, each on the agent of search.slots with the lowest rank.
+func (q *Queue) distribute(j *job, count int, rank func(*agent) key) []slot {
 	s := &q.search
 	type choice struct {
 		slot
@@ -96,7 +105,7 @@ func (q *Queue) distribute(j *job, rank func(*agent) key) []slot {
 	h := tree.NewHeap(list, func(a, b *choice) bool { return isBetter(a.rank, a.agent, b.rank, b.agent) })
 	var chosen []slot
 	var parts [][]part
-	for range j.count() {
+	for range count {
 		c := &h.Items[0]
 		if c.at == 0 {
 			chosen, parts = append(chosen, slot{agent: c.agent}), append(parts, nil)

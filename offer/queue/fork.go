@@ -10,8 +10,10 @@ import (
 )
 
 // Fork returns an independent copy of the queue. After equal calls, both start equal jobs. It copies all records.
-func (q *Queue) Fork() *Queue {
-	f := newQueue(q.cfg)
+func (q *Queue) Fork() *Queue { return q.forkWith(q.cfg) }
+
+func (q *Queue) forkWith(cfg Config) *Queue {
+	f := newQueue(cfg)
 	f.now, f.weights, f.quota, f.changed = q.now, q.weights, q.quota, q.changed
 	f.names = vector.Names{Index: maps.Clone(q.names.Index), List: slices.Clone(q.names.List)}
 	c := copier{from: q, to: f, teams: map[*team]*team{}, matches: map[*match]*match{}, runs: map[*run]*run{}}
@@ -104,7 +106,7 @@ func (c *copier) agents() {
 		if g == nil {
 			continue
 		}
-		h := &agent{spec: g.spec, active: g.active, index: i, gpus: g.gpus, owners: copies(g.owners, c.team)}
+		h := &agent{spec: g.spec, active: g.active, index: i, gpus: g.gpus, asks: g.asks, owners: copies(g.owners, c.team)}
 		h.room.copy(&g.room)
 		h.empty.copy(&g.empty)
 		f.agents[i], f.agentOf[g.spec.ID] = h, h
@@ -125,6 +127,11 @@ func (c *copier) jobs() {
 		k := *j
 		k.node, k.leaf, k.lane, k.run, k.promise = node{}, c.team(j.leaf), nil, nil, nil
 		f.adopt(&k, j.node.Own, j.class.gpus, c.match(j.class.match), j.class.protected)
+		k.prefer, k.key = nil, nil
+		f.setPrefer(&k, copies(j.prefer, c.match))
+		if j.key != nil {
+			f.gate.join(&k, cmp.Or(j.key.line, &keyLine{}).name, j.key.limit)
+		}
 		return &k
 	}
 	f.lasts, f.updates = q.lasts, q.updates
@@ -135,11 +142,22 @@ func (c *copier) jobs() {
 		k := add(j)
 		if j.promise != nil {
 			k.promise = c.copyRun(j.promise, k)
-		} else {
+		} else if j.lane != nil {
 			f.enqueue(k)
 		}
+		k.leaf.arrive(k)
+		if k.keyLine() != nil {
+			f.gate.list(k)
+		}
 	}
-	f.number = q.number
+	for name, l := range q.gate.keys {
+		m := f.gate.keys[name]
+		m.running, m.open = copies(l.running, c.job), c.job(l.open)
+		if q.gate.skipping[l] {
+			f.gate.skipping[m] = true
+		}
+	}
+	f.gate.review, f.gate.reviewAt, f.number = q.gate.review, q.gate.reviewAt, q.number
 	f.seq, f.starts, f.services, f.lost = q.seq, q.starts, q.services, slices.Clone(q.lost)
 	for _, t := range q.teams {
 		u := c.team(t)

@@ -25,20 +25,33 @@ type bucket struct {
 	agents tree.Tree[*agent]
 }
 
+// view says which agents an index has, and with which resources.
+type view uint8
+
+const (
+	freeAgents   view = iota // as they are now
+	askingAgents             // the same, while they ask; only with Config.Pull
+	emptyAgents              // without jobs
+	views
+)
+
 // entry is an agent in an index. Its values are the negated free amounts, so that a node knows the most below it.
 type entry struct {
 	tree.Node[*agent]
 	owner  *team
-	empty  bool // the entry describes the agent without jobs
+	view   view
 	index  *index
 	bucket *bucket
 }
 
 // addEntries adds an active agent to the indexes.
 func (q *Queue) addEntries(g *agent) {
-	for _, empty := range []bool{false, true} {
+	for v := range views {
+		if v == askingAgents && !q.cfg.Pull {
+			continue
+		}
 		for _, t := range append([]*team{q.root}, g.owners...) {
-			e := &entry{Node: tree.Node[*agent]{Item: g, Name: (*string)(&g.spec.ID)}, owner: t, empty: empty, index: t.indexOf(empty)}
+			e := &entry{Node: tree.Node[*agent]{Item: g, Name: (*string)(&g.spec.ID)}, owner: t, view: v, index: &t.agents[v]}
 			g.entries = append(g.entries, e)
 			q.file(e)
 		}
@@ -66,7 +79,10 @@ func (q *Queue) touch(g *agent) {
 // reindex updates the entries of all agents that have changed. Every search begins with it.
 func (q *Queue) reindex() {
 	for i, g := range q.moved {
-		for _, e := range g.entries[:len(g.entries)/2] {
+		for _, e := range g.entries {
+			if e.view == emptyAgents {
+				break
+			}
 			e.unfile()
 			q.file(e)
 		}
@@ -87,8 +103,11 @@ func (q *Queue) rankOf(g *agent) key {
 // file puts e into its bucket, unless nothing is free.
 func (q *Queue) file(e *entry) {
 	g := e.Item
-	m := g.roomOf(e.empty)
-	if !e.empty {
+	if e.view == askingAgents && g.asks == 0 {
+		return
+	}
+	m := g.roomOf(e.view == emptyAgents)
+	if e.view != emptyAgents {
 		e.Key = q.rankOf(g)
 	}
 	if n := len(g.size.total); e.Own == nil {
@@ -216,11 +235,4 @@ func (x *index) inOrder(m *match, needs vec, yield func(*agent) bool) bool {
 		}
 	}
 	return true
-}
-
-func (t *team) indexOf(empty bool) *index {
-	if empty {
-		return &t.emptyAgents
-	}
-	return &t.agents
 }

@@ -2,7 +2,6 @@ package queue
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"time"
 
@@ -36,6 +35,17 @@ type Job struct {
 	GPUShare float64
 	// Protected says that the queue never stops the job. See Reclaim.
 	Protected bool
+
+	// Prefer lists better agents for the job, the best first. Among the agents where a member may start now, it takes one
+	// that matches the earliest group. Only the reservations of its role come before that. Prefer never makes a job wait.
+	Prefer []offer.ConstraintGroup
+	// Key names something that only a few jobs may use at a time, such as a branch or a deployment. The job starts only
+	// while fewer than KeyLimit jobs with this key run, in all roles. Jobs with one key start in the order of their
+	// submission, without those that are on hold or can never start. Nothing is stopped for a key.
+	Key      string
+	KeyLimit int // 0 means 1
+	// Hold keeps the job from starting, until [Queue.Update] releases it. It then holds up no other job.
+	Hold bool
 }
 
 // job is the record of a waiting or running job.
@@ -45,7 +55,7 @@ type job struct {
 	id        JobID
 	leaf      *team
 	class     *class
-	lane      *lane // nil: the job runs, or room is promised to it
+	lane      *lane // nil: the job runs, has a promise, or is behind the gate
 	run       *run  // nil: it waits
 	promise   *run  // the room that it gets when other jobs have stopped
 	priority  int
@@ -55,7 +65,11 @@ type job struct {
 	attempt   int
 	lost      time.Duration // see Status.Lost
 	front     bool          // the job was lost or requeued, and comes before all that were not
+	hold      bool
+	key       *jobKey
+	prefer    []*match // one for each group
 	standing
+	inBacklog
 }
 
 // demand has the values of a job, or the least values of several jobs of one class: the needs of a member, the number
@@ -64,10 +78,11 @@ type demand vec
 
 const demandExtras = 3
 
-func (d demand) needs() vec           { return vec(d[:len(d)-demandExtras]) }
-func (d demand) count() int           { return int(d[len(d)-3]) }
-func (d demand) takes() time.Duration { return time.Duration(d[len(d)-2]) }
-func (d demand) hopeless() bool       { return d[len(d)-1] != 0 }
+func (d demand) needs() vec               { return vec(d[:len(d)-demandExtras]) }
+func (d demand) count() int               { return int(d[len(d)-3]) }
+func (d demand) takes() time.Duration     { return time.Duration(d[len(d)-2]) }
+func (d demand) setTakes(t time.Duration) { d[len(d)-2] = int64(t) }
+func (d demand) hopeless() bool           { return d[len(d)-1] != 0 }
 
 // total returns what all members need of resource r.
 func (d demand) total(r int) int64 { return vector.Times(d.needs().At(r), d.count()) }
@@ -108,61 +123,10 @@ func (j *job) before(k *job) bool { return j.node.Key.Before(&k.node.Key) }
 
 const (
 	maxNumber  = 1 << 62   // of jobs that are ever submitted
+	maxPrefer  = 1000      // constraints, as for Job.Constraints
 	maxMembers = 1_000_000 // the largest Job.Count
 	maxDevices = 1 << 16   // for a job with more gpus, they are a plain amount
 )
-
-// admit returns the match of j, or an error if j is no valid job for q. It changes nothing.
-func (q *Queue) admit(j *Job) (*match, error) {
-	if err := q.check(j); err != nil {
-		return nil, err
-	}
-	return q.matchFor(j.Constraints)
-}
-
-func (q *Queue) check(j *Job) error {
-	switch {
-	case j.ID == "":
-		return fmt.Errorf("Job.ID is empty: %w", ErrJob)
-	case j.Role == "":
-		return fmt.Errorf("the job has no role; set Job.Role: %w", ErrJob)
-	case q.jobs[j.ID] != nil:
-		return ErrJobExists
-	case len(q.jobs) >= q.cfg.MaxJobs:
-		return fmt.Errorf("the queue already has %d jobs, and Config.MaxJobs allows no more: %w", len(q.jobs), ErrTooMany)
-	}
-	if err := q.checkRole(j.Role); err != nil {
-		return err
-	}
-	share := math.Round(float64(j.GPUShare * whole))
-	switch {
-	case j.GPUShare != 0 && !(share >= 1 && share <= whole && math.Abs(share/whole-j.GPUShare) < 1e-7):
-		return fmt.Errorf("has GPUShare %v; it must be from 0.001 to 1, with at most three decimals: %w", j.GPUShare, ErrJob)
-	case j.Needs.IsEmpty() && j.GPUShare == 0:
-		return fmt.Errorf("needs nothing; set Needs, for example to cpus:1: %w", ErrJob)
-	case j.Count < 0 || j.Count > maxMembers:
-		return fmt.Errorf("has Count %d; it must be from 1 to %d: %w", j.Count, maxMembers, ErrJob)
-	case j.Takes < 0:
-		return fmt.Errorf("has Takes %v; set it to 0 if the time is unknown: %w", j.Takes, ErrJob)
-	}
-	for e := range j.Needs.Items() {
-		if e.Kind() != resource.KindScalar || e.IsReserved() || !isPlain(e) {
-			return fmt.Errorf("needs %s; only plain amounts such as cpus:1 are supported: %w", e.Resource(), ErrJob)
-		}
-		if j.GPUShare != 0 && e.Name() == "gpus" {
-			return fmt.Errorf("has both GPUShare and gpus in Needs; set only one of them: %w", ErrJob)
-		}
-	}
-	if len(q.names.List)+j.Needs.Len() > maxNames {
-		return q.roomForNames(j.Needs.Names())
-	}
-	return nil
-}
-
-// isPlain reports whether any job can use any part of e.
-func isPlain(e resource.Item) bool {
-	return !e.IsRevocable() && !e.IsShared() && (e.Name() != "disk" || e.Resource().Disk == nil)
-}
 
 // gpuUse says how a job uses gpus.
 type gpuUse uint8
@@ -186,7 +150,7 @@ func gpusOf(j *Job) (gpuUse, int64) {
 }
 
 // add creates the record of a valid job. The job neither waits nor runs yet.
-func (q *Queue) add(spec *Job, m *match) *job {
+func (q *Queue) add(spec *Job, c compiled) *job {
 	var buffer [8]int64
 	d := vec(buffer[:knownNames])
 	for e := range spec.Needs.Items() {
@@ -202,8 +166,10 @@ func (q *Queue) add(spec *Job, m *match) *job {
 	}
 	d = append(d, int64(max(spec.Count, 1)), int64(spec.Takes), 0)
 	q.seq, q.number = q.seq+1, q.number+1
-	j := &job{id: spec.ID, leaf: q.leafFor(spec.Role), priority: spec.Priority, number: q.number, seq: q.seq, submitted: q.now}
-	q.adopt(j, d, use, m, spec.Protected)
+	j := &job{id: spec.ID, leaf: q.leafFor(spec.Role), priority: spec.Priority, number: q.number, seq: q.seq, submitted: q.now, hold: spec.Hold}
+	q.adopt(j, d, use, c.match, spec.Protected)
+	q.setPrefer(j, c.prefer)
+	q.gate.join(j, spec.Key, spec.KeyLimit)
 	q.waste.see(j)
 	return j
 }
@@ -214,8 +180,7 @@ func (q *Queue) adopt(j *job, d vec, use gpuUse, m *match, protected bool) {
 	values := make(vec, 2*n)
 	copy(values, d)
 	j.node.Own, j.node.Least, j.node.Item = values[:n:n], values[n:], j
-	j.class = q.classFor(j.demand(), use, m, protected)
-	j.class.jobs++
+	q.joinClass(j, use, m, protected)
 	j.leaf.jobs++
 	if j.leaf.jobs == 1 {
 		q.busyRoles++
@@ -223,18 +188,44 @@ func (q *Queue) adopt(j *job, d vec, use gpuUse, m *match, protected bool) {
 	q.jobs[j.id] = j
 }
 
-// forget removes the record of a job that neither waits nor runs.
+func (q *Queue) joinClass(j *job, use gpuUse, m *match, protected bool) {
+	j.class = q.classFor(j.demand(), use, m, protected)
+	j.class.jobs++
+}
+
+func (q *Queue) leaveClass(c *class) {
+	c.jobs--
+	if c.jobs == 0 {
+		q.dropClass(c)
+	}
+}
+
+// setPrefer replaces the preferences of j.
+func (q *Queue) setPrefer(j *job, list []*match) {
+	for i, m := range list {
+		list[i] = cmp.Or(q.matchOf[m.text], m) // the job may name a group twice
+		q.useMatch(list[i], 1)
+	}
+	for _, m := range j.prefer {
+		q.useMatch(m, -1)
+	}
+	j.prefer = list
+}
+
+// forget removes a job that neither waits nor runs.
 func (q *Queue) forget(j *job) {
 	delete(q.jobs, j.id)
-	if q.cfg.Reclaim != 0 {
-		q.stops.yields.forget(j.id)
-	}
+	q.stops.forget(j)
+	q.discard(j)
+}
+
+// discard undoes add, except for the entry in Queue.jobs.
+func (q *Queue) discard(j *job) {
 	j.leaf.jobs--
 	if j.leaf.jobs == 0 {
 		q.busyRoles--
 	}
-	j.class.jobs--
-	if j.class.jobs == 0 {
-		q.dropClass(j.class)
-	}
+	q.leaveClass(j.class)
+	q.setPrefer(j, nil)
+	q.gate.forget(j)
 }

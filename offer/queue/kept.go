@@ -122,6 +122,14 @@ func (k *keeper) drop(c *claim) {
 	k.version, k.failures, k.again = k.version+1, 0, true
 }
 
+func (k *keeper) dropAll() {
+	for _, t := range k.q.leaves {
+		for len(t.holders) > 0 {
+			k.drop(t.holders[0])
+		}
+	}
+}
+
 // attach puts the plan of c into effect.
 func (k *keeper) attach(c *claim) {
 	for _, g := range c.agents {

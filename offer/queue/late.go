@@ -119,9 +119,14 @@ func (k *keeper) giveUp(j *job) {
 	}
 }
 
-// reconsider undoes giveUp for all jobs, and doubts all plans, after agents, quota or expectations have changed.
+// reconsider is called after agents, quota or expectations have changed.
 func (k *keeper) reconsider() {
 	k.doubtAll()
+	k.hopeAgain()
+}
+
+// hopeAgain undoes giveUp for all jobs.
+func (k *keeper) hopeAgain() {
 	for _, j := range k.hopeless {
 		if j.lane != nil {
 			j.markHopeless(0)

@@ -13,7 +13,7 @@ type match struct {
 	text          string
 	groups        []offer.ConstraintGroup
 	compiled      offer.Match
-	users         int // classes and kinds
+	users         int // classes, kinds, and jobs that prefer it
 	classes       []*class
 	known, allows set // by the index of the agent
 

@@ -29,6 +29,9 @@ func (k *keeper) dequeued(j *job) {
 // resetPassing forgets what has happened to j while it waited, except that this many jobs have passed it.
 func (k *keeper) resetPassing(j *job, passed uint8) { j.passed, j.missed, j.displaced = passed, 0, 0 }
 
+// inherit gives j what old has earned by waiting, after an update.
+func (k *keeper) inherit(j, old *job) { j.passed, j.seniority = old.passed, old.seniority }
+
 // displace is called when the room on g goes to j, for which others are stopped.
 func (k *keeper) displace(g *agent, j *job) {
 	if c := g.claim; c != nil && c.job != j {

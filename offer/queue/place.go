@@ -21,14 +21,28 @@ type query struct {
 	class  *class
 	demand demand
 	passes passing
-	empty  bool           // would it fit if no job ran?
-	claim  *claim         // with empty: only on the agents that this claim could get
+	view   view           // emptyAgents asks whether it would fit if no job ran
+	only   *match         // if not nil: only on the agents that it allows
+	claim  *claim         // with emptyAgents: only on the agents that this claim could get
 	among  []*agent       // if not nil: only on these agents
 	most   map[*agent]int // if not nil: at most so many members on each of them
 }
 
-func (q *Queue) queryFor(j *job, p passing) query {
-	return query{q: q, job: j, leaf: j.leaf, class: j.class, demand: j.demand(), passes: p}
+// queryFor asks whether j can start now.
+func (q *Queue) queryFor(j *job, p passing) query { return q.queryIn(q.startView(), j, p) }
+
+func (q *Queue) queryIn(v view, j *job, p passing) query {
+	return query{q: q, job: j, leaf: j.leaf, class: j.class, demand: j.demand(), passes: p, view: v}
+}
+
+func (a *query) isEmpty() bool { return a.view == emptyAgents }
+
+// narrowest returns the match of the query that lists the fewest agents.
+func (a *query) narrowest() *match {
+	if m := a.class.match; !a.only.isNarrow() || m.isNarrow() && len(m.agents) < len(a.only.agents) {
+		return m
+	}
+	return a.only
 }
 
 func (q *Queue) queryOfLane(l *lane, p passing) query {
@@ -54,7 +68,7 @@ func (a *query) obeys(c *claim) bool {
 }
 
 func (a *query) ledger() ledger {
-	if a.empty {
+	if a.isEmpty() {
 		return idle
 	}
 	return firm
@@ -113,6 +127,7 @@ type gathering struct {
 	found   *job   // the job for which slots has room; nil if the last one did not fit
 	foundAt uint64 // Queue.stamp at that time
 	slots   []slot
+	settled int            // the slots on agents that are better than query.only
 	missing int            // members without room
 	blocker *claim         // a claim that has kept the job from an agent
 	tight   []*agent       // agents that have more room if a claim loses some of its spare members
@@ -128,10 +143,10 @@ func (q *Queue) fits(a *query) bool {
 	s.found, s.blocker = nil, nil
 	short, by := q.refusal(a)
 	s.blocker = by
-	if short.team != nil || by != nil || !q.gather(a) {
+	if short.team != nil || by != nil || !q.gather(a, nil) {
 		return false
 	}
-	if !a.empty && a.among == nil {
+	if a.view == q.startView() && a.among == nil {
 		s.found, s.foundAt = a.job, q.stamp
 	}
 	return true
@@ -139,55 +154,66 @@ func (q *Queue) fits(a *query) bool {
 
 // isNever reports whether j could not start even if no job ran.
 func (q *Queue) isNever(j *job) bool {
-	a := q.queryFor(j, passesAll)
-	a.empty = true
+	a := q.queryIn(emptyAgents, j, passesAll)
 	return !q.fits(&a)
 }
 
 // gather looks for agents, in the order of filling. It uses the reservations of the role first, and the spare members
-// of claims last.
-func (q *Queue) gather(a *query) bool {
+// of claims last. Apart from reservations, the agents of each match of prefer come before all later ones.
+func (q *Queue) gather(a *query, prefer []*match) bool {
 	q.reindex()
 	q.stamp++
 	s := &q.search
 	s.slots, s.tight, s.budget, s.missing = s.slots[:0], s.tight[:0], s.budget[:0], a.demand.count()
+	clear(s.lost)
+	s.plenty, s.owned = true, q.hasReservations(a.leaf)
 	take := func(g *agent) bool {
 		q.consider(a, g, s.missing, false)
 		return s.missing > 0
 	}
-	s.plenty, s.owned = true, q.hasReservations(a.leaf)
+	// inTiers calls add for each match of prefer and then for all agents, until no member is missing.
+	inTiers := func(add func()) bool {
+		for i := 0; i <= len(prefer) && s.missing > 0; i++ {
+			a.only = nil
+			if i < len(prefer) {
+				a.only = prefer[i]
+			}
+			if prefer != nil {
+				s.settled = len(s.slots)
+			}
+			add()
+		}
+		return s.missing <= 0
+	}
+	s.settled = 0
 	if s.owned {
 		s.budget.Widen(len(a.demand.needs()))
-		q.eachAgent(a, true, take)
-		if s.missing <= 0 {
+		if inTiers(func() { q.eachAgent(a, true, take) }) {
 			return true
 		}
-		s.plenty = q.setBudget(a)
-		q.eachAgent(a, true, func(g *agent) bool { return !a.usesReservation(g) || take(g) })
-		if s.missing <= 0 {
+		s.plenty = q.setBudget(a) && (prefer == nil || len(s.slots) == 0)
+		if inTiers(func() { q.eachAgent(a, true, func(g *agent) bool { return !a.usesReservation(g) || take(g) }) }) {
 			return true
 		}
 		s.owned, s.plenty = false, s.plenty && len(s.slots) == 0
 	}
-	q.eachAgent(a, false, take)
-	if s.missing <= 0 {
-		return true
-	}
-	s.plenty = false
-	clear(s.lost)
-	for _, g := range s.tight {
-		q.consider(a, g, s.missing, true)
-		if s.missing <= 0 {
-			return true
+	plenty := s.plenty
+	return inTiers(func() {
+		s.plenty = plenty
+		q.eachAgent(a, false, take)
+		for _, g := range s.tight {
+			if s.missing > 0 && !g.usedSpare && a.only.admits(g) {
+				s.plenty, g.usedSpare = false, true
+				q.consider(a, g, s.missing, true)
+			}
 		}
-	}
-	return false
+	})
 }
 
 // usesReservation reports whether the job would get some reserved resource on g.
 func (a *query) usesReservation(g *agent) bool {
 	for r, need := range a.demand.needs() {
-		if reserved, _ := g.usable(g.roomOf(a.empty), a.leaf, r); need > 0 && reserved > 0 {
+		if reserved, _ := g.usable(g.roomOf(a.isEmpty()), a.leaf, r); need > 0 && reserved > 0 {
 			return true
 		}
 	}
@@ -238,10 +264,10 @@ func (q *Queue) eachAgent(a *query, owned bool, yield func(*agent) bool) {
 		return
 	}
 	for t := a.leaf.parent; t != nil && (t != q.root || !owned); t = t.parent {
-		x := t.indexOf(a.empty)
-		if a.empty && !q.hasReservations(a.leaf) { // then the order makes no difference
-			x.each(a.class.match, a.demand.needs(), yield)
-		} else if len(x.buckets) > 0 && !x.inOrder(a.class.match, a.demand.needs(), yield) {
+		x := &t.agents[a.view]
+		if a.isEmpty() && !q.hasReservations(a.leaf) { // then the order makes no difference
+			x.each(a.narrowest(), a.demand.needs(), yield)
+		} else if len(x.buckets) > 0 && !x.inOrder(a.narrowest(), a.demand.needs(), yield) {
 			return
 		}
 	}
@@ -249,14 +275,14 @@ func (q *Queue) eachAgent(a *query, owned bool, yield func(*agent) bool) {
 
 // consider adds up to most members on g to search.slots. If spare is set, a claim may lose its spare members.
 func (q *Queue) consider(a *query, g *agent, most int, spare bool) {
-	s, j, m := &q.search, a.job, g.roomOf(a.empty)
+	s, j, m := &q.search, a.job, g.roomOf(a.isEmpty())
 	switch {
-	case !g.active || !a.class.match.admits(g) || a.claim != nil && !a.claim.mayGet(g):
+	case !g.active || !a.class.match.admits(g) || !a.only.admits(g) || a.claim != nil && !a.claim.mayGet(g):
 		return
-	case g.isDown(q.now, q.now, a.demand.takes()) && (!a.empty || g.isEndless()):
+	case g.isDown(q.now, q.now, a.demand.takes()) && (!a.isEmpty() || g.isEndless()):
 		return
 	case g.seen != q.stamp:
-		g.seen, g.slot, g.tight = q.stamp, -1, false
+		g.seen, g.slot, g.tight, g.usedSpare = q.stamp, -1, false, false
 	}
 	have := 0
 	if g.slot >= 0 {
@@ -264,6 +290,9 @@ func (q *Queue) consider(a *query, g *agent, most int, spare bool) {
 	}
 	if a.most != nil {
 		most = min(most, a.most[g]-have)
+	}
+	if a.view == askingAgents {
+		most = min(most, g.asks-have)
 	}
 	if most <= 0 {
 		return

@@ -224,6 +224,10 @@ func (k *keeper) planByAge(c *claim) bool {
 func (k *keeper) adoptTrial(c *claim, t *trial, until offer.Time) {
 	q, j := k.q, c.job
 	c.until, c.spare, c.extent = until, t.fit-j.count(), t.extent
+	waitsForAsks := q.cfg.Pull && len(t.lifted) == 0
+	if waitsForAsks { // it is not known which agents ask first, so none is spare
+		c.spare = 0
+	}
 	for _, g := range t.seen {
 		if g.trial.units == 0 {
 			continue
@@ -234,6 +238,9 @@ func (k *keeper) adoptTrial(c *claim, t *trial, until offer.Time) {
 		}
 		g.later.copy(&g.room)
 		g.members, c.agents = g.trial.units, append(c.agents, g)
+		if waitsForAsks {
+			g.members = min(g.members, j.count())
+		}
 		if g.end != nil {
 			c.until = min(c.until, g.window.Start.Add(1-max(j.demand().takes(), 1)))
 		}

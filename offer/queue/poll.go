@@ -24,6 +24,7 @@ func (q *Queue) decide() {
 	// 1. See what the time has changed. Room that was kept only for the last Poll is open again.
 	q.invalidate()
 	q.endWindows()
+	q.gate.beginPoll()
 	q.stops.beginPoll()
 	q.kept.beginPoll()
 
@@ -78,7 +79,7 @@ func (q *Queue) NextDeadline() (offer.Time, bool) {
 	if len(q.jobs) == q.running {
 		return 0, false
 	}
-	at := min(firstTime(&q.kept.due), firstTime(&q.windows), q.stops.deadline())
+	at := min(firstTime(&q.kept.due), firstTime(&q.windows), q.stops.deadline(), q.gate.reviewAt)
 	if at == never {
 		return 0, false
 	}
@@ -137,9 +138,8 @@ func (q *Queue) launch(a *query, slots []slot) {
 		q.occupy(r, s.agent, s.count, nil, nil)
 	}
 	q.kept.started(a, r)
-	if j.lane != nil {
-		q.dequeue(j)
-	}
+	q.gate.leave(j)
+	q.useAsks(r, 1)
 	j.attempt++
 	r.fresh, q.begun = true, append(q.begun, r)
 	q.begin(r, q.now)
@@ -161,5 +161,6 @@ func (q *Queue) unstart(r *run) {
 	j.attempt--
 	j.front = r.before.front
 	q.kept.resetPassing(j, r.before.passed)
-	q.enqueue(j)
+	q.useAsks(r, -1)
+	q.gate.enter(j)
 }

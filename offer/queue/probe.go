@@ -109,6 +109,9 @@ func (q *Queue) gainSince(grew uint64, c *class, d demand, kept bool, most int) 
 // atMost returns a number of members, up to most, such that no more fit on the unreserved resources of g. If kept is
 // set, it regards kept room and maintenance, and reports whether they have lowered the number.
 func (q *Queue) atMost(g *agent, c *class, d demand, kept bool, most int) (n int, lowered bool) {
+	if q.cfg.Pull {
+		most = min(most, g.asks)
+	}
 	n = g.units(&g.room, nil, d.needs(), c.gpus, most)
 	switch {
 	case n == 0 || !g.active || !c.match.admits(g):
@@ -148,7 +151,7 @@ func (q *Queue) probe(c *class, d demand, kept bool) bool {
 		}
 	}
 	fit, which := 0, 0
-	q.root.agents.each(c.match, d.needs(), func(g *agent) bool {
+	q.root.agents[q.startView()].each(c.match, d.needs(), func(g *agent) bool {
 		n, lowered := q.atMost(g, c, d, kept, count-fit)
 		if lowered {
 			which = 1

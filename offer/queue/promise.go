@@ -40,9 +40,9 @@ func (r *run) hasLeft() bool {
 }
 
 // hasJustArrived reports whether r has taken the room of others, and starts at this very time. It is not stopped before
-// the next Poll, or they would have left in vain.
+// the next Poll, or they would have left in vain. The same holds for a start that a later job of its key relies on.
 func (s *stopper) hasJustArrived(r *run) bool {
-	return r.since == s.q.now && s.yields.from[r.job.id] != nil
+	return r.since == s.q.now && (s.yields.from[r.job.id] != nil || r.hasFollower())
 }
 
 // takeRoom stops or marks the jobs that a search has chosen, and keeps their room for j.
@@ -182,7 +182,6 @@ func (s *stopper) borrow(p *run) {
 
 // ended is called when a run has ended.
 func (s *stopper) ended(r *run) {
-	s.dropVictim(r)
 	if !r.isLeaving() {
 		return
 	}
@@ -233,6 +232,13 @@ func (s *stopper) withdraw(p *run) {
 func (s *stopper) revoke(p *run) {
 	s.withdraw(p)
 	s.q.enqueue(p.job)
+}
+
+// unmark revokes the earmarks that count on r.
+func (s *stopper) unmark(r *run) {
+	for r.state == marked {
+		s.revoke(r.links.others[0])
+	}
 }
 
 // revokeOn revokes the promises that have room on g.

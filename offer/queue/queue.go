@@ -72,6 +72,8 @@ type Config struct {
 	// HalfLife turns on fairness over time: a role's share is its share now plus its mean share of the past. That mean
 	// forgets half in each HalfLife.
 	HalfLife time.Duration
+	// Pull is for workers that ask for their next job: an agent takes a member only while it asks. See [Queue.Ask].
+	Pull bool
 }
 
 // Queue decides which job starts next, and where. The package comment describes its use.
@@ -88,6 +90,7 @@ type Queue struct {
 	roles
 	lines
 	runs
+	gate    gate
 	kept    keeper
 	stops   stopper
 	waste   waste
@@ -152,6 +155,7 @@ func newQueue(cfg Config) *Queue {
 	q.agentOf, q.sizeOf, q.teamOf = map[offer.AgentID]*agent{}, map[string]*size{}, map[role.Name]*team{}
 	q.jobs, q.classOf, q.matchOf = map[JobID]*job{}, map[classKey]*class{}, map[string]*match{}
 	q.labelled = map[label]labelled{}
+	q.gate = gate{q: q, keys: map[string]*keyLine{}, skipping: map[*keyLine]bool{}, reviewAt: never}
 	q.root = &team{weight: 1}
 	q.stranger = &team{parent: q.root}
 	q.lasts, q.kept, q.stops, q.search.pass = lastsUnderBackfill, keeper{q: q, version: 1}, stopper{q: q, reports: 1}, 1
@@ -190,7 +194,7 @@ func (q *Queue) Submit(now offer.Time, j Job) error {
 	}
 	q.change(now)
 	k := q.add(&j, m)
-	q.enqueue(k)
+	q.gate.enter(k)
 	q.stops.welcome(k)
 	return nil
 }
@@ -265,7 +269,7 @@ func (q *Queue) again(j *job) {
 	q.stops.requeued(j.run)
 	q.end(j.run)
 	j.front = true
-	q.enqueue(j)
+	q.gate.enter(j)
 }
 
 // Cancel removes a job. If it runs, stop it first, because its resources count as free at once.
@@ -275,13 +279,10 @@ func (q *Queue) Cancel(now offer.Time, id JobID) error {
 		return fmt.Errorf("cancel job %q: %w", id, ErrUnknownJob)
 	}
 	q.change(now)
-	switch {
-	case j.run != nil:
+	if j.run != nil {
 		q.end(j.run)
-	case j.promise != nil:
-		q.stops.withdraw(j.promise)
-	default:
-		q.dequeue(j)
+	} else {
+		q.gate.leave(j)
 	}
 	q.forget(j)
 	return nil

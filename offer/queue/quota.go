@@ -68,6 +68,7 @@ func (q *Queue) SetQuota(now offer.Time, cs ...quota.Config) error {
 		q.stops.doubt(p)
 	}
 	q.stops.yields.clear()
+	q.gate.doubt(reviewAll)
 	q.kept.reconsider()
 	return nil
 }

@@ -37,6 +37,9 @@ const (
 	KeptRoom                  // the free room is kept for Job
 	InLine                    // under Wait, Job comes before it and does not fit
 	AwaitsStop                // it starts when Job, and perhaps others, have stopped
+	OnHold                    // Job.Hold is set
+	KeyBusy                   // Job runs with the same key, or else waits for it before this job
+	NotAsked                  // it fits, but not on agents that ask; see Config.Pull
 )
 
 // NoStop says why a waiting job stops no running job. It is 0 without Config.Reclaim, and if the job does not wait for
@@ -54,7 +57,7 @@ const (
 // String returns the name of the constant, such as "TooFull".
 func (c Cause) String() string {
 	return nameOf("Cause", c, "NotKnown", "Runs", "BeingStopped", "NextPoll", "NoAgents", "Inactive", "Excluded", "TooSmall",
-		"TooFull", "Maintenance", "Limit", "Guarantee", "KeptRoom", "InLine", "AwaitsStop")
+		"TooFull", "Maintenance", "Limit", "Guarantee", "KeptRoom", "InLine", "AwaitsStop", "OnHold", "KeyBusy", "NotAsked")
 }
 
 // String returns the name of the constant, such as "NotEntitled". It returns "None" for 0.

@@ -46,8 +46,9 @@ func (s *stopper) keepPromises() {
 			continue
 		}
 		awaitsQuota := q.shortageOf(p.job).team != nil && s.awaitedBy(p) != nil
+		awaitsAsk := q.cfg.Pull && s.fitsIfAsked(p)
 		q.book(p, 1)
-		if p.doubted || len(p.links.others) == 0 && !awaitsQuota {
+		if !awaitsAsk && (p.doubted || len(p.links.others) == 0 && !awaitsQuota) {
 			s.revoke(p)
 			again = append(again, p.job)
 		}
@@ -99,25 +100,45 @@ func (s *stopper) startReady() {
 	}
 }
 
-// redeem starts the job of a promise that is off the books, if it fits. Its own agents come first.
+// redeem starts the job of a promise that is off the books, if it fits. Its own agents come first, unless it prefers others.
 func (s *stopper) redeem(p *run) bool {
-	q := s.q
-	a := q.queryFor(p.job, passesAll)
-	a.most = make(map[*agent]int, len(p.places))
-	for _, place := range p.places {
-		a.among, a.most[place.agent] = append(a.among, place.agent), int(place.count)
-	}
+	q, j := s.q, p.job
+	a := s.queryOf(p)
 	q.release(p, 1)
-	ok := q.fits(&a)
-	if !ok {
-		a.among, a.most = nil, nil
-		ok = q.fits(&a)
+	own := q.fits(&a)
+	slots := slices.Clone(q.search.slots)
+	a.among, a.most = nil, nil
+	ok := own
+	if (!own || j.prefer != nil) && q.fits(&a) {
+		ok, slots = true, q.search.slots
+		if j.prefer != nil {
+			slots = q.choose(&a)
+		}
 	}
 	q.release(p, -1)
 	if ok {
 		q.book(p, 1)
 		s.withdraw(p)
-		q.launch(&a, q.search.slots)
+		q.launch(&a, slots)
 	}
 	return ok
+}
+
+// fitsIfAsked reports whether the job of a promise that is off the books waits only for its agents to ask.
+func (s *stopper) fitsIfAsked(p *run) bool {
+	a := s.queryOf(p)
+	a.view = freeAgents
+	s.q.release(p, 1)
+	defer s.q.release(p, -1)
+	return s.q.fits(&a)
+}
+
+// queryOf asks whether the job of p can start on its agents.
+func (s *stopper) queryOf(p *run) query {
+	a := s.q.queryFor(p.job, passesAll)
+	a.most = make(map[*agent]int, len(p.places))
+	for _, place := range p.places {
+		a.among, a.most[place.agent] = append(a.among, place.agent), int(place.count)
+	}
+	return a
 }

@@ -52,10 +52,11 @@ type team struct {
 	account
 	teamClaims
 	teamStops
+	backlog
 	past past
 
-	owns                int // agents that list the team as an owner of reservations
-	agents, emptyAgents index
+	owns   int // agents that list the team as an owner of reservations
+	agents [views]index
 }
 
 // maxTeams limits the roles without jobs that are known by quota, reservations and past use.

@@ -57,7 +57,7 @@ func (s *stopper) isComplete(rule int) bool {
 // welcome records that j waits.
 func (s *stopper) welcome(j *job) {
 	switch {
-	case s.q.cfg.Reclaim == 0:
+	case s.q.cfg.Reclaim == 0 || j.lane == nil:
 	case len(s.newcomers) < maxNewcomers:
 		s.newcomers = append(s.newcomers, j)
 	default:
@@ -178,7 +178,7 @@ func (s *stopper) stopInRole(t *team, rule Reclaim) bool {
 				switch result := s.stopBy(n.Item, rule); {
 				case result == madeRoom:
 					return true
-				case result == noRoom && !s.yields.knows(n.Item.id):
+				case result == noRoom && !s.yields.knows(n.Item.id) && n.Item.keyLine() == nil:
 					failed = append(failed, n.Item)
 				}
 				if s.steps > most && !s.isSmall() {

@@ -123,7 +123,8 @@ func (h *stopSearch) may(v victim, lacked *resourceSet) (allowed bool) {
 	default:
 		allowed = !h.displacers[k.id]
 	}
-	allowed = allowed && h.taken[k.id] < maxYields
+	sameKey := k.keyLine() != nil && k.keyLine() == h.job.keyLine() // it would wait before the job that has stopped it
+	allowed = allowed && !sameKey && h.taken[k.id] < maxYields
 	h.found = h.found || allowed
 	return allowed
 }

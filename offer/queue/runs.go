@@ -125,6 +125,7 @@ func (q *Queue) begin(r *run, since offer.Time) {
 	q.link(r, q.expectedEnd(r))
 	q.updates = min(q.updates+updatesPerStart, maxUpdates)
 	q.useChanged(j.leaf)
+	q.gate.began(j)
 }
 
 // link adds r to the lists of running jobs. end is its place in Queue.ends.
@@ -139,15 +140,28 @@ func (q *Queue) link(r *run, end offer.Time) {
 		q.oldest = r
 	}
 	q.youngest = r
-	due := never
+	r.at, j.leaf.runs = len(j.leaf.runs), append(j.leaf.runs, keyed{run: r})
+	q.track(r, end)
+}
+
+// track enters r into the lists that depend on its estimate, its priority and its protection.
+func (q *Queue) track(r *run, end offer.Time) {
+	j, due := r.job, never
 	if j.class.estimated {
 		due = r.since.Add(j.demand().takes())
 	}
-	r.at, j.leaf.runs = len(j.leaf.runs), append(j.leaf.runs, keyed{key{int64(due), r.seq}, r})
+	j.leaf.runs[r.at].key = key{int64(due), r.seq}
 	if q.tracksEnd(j) {
 		q.expect(r, end)
 	}
 	q.stops.addVictim(r)
+}
+
+func (q *Queue) untrack(r *run) {
+	q.stops.dropVictim(r)
+	if q.tracksEnd(r.job) {
+		q.ends.Remove(&r.job.node)
+	}
 }
 
 func (q *Queue) tracksEnd(j *job) bool { return j.class.estimated && q.cfg.Behind == Backfill }
@@ -158,9 +172,8 @@ func (q *Queue) end(r *run) {
 	q.unlist(r)
 	q.useChanged(t)
 	q.stops.ended(r)
-	if q.tracksEnd(j) {
-		q.ends.Remove(&j.node)
-	}
+	q.untrack(r)
+	q.gate.ended(j)
 	t.runs[len(t.runs)-1].run.at = r.at
 	t.runs = without(t.runs, r.at)
 	if r.prev != nil {

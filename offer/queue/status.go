@@ -76,8 +76,9 @@ func (q *Queue) waitingJobs() []*job {
 	return list
 }
 
-func (q *Queue) statusOf(j *job) Status {
-	spec := Job{ID: j.id, Role: j.leaf.name, Count: j.count(), Takes: j.demand().takes(), Priority: j.priority, Protected: j.class.protected}
+// specOf returns the description of j.
+func (q *Queue) specOf(j *job) Job {
+	spec := Job{ID: j.id, Role: j.leaf.name, Count: j.count(), Takes: j.demand().takes(), Priority: j.priority, Protected: j.class.protected, Hold: j.hold}
 	var needs []resource.Resource
 	for i, amount := range j.needs() {
 		if i == gpus && j.class.gpus == sharedDevice {
@@ -92,7 +93,20 @@ func (q *Queue) statusOf(j *job) Status {
 	if m := j.class.match; m != nil {
 		spec.Constraints = cloneGroups(m.groups)
 	}
-	s := Status{Job: spec, Attempt: j.attempt, Submitted: j.submitted, Number: j.number, Lost: j.lost, YieldedTo: q.stops.yields.list(j.id)}
+	for _, m := range j.prefer {
+		spec.Prefer = append(spec.Prefer, cloneGroups(m.groups)...)
+	}
+	if j.key != nil {
+		spec.KeyLimit = j.key.limit
+	}
+	if l := j.keyLine(); l != nil {
+		spec.Key = l.name
+	}
+	return spec
+}
+
+func (q *Queue) statusOf(j *job) Status {
+	s := Status{Job: q.specOf(j), Attempt: j.attempt, Submitted: j.submitted, Number: j.number, Lost: j.lost, YieldedTo: q.stops.yields.list(j.id)}
 	if r := j.run; r != nil {
 		s.State, s.On, s.Devices, s.Started = Running, r.agents(nil), r.devices(), r.since
 		s.Reserved = q.reservedBy(r)

@@ -34,7 +34,7 @@ func (q *Queue) newTrial(j *job, allows func(*agent) bool, quota bool) *trial {
 	t.quota = quota && (j.leaf.topLimit() != nil || q.isBound(j.class))
 	t.books = t.quota
 	if allows != nil {
-		a := q.queryFor(j, passesAll)
+		a := q.queryIn(freeAgents, j, passesAll)
 		q.eachAgent(&a, false, func(g *agent) bool {
 			t.count(g)
 			if t.fit >= j.count() && len(t.seen) > j.count()+maxSameEnd {
@@ -119,7 +119,7 @@ func (t *trial) short() allowance {
 }
 
 func (t *trial) fitsWithReservations() bool {
-	a := t.q.queryFor(t.job, passesAll)
+	a := t.q.queryIn(freeAgents, t.job, passesAll)
 	a.among = t.seen
 	return t.fit >= t.job.count() && t.q.fits(&a)
 }

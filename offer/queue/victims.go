@@ -67,7 +67,7 @@ func (h *stopSearch) run(q *Queue, j *job) outcome {
 		return result
 	}
 	// The job fits, but perhaps only in room that is kept for another one. Borrowers must not hold up its guarantee.
-	a := q.queryFor(j, obeysAll)
+	a := q.queryIn(freeAgents, j, obeysAll)
 	if q.fits(&a) || q.search.blocker == nil {
 		return noNeed
 	}
@@ -131,7 +131,7 @@ func (h *stopSearch) search(q *Queue, j *job, passes func(*claim) bool) outcome 
 
 // place finds the slots of the job among some agents, or among all.
 func (h *stopSearch) place(among []*agent) outcome {
-	a := h.q.queryFor(h.job, passesAll)
+	a := h.q.queryIn(freeAgents, h.job, passesAll)
 	a.among = among
 	if !h.q.fits(&a) {
 		return noRoom

@@ -102,3 +102,10 @@ func (y *yields) restore(victim JobID, takers []JobID) {
 
 // clear forgets everything. After a change of quota or weights, it may be right to undo earlier stops.
 func (y *yields) clear() { *y = yields{} }
+
+// forget is called when j has ended or changed.
+func (s *stopper) forget(j *job) {
+	if s.yields.to != nil {
+		s.yields.forget(j.id)
+	}
+}

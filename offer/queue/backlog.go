@@ -1,0 +1,128 @@
+package queue
+
+import (
+	"slices"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+// RoleStatus has the figures of a role, for metrics. They include its sub-roles.
+type RoleStatus struct {
+	Role             role.Name
+	Waiting, Running int
+	Held, Wanted     resource.Quantities // of the running and of the waiting jobs
+	Share            float64             // now, without weight or past
+	Oldest           offer.Time          // when the waiting job that was submitted first came; 0 if none waits
+}
+
+// Roles lists every role with jobs, and the roles above these, by name. Jobs that are on hold or wait for their key count
+// as waiting. Its cost grows with the number of roles, not with that of jobs.
+func (q *Queue) Roles() []RoleStatus {
+	type sums struct {
+		RoleStatus
+		wanted wideSum
+	}
+	sumOf := map[*team]*sums{}
+	var teams []*team
+	for _, leaf := range q.leaves {
+		oldest, waiting := leaf.oldest(), leaf.jobs-len(leaf.runs)
+		for t := leaf.parent; t != q.root && leaf.jobs > 0; t = t.parent {
+			if sumOf[t] == nil {
+				sumOf[t], teams = &sums{}, append(teams, t)
+			}
+			s := sumOf[t]
+			if waiting > 0 && (s.Waiting == 0 || oldest < s.Oldest) {
+				s.Oldest = oldest
+			}
+			s.Waiting, s.Running = s.Waiting+waiting, s.Running+len(leaf.runs)
+			s.wanted.high.AddTimes(leaf.wanted.high, 1)
+			s.wanted.low.AddTimes(leaf.wanted.low, 1)
+		}
+	}
+	slices.SortFunc(teams, compareNames)
+	var list []RoleStatus
+	for _, t := range teams {
+		s, held := sumOf[t], t.held(nil)
+		s.Role, s.Held, s.Wanted, s.Share = t.name, q.names.Quantities(held), q.names.Quantities(s.wanted.amounts()), q.shareOf(held)
+		list = append(list, s.RoleStatus)
+	}
+	return list
+}
+
+// backlog has all waiting jobs of a leaf, wherever they wait. Most come in the order of time, and are in a linked list.
+type backlog struct {
+	front, back *job
+	others      jobTree // those that came too late for their place in the list
+	wanted      wideSum
+}
+
+// inBacklog is the place of a waiting job in its backlog.
+type inBacklog struct {
+	earlier, later *job
+	other          *node
+}
+
+func (b *backlog) arrive(j *job) {
+	b.wanted.add(j.demand(), 1)
+	j.inBacklog = inBacklog{earlier: b.back}
+	switch {
+	case b.back == nil:
+		b.front, b.back = j, j
+	case b.back.submitted <= j.submitted:
+		b.back.later, b.back = j, j
+	default:
+		j.inBacklog = inBacklog{other: &node{Item: j, Key: key{int64(j.submitted), j.seq}}}
+		b.others.Insert(j.other)
+	}
+}
+
+func (b *backlog) depart(j *job) {
+	b.wanted.add(j.demand(), -1)
+	if j.other != nil {
+		b.others.Remove(j.other)
+	} else {
+		toLater, toEarlier := &b.front, &b.back
+		if j.earlier != nil {
+			toLater = &j.earlier.later
+		}
+		if j.later != nil {
+			toEarlier = &j.later.earlier
+		}
+		*toLater, *toEarlier = j.later, j.earlier
+	}
+	j.inBacklog = inBacklog{}
+}
+
+// oldest returns the earliest time of submission, or never.
+func (b *backlog) oldest() offer.Time {
+	if b.front == nil {
+		return firstTime(&b.others)
+	}
+	return min(b.front.submitted, firstTime(&b.others))
+}
+
+// wideSum is a sum of demands in two parts, because waiting jobs may want more than fits into an int64.
+type wideSum struct{ high, low vec }
+
+const lowBits = 30
+
+func (s *wideSum) add(d demand, sign int64) {
+	for r, need := range d.needs() {
+		if need > 0 {
+			total := d.total(r)
+			s.low.Add(r, sign*(total&(1<<lowBits-1)))
+			s.high.Add(r, sign*(total>>lowBits))
+		}
+	}
+}
+
+// amounts returns the sum, but at most huge of each resource.
+func (s *wideSum) amounts() (sum vec) {
+	for r, low := range s.low {
+		sum = append(sum, min(vector.Times(s.high[r], 1<<lowBits)+low, huge))
+	}
+	return sum
+}

@@ -1,0 +1,116 @@
+package queue
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/proffer-go/proffer/offer"
+)
+
+// AgentsNeeded says how many agents of each kind would let the waiting jobs start, if no running job ended. It is for
+// autoscalers. It packs jobs together, and takes the first kind that fits a job. Kinds need no ID, and an invalid kind
+// fits no job.
+//
+// It counts only jobs that agents can help: none on hold, and no more than keys and limits allow. It does not care which
+// agents ask. The result is an estimate, so call it again when the agents have come. It changes nothing.
+func (q *Queue) AgentsNeeded(kinds ...offer.AgentSpec) []int {
+	counts := make([]int, len(kinds))
+	if len(kinds) == 0 || len(q.jobs) == q.running {
+		return counts
+	}
+	cfg := q.cfg
+	cfg.Fill, cfg.Behind, cfg.Pull = Pack, Pass, false
+	f := q.forkWith(cfg)
+	f.kept.dropAll()
+	f.gate.beginPoll()
+	f.endWindows()
+	s := scaler{q: f, counts: counts}
+	for _, kind := range kinds {
+		s.addKind(kind)
+	}
+	for _, p := range slices.Clone(f.stops.promises) {
+		if p.state == earmarked {
+			f.stops.revoke(p)
+		}
+	}
+	for _, j := range f.inTurns() {
+		// A start may let the next job of its key pass the gate.
+		for j != nil && s.place(j) && j.keyLine() != nil {
+			j = j.keyLine().open
+		}
+	}
+	return counts
+}
+
+// inTurns returns the jobs in lanes: the first of each role, then the second, and so on.
+func (q *Queue) inTurns() (list []*job) {
+	var lines [][]*job
+	q.eachLeaf(false, func(t *team) bool {
+		var line []*job
+		for _, l := range t.lanes {
+			for n := l.jobs.First; n != nil; n = n.Next() {
+				line = append(line, n.Item)
+			}
+		}
+		slices.SortFunc(line, func(j, k *job) int { return slices.Compare(j.node.Key[:], k.node.Key[:]) })
+		lines = append(lines, line)
+		return true
+	})
+	for turn := 0; len(lines) > 0; turn++ {
+		lines = slices.DeleteFunc(lines, func(line []*job) bool { return len(line) <= turn })
+		for _, line := range lines {
+			list = append(list, line[turn])
+		}
+	}
+	return list
+}
+
+// scaler starts the jobs of a copy of a queue, and adds the agents that they need.
+type scaler struct {
+	q       *Queue
+	samples []*agent // an agent of each kind that is not in the queue; nil: the kind is invalid
+	counts  []int
+	added   int
+}
+
+func (s *scaler) addKind(kind offer.AgentSpec) {
+	var sample *agent
+	if id, ok := s.add(kind); ok {
+		g := *s.q.agentOf[id]
+		sample = &g
+		_ = s.q.RemoveAgent(s.q.now, id) // it was just added
+	}
+	s.samples = append(s.samples, sample)
+}
+
+// add adds an agent of a kind, and reports whether the queue has taken it.
+func (s *scaler) add(kind offer.AgentSpec) (offer.AgentID, bool) {
+	s.added++
+	kind.ID = offer.AgentID("\x00" + strconv.Itoa(s.added)) // no real agent has such an id
+	return kind.ID, s.q.AddAgent(s.q.now, kind) == nil
+}
+
+// place starts j if agents can help it, and reports whether it did.
+func (s *scaler) place(j *job) bool {
+	q := s.q
+	if j.lane == nil || q.shortageOf(j).isLimit() {
+		return false
+	}
+	if q.startIfFits(j) {
+		return true
+	}
+	i := slices.IndexFunc(s.samples, func(g *agent) bool {
+		m := j.class.match
+		return g != nil && g.active && g.unitsOf(&g.empty, j, 1) > 0 && !g.isDown(q.now, q.now, j.demand().takes()) && (m == nil || m.compiled.Allows(g.spec))
+	})
+	for i >= 0 { // for its members, and for the guarantees of other roles
+		if _, ok := s.add(s.samples[i].spec); !ok {
+			break
+		}
+		s.counts[i]++
+		if q.startIfFits(j) {
+			return true
+		}
+	}
+	return false
+}

@@ -24,7 +24,8 @@ func (p *Pool) AddAgent(s offer.AgentSpec) error {
 	})
 }
 
-// replace adds an agent that is still leaving.
+// replace adds an agent that is still leaving. The queue cannot change attributes, so it gets a new agent, and the jobs
+// are restored with the devices that their functions use. If a job cannot be restored, the agent is refused.
 func (p *Pool) replace(now offer.Time, s offer.AgentSpec) error {
 	var jobs []queue.Status
 	for _, st := range p.queue.Jobs() {
@@ -40,9 +41,8 @@ func (p *Pool) replace(now offer.Time, s offer.AgentSpec) error {
 		return err
 	}
 	for _, st := range jobs {
-		if q.RestoreStatus(now, st) != nil {
-			st.Devices = nil // the agent has other gpus now
-			_ = q.RestoreStatus(now, st)
+		if err := q.RestoreStatus(now, st); err != nil {
+			return fmt.Errorf("add agent %q: try again when the functions that still run on it have returned: %w", s.ID, err)
 		}
 	}
 	p.queue = q
@@ -51,12 +51,17 @@ func (p *Pool) replace(now offer.Time, s offer.AgentSpec) error {
 }
 
 // RemoveAgent removes an agent, and ends the contexts of the jobs that have a member on it. It does not wait for them.
+// Calls of [Pool.Next] for the agent return [ErrAgentRemoved].
 func (p *Pool) RemoveAgent(id offer.AgentID) error {
 	return p.changeAgent(id, func(now offer.Time) error {
 		if err := p.queue.SetAgentActive(now, id, false); err != nil {
 			return fmt.Errorf("remove agent %q: %w", id, offer.ErrUnknownAgent)
 		}
 		cause := fmt.Errorf("%w: %s", ErrAgentRemoved, id)
+		for _, reply := range p.askers[id] {
+			reply <- answer{err: cause}
+		}
+		delete(p.askers, id) // the queue's asks no longer count, because the agent stays inactive
 		for _, c := range p.calls {
 			for _, on := range c.start.On {
 				if on == id {
@@ -108,4 +113,11 @@ func (p *Pool) SetAgentActive(id offer.AgentID, on bool) error {
 // SetWindow plans maintenance for an agent; see queue.Queue.SetWindow.
 func (p *Pool) SetWindow(id offer.AgentID, w offer.Window) error {
 	return p.changeAgent(id, func(now offer.Time) error { return p.queue.SetWindow(now, id, w) })
+}
+
+// AgentsNeeded says how many agents of each kind would let the waiting jobs start; see [queue.Queue.AgentsNeeded].
+func (p *Pool) AgentsNeeded(kinds ...offer.AgentSpec) []int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.queue.AgentsNeeded(kinds...)
 }

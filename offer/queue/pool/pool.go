@@ -1,6 +1,9 @@
 // Package pool is a fair semaphore over machines. Each goroutine calls Do with a job, waits for the job's turn, and runs
 // it. Package queue decides which job is next, and where it runs.
 //
+// If workers ask for their jobs, set [queue.Config.Pull] and call [Pool.Next] for each request. The program
+// [github.com/proffer-go/proffer/offer/queue/pool/ciserver] is a small CI server that works in this way.
+//
 // Any goroutine may call the methods of a Pool. A Pool has no goroutine of its own and needs no clean-up. It works under
 // testing/synctest. Its times, such as those of Jobs and SetWindow, are nanoseconds since the Unix epoch.
 package pool
@@ -18,8 +21,9 @@ import (
 	"github.com/proffer-go/proffer/offer/queue"
 )
 
-// ErrAgentRemoved is wrapped by the cause of a function's context after an agent of its job was removed.
-var ErrAgentRemoved = errors.New("pool: an agent of the job was removed")
+// ErrAgentRemoved is wrapped by the cause of a function's context after an agent of its job was removed, and by the
+// error of [Pool.Next] for that agent.
+var ErrAgentRemoved = errors.New("pool: the agent was removed")
 
 // StopError is the cause of a function's context after its job was stopped for another one (queue.Config.Reclaim).
 type StopError struct {
@@ -31,20 +35,22 @@ func (e StopError) Error() string { return fmt.Sprintf("pool: stopped to make ro
 // Pool runs functions when it is their turn.
 type Pool struct {
 	began time.Time
+	pull  bool
 
 	mu      sync.Mutex
 	queue   *queue.Queue
 	out     queue.Batch
 	calls   map[queue.JobID]*call
-	named   uint64                // jobs that got their id here
-	leaving map[offer.AgentID]int // removed agents, and the number of members whose functions have not returned
-	timer   *time.Timer           // nil: nothing is due without a call
+	named   uint64                          // jobs that got their id here
+	leaving map[offer.AgentID]int           // removed agents, and the number of members whose functions have not returned
+	askers  map[offer.AgentID][]chan answer // the calls of Next that wait, oldest first; the queue has their number
+	timer   *time.Timer                     // nil: nothing is due without a call
 	due     offer.Time
 }
 
-// call is a call of Do.
+// call is a call of Do. Only the queue has the job, so that no copy is outdated by Update.
 type call struct {
-	job         queue.Job
+	id          queue.JobID
 	turn        chan struct{}    // gets a value for each start
 	start       queue.Start      // On is nil while the job waits
 	one         [1]offer.AgentID // memory for start.On
@@ -58,7 +64,10 @@ func New(cfg queue.Config) (*Pool, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Pool{began: time.Now(), queue: q, calls: map[queue.JobID]*call{}, leaving: map[offer.AgentID]int{}}, nil
+	return &Pool{
+		began: time.Now(), pull: cfg.Pull, queue: q,
+		calls: map[queue.JobID]*call{}, leaving: map[offer.AgentID]int{}, askers: map[offer.AgentID][]chan answer{},
+	}, nil
 }
 
 // Do waits for the turn of j, calls f on the caller's goroutine, and returns its error. The job holds its resources until
@@ -69,6 +78,8 @@ func New(cfg queue.Config) (*Pool, error) {
 // The context of f also ends if an agent of the job is removed, or if the job is stopped for another one. Then
 // context.Cause is ErrAgentRemoved or a StopError. If f then returns an error, the job waits again, before all others of
 // its role and priority, and f is called again.
+//
+// With [queue.Config.Pull], f gets every start that [Pool.Next] returns, even if the context of f has ended by then.
 func (p *Pool) Do(ctx context.Context, j queue.Job, f func(ctx context.Context, s queue.Start) error) error {
 	if f == nil {
 		return fmt.Errorf("job %q has no function: %w", j.ID, queue.ErrJob)
@@ -76,11 +87,11 @@ func (p *Pool) Do(ctx context.Context, j queue.Job, f func(ctx context.Context, 
 	if ctx.Err() != nil {
 		return errorOf(ctx)
 	}
-	c := &call{job: j, turn: make(chan struct{}, 1)}
+	c := &call{turn: make(chan struct{}, 1)}
 	attempt, cancel := context.WithCancelCause(ctx)
 	c.cancel = cancel
 	defer func() { cancel(nil) }()
-	if err := p.change(func(now offer.Time) error { return p.submit(now, c) }); err != nil {
+	if err := p.change(func(now offer.Time) error { return p.submit(now, c, j) }); err != nil {
 		return err
 	}
 	defer p.end(c)
@@ -89,14 +100,12 @@ func (p *Pool) Do(ctx context.Context, j queue.Job, f func(ctx context.Context, 
 		case <-c.turn:
 		case <-ctx.Done():
 		}
-		if ctx.Err() != nil {
+		if ctx.Err() != nil && p.withdraw(c) {
 			return errorOf(ctx)
 		}
 		err := attempt.Err() // the start may be outdated already
-		if err == nil {
-			s := c.start
-			s.On = slices.Clone(s.On)
-			if err = f(attempt, s); err == nil || ctx.Err() != nil {
+		if err == nil || p.pull {
+			if err = f(attempt, clone(c.start, nil)); err == nil || ctx.Err() != nil {
 				return err
 			}
 		}
@@ -117,19 +126,25 @@ func errorOf(ctx context.Context) error {
 	return fmt.Errorf("%w: %w", err, cause)
 }
 
-func (p *Pool) submit(now offer.Time, c *call) error {
-	if p.calls[c.job.ID] != nil {
-		return fmt.Errorf("submit job %q: %w", c.job.ID, queue.ErrJobExists)
+func (p *Pool) submit(now offer.Time, c *call, j queue.Job) error {
+	if p.calls[j.ID] != nil {
+		return fmt.Errorf("submit job %q: %w", j.ID, queue.ErrJobExists)
 	}
-	for c.job.ID == "" || p.calls[c.job.ID] != nil {
+	for j.ID == "" || p.calls[j.ID] != nil {
 		p.named++
-		c.job.ID = queue.JobID("#" + strconv.FormatUint(p.named, 10))
+		j.ID = queue.JobID("#" + strconv.FormatUint(p.named, 10))
 	}
-	err := p.queue.Submit(now, c.job)
+	err := p.queue.Submit(now, j)
 	if err == nil {
-		p.calls[c.job.ID] = c
+		c.id, p.calls[j.ID] = j.ID, c
 	}
 	return err
+}
+
+// Update replaces the job of a call of [Pool.Do] that has not returned; see [queue.Queue.Update]. Use it to release a
+// job from [queue.Job.Hold], or to change its priority. The change also counts if the job runs again.
+func (p *Pool) Update(j queue.Job) error {
+	return p.change(func(now offer.Time) error { return p.queue.Update(now, j) })
 }
 
 // retry lets a job wait again if the pool has ended its attempt. Otherwise it returns failure.
@@ -137,25 +152,41 @@ func (p *Pool) retry(now offer.Time, c *call, failure error, cancel context.Canc
 	if !c.interrupted {
 		return failure
 	}
-	err := p.queue.Requeue(now, c.job.ID)
-	if errors.Is(err, queue.ErrUnknownJob) { // see replace
-		err = p.queue.Submit(now, c.job)
-	}
+	err := p.queue.Requeue(now, c.id)
 	p.leave(now, c)
 	c.interrupted, c.cancel = false, cancel
 	return err
 }
 
-// end removes the job of a call that returns.
-func (p *Pool) end(c *call) {
+// withdraw removes the job of a call whose context has ended. It returns false if Next has got its start already.
+func (p *Pool) withdraw(c *call) (withdrawn bool) {
 	_ = p.change(func(now offer.Time) error {
-		if c.start.On == nil || p.queue.Finish(now, c.job.ID) != nil {
-			_ = p.queue.Cancel(now, c.job.ID)
+		if withdrawn = !p.pull || c.start.On == nil; withdrawn {
+			p.remove(now, c)
 		}
-		delete(p.calls, c.job.ID)
-		p.leave(now, c)
 		return nil
 	})
+	return withdrawn
+}
+
+// end removes the job of a call that returns, unless it was withdrawn.
+func (p *Pool) end(c *call) {
+	_ = p.change(func(now offer.Time) error {
+		if p.calls[c.id] == c {
+			p.remove(now, c)
+		}
+		return nil
+	})
+}
+
+func (p *Pool) remove(now offer.Time, c *call) {
+	if c.start.On == nil {
+		_ = p.queue.Cancel(now, c.id)
+	} else {
+		_ = p.queue.Finish(now, c.id)
+	}
+	delete(p.calls, c.id)
+	p.leave(now, c)
 }
 
 // interrupt ends the context of a job that has started. The first cause counts.
@@ -175,18 +206,26 @@ func (p *Pool) change(f func(now offer.Time) error) error {
 	p.queue.Poll(now, &p.out)
 	for _, s := range p.out.Start {
 		c := p.calls[s.Job]
-		c.start = s
-		c.start.On, c.start.Devices = append(c.one[:0], s.On...), slices.Clone(s.Devices) // the next Poll reuses their memory
-		for i, devices := range s.Devices {
-			c.start.Devices[i] = slices.Clone(devices)
-		}
+		c.start = clone(s, c.one[:0]) // the next Poll reuses the memory of s
 		c.turn <- struct{}{}
+		if p.pull {
+			p.handOut(clone(s, nil))
+		}
 	}
 	for _, s := range p.out.Stop {
 		p.calls[s.Job].interrupt(StopError{For: s.For})
 	}
 	p.setTimer(now)
 	return nil
+}
+
+// clone returns a copy of s that shares no memory with it. It appends the agents to on.
+func clone(s queue.Start, on []offer.AgentID) queue.Start {
+	s.On, s.Devices = append(on, s.On...), slices.Clone(s.Devices)
+	for i, devices := range s.Devices {
+		s.Devices[i] = slices.Clone(devices)
+	}
+	return s
 }
 
 // now does not jump with the wall clock.

@@ -57,3 +57,10 @@ func (p *Pool) Jobs() []queue.Status {
 	defer p.mu.Unlock()
 	return p.queue.Jobs()
 }
+
+// Roles lists every role with jobs, and the roles above these; see [queue.Queue.Roles].
+func (p *Pool) Roles() []queue.RoleStatus {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.queue.Roles()
+}

@@ -105,6 +105,7 @@ func (s *Scheduler) adopt(j *job) {
 	r := s.begin(j, on, stamp)
 	r.adopted = true
 	j.line.restore(s.now, j)
+	s.reviewKey(j)
 	var missing []*member
 	for _, m := range r.members {
 		if _, has := f.tasks[m.id]; !has {
@@ -148,7 +149,7 @@ func (s *Scheduler) endSearch() {
 	if !s.found.searching {
 		return
 	}
-	s.found.searching = false
+	s.found.searching, s.keys.since = false, s.now
 	for _, base := range slices.Sorted(maps.Keys(s.found.jobs)) {
 		if j := s.found.waiting[base]; j != nil {
 			s.adopt(j)

@@ -1,7 +1,6 @@
 package batch
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -155,7 +154,7 @@ func (g *agent) lose() {
 }
 
 func (g *agent) sortedJobs() []*job {
-	return slices.SortedFunc(maps.Keys(g.jobs), func(a, b *job) int { return cmp.Compare(a.number, b.number) })
+	return slices.SortedFunc(maps.Keys(g.jobs), byNumber)
 }
 
 // age forgets the parts of agents that were not offered for a long time.

@@ -98,10 +98,11 @@ func (s *Scheduler) askForGPUs(l *line) {
 //
 // A hint has one size, and hides all room of other sizes. So jobs that differ get a hint only when none of them makes
 // progress. Then their shapes take turns, so that a master can keep room for each. The same holds for jobs that need
-// less than their size, because their executor may run already, or because they may stop others.
+// less than their size, because their executor may run already, or because they may stop others. And it holds for jobs
+// that prefer some agents, because a hint leaves them no choice.
 func (s *Scheduler) hint(l *line) offer.Hint {
 	a := &l.asked
-	if len(l.shapes) == 1 && len(l.executors) == 0 && s.cfg.Queue.Reclaim == 0 {
+	if len(l.shapes) == 1 && len(l.executors) == 0 && l.choosy == 0 && s.cfg.Queue.Reclaim == 0 {
 		// An offer that is cut to a hint does not show the agent's gpus.
 		if l.gpus == 0 && s.host != nil && s.host.Framework().Capabilities.GPUResources && !l.due(s.now, a.since.Add(lookAround)) {
 			return offer.Hint{}

@@ -5,6 +5,10 @@
 // priority. All members of a job start at once: the scheduler collects offers for them, and gives the offers back from
 // time to time, so that two frameworks do not block each other.
 //
+// [queue.Job.Prefer] chooses among the offers that the scheduler has. [queue.Job.Key] holds over all roles. A job that
+// seems too large for the cluster, because no offers have had room for it for a minute, lets later jobs of its key pass.
+// [queue.Job.Hold] and [queue.Config.Pull] are refused.
+//
 // # Restarts
 //
 // The scheduler stores nothing. Store the framework's id and the jobs that have not ended. After a restart, subscribe
@@ -83,6 +87,7 @@ type Scheduler struct {
 	delayed   delayed
 	sweep     sweep
 	found     found
+	keys      keys
 }
 
 // ending has the arguments of Config.Ended.
@@ -104,6 +109,8 @@ func New(cfg Config) (*Scheduler, error) {
 		return nil, fmt.Errorf("%w: Now is missing: set it, for example to the time of a clock", ErrConfig)
 	case cfg.AwaitUnreachable < 0:
 		return nil, fmt.Errorf("%w: AwaitUnreachable is %v, but must not be negative", ErrConfig, cfg.AwaitUnreachable)
+	case cfg.Queue.Pull:
+		return nil, fmt.Errorf("%w: Queue.Pull is set, but agents of a master do not ask for jobs: unset it, or use package pool: %w", ErrConfig, queue.ErrConfig)
 	}
 	cfg.Queue.Weights, cfg.Queue.Quota = nil, nil
 	if _, err := queue.New(cfg.Queue); err != nil {
@@ -115,6 +122,7 @@ func New(cfg Config) (*Scheduler, error) {
 		ids:     taskIDs{starts: map[string]int{}},
 		delayed: delayed{members: map[msg.TaskID]*member{}, next: never},
 		sweep:   sweep{next: never},
+		keys:    keys{byName: map[string]*key{}, next: never},
 		found:   found{jobs: map[string]*foundJob{}, waiting: map[string]*job{}, next: never},
 	}
 	if cfg.StoredLaunches {
@@ -173,6 +181,7 @@ func (s *Scheduler) submit(spec queue.Job, task msg.TaskInfo) error {
 	s.submitted++
 	j.number, s.jobs[j.ID] = s.submitted, j
 	j.line.add(s.now, j)
+	s.waitForKey(j)
 	s.expect(j)
 	if s.driver != nil && !s.connected && j.line.members == j.Count && s.hasRole(j.Role) {
 		_ = s.driver.Revive(j.Role) // the driver keeps it for the next subscription
@@ -203,6 +212,7 @@ func (s *Scheduler) Resume(j queue.Job, task msg.TaskInfo, last msg.TaskStatus) 
 	delete(s.members, m.id)
 	m.id, m.heard, s.members[last.Task] = last.Task, last.State != msg.TaskStaging, m
 	added.line.restore(s.now, added)
+	s.reviewKey(added)
 	return nil
 }
 
@@ -219,6 +229,8 @@ func (s *Scheduler) Cancel(id queue.JobID) error {
 		s.disown(j)
 		delete(s.jobs, id)
 		j.line.withdraw(s.now, j)
+		s.keys.leave(j)
+		s.reviewKey(j)
 	} else {
 		j.cancelled = true
 		s.kill(j.run)
@@ -243,6 +255,8 @@ func (s *Scheduler) Explain(id queue.JobID) string {
 		return fmt.Sprintf("waits: the framework does not have role %s; add it to FrameworkInfo.Roles", j.Role)
 	case s.found.searching:
 		return "waits: the scheduler has restarted, and looks for its running tasks"
+	case j.Hold:
+		return s.keys.explain(j)
 	case len(j.line.agents) == 0 && s.host == nil && j.size.Get("gpus") > 0:
 		return "waits for an offer; only a framework with the capability GPUResources gets gpus"
 	case len(j.line.agents) == 0:

@@ -29,6 +29,7 @@ func (s *Scheduler) connect(d framework.Driver) {
 	s.disconnect()
 	s.driver, s.connected, s.wakeAt = d, true, never
 	s.host, _ = d.(framework.HostDriver)
+	s.keys.since = s.now
 	if first && !s.cfg.StoredLaunches {
 		s.ids.unknownPast = s.host != nil && s.host.Framework().ID != ""
 		s.found.searching = s.ids.unknownPast || s.host == nil
@@ -74,6 +75,7 @@ func (s *Scheduler) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 			}
 		}
 		s.declineUnwanted(unwanted)
+		s.readmit()
 	})
 }
 
@@ -157,6 +159,7 @@ func (s *Scheduler) expire() {
 		s.expireDelayed()
 		s.expireFound()
 		s.repeatSweep()
+		s.leaveOutTooLarge()
 	}
 }
 
@@ -165,11 +168,16 @@ func (s *Scheduler) step() {
 	if !s.connected {
 		return
 	}
-	next := min(s.delayed.next, s.found.next, s.sweep.next)
+	for again := true; again; again = s.keys.moved { // a start in one role can give its key's turn to another role
+		s.keys.moved = false
+		for _, l := range s.lines {
+			l.next = never
+			s.useOffers(l)
+			s.ask(l)
+		}
+	}
+	next := min(s.delayed.next, s.found.next, s.sweep.next, s.keys.next)
 	for _, l := range s.lines {
-		l.next = never
-		s.useOffers(l)
-		s.ask(l)
 		next = min(next, l.next)
 	}
 	s.lines = slices.DeleteFunc(s.lines, func(l *line) bool { return l.jobs == 0 })

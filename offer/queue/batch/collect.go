@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/resource"
 )
 
 // collecting is the state of a line that keeps offers open for a gang, a job with several members.
@@ -93,15 +94,19 @@ func (l *line) possibleGang() *shape {
 
 // room returns how many members fit on g beside the line's own jobs.
 func (sh *shape) room(g *agent) int {
-	j := sh.first
-	room, unit := g.most.Sub(g.booked), j.size
-	if e := j.task.Executor; e != nil { // the members on one agent share it
-		once := amountsOf(e.Resources)
-		room, unit = room.Sub(once), unit.Sub(once)
-	}
-	n := min(unitsIn(room, unit), j.Count)
+	n := sh.first.membersIn(g.most.Sub(g.booked))
 	if n > 0 && sh.match != nil && !sh.match.Allows(g.spec) {
 		return 0
 	}
 	return n
+}
+
+// membersIn returns how many members of j fit into this room of one agent.
+func (j *job) membersIn(room resource.Quantities) int {
+	unit := j.size
+	if e := j.task.Executor; e != nil { // the members on one agent share it
+		once := amountsOf(e.Resources)
+		room, unit = room.Sub(once), unit.Sub(once)
+	}
+	return min(unitsIn(room, unit), j.Count)
 }

@@ -14,7 +14,7 @@ import (
 
 // job is a job that has not ended.
 type job struct {
-	queue.Job                     // as the queue sees it: Needs has the amounts of size
+	queue.Job                     // as the queue sees it: Needs has the amounts of size, and Hold says that it waits for its key
 	needs     resource.Resources  // of a member's task, as submitted
 	size      resource.Quantities // of a member, with its executor
 	task      msg.TaskInfo        // of each member
@@ -24,8 +24,9 @@ type job struct {
 	line      *line
 	run       *run // nil: the job waits
 	cancelled bool
-	starts    int
-	relaunch  int // starts that were repeated because an executor had just ended
+	keyTurn
+	starts   int
+	relaunch int // starts that were repeated because an executor had just ended
 }
 
 // run is one start of a job.
@@ -58,6 +59,9 @@ func newJob(spec queue.Job, task msg.TaskInfo) (*job, error) {
 	if spec.GPUShare != 0 {
 		return nil, errGPUShare
 	}
+	if spec.Hold {
+		return nil, fmt.Errorf("it has Hold, but package batch cannot release a job; submit it when it may start: %w", queue.ErrJob)
+	}
 	size, err := needsOf(spec.Needs)
 	if err != nil {
 		return nil, err
@@ -75,12 +79,17 @@ func newJob(spec queue.Job, task msg.TaskInfo) (*job, error) {
 	if j.Needs, err = scalars(size); err != nil {
 		return nil, fmt.Errorf("%w: %w", queue.ErrJob, err)
 	}
-	j.Constraints = slices.Clone(j.Constraints)
-	for i := range j.Constraints {
-		j.Constraints[i].Attributes = slices.Clone(j.Constraints[i].Attributes)
-	}
+	j.Constraints, j.Prefer, j.Hold = cloneGroups(j.Constraints), cloneGroups(j.Prefer), j.Key != ""
 	j.shape = fmt.Sprint(size, j.Count, j.Constraints)
 	return j, nil
+}
+
+func cloneGroups(groups []offer.ConstraintGroup) []offer.ConstraintGroup {
+	groups = slices.Clone(groups)
+	for i := range groups {
+		groups[i].Attributes = slices.Clone(groups[i].Attributes)
+	}
+	return groups
 }
 
 // on returns the agent of each member.
@@ -104,6 +113,9 @@ func (s *Scheduler) begin(j *job, on []*agent, stamp string) *run {
 	j.starts++
 	delete(s.found.waiting, j.base)
 	j.line.leave(s.now, j)
+	s.keys.leave(j)
+	s.keys.count(j, 1)
+	j.Hold = false // an adopted job runs, whatever its key says
 	return r
 }
 
@@ -251,11 +263,14 @@ func (s *Scheduler) endRun(r *run, t msg.TaskStatus) {
 	for _, m := range r.members {
 		m.agent.release(j)
 	}
+	s.keys.count(j, -1)
 	if r.again && !j.cancelled {
 		j.line.requeue(s.now, j)
+		s.waitForKey(j)
 		return
 	}
 	j.line.finish(s.now, j)
+	s.reviewKey(j)
 	delete(s.jobs, j.ID)
 	if r.last != nil {
 		t = *r.last

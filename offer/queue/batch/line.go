@@ -28,9 +28,10 @@ type line struct {
 	changed []*agent                 // those whose record in the queue is outdated
 	ageAt   offer.Time
 
-	// The waiting jobs:
+	// The waiting jobs, without those that wait for their key:
 	members   int
 	gpus      int               // jobs that need gpus
+	choosy    int               // jobs that prefer some agents
 	shapes    map[string]*shape // by job.shape
 	gangs     map[string]*shape // those with several members
 	executors map[msg.ExecutorID]*executorUse
@@ -113,6 +114,17 @@ func (l *line) restore(now offer.Time, j *job) {
 // requeue lets a running job wait again.
 func (l *line) requeue(now offer.Time, j *job) {
 	_ = l.queue.Requeue(now, j.ID)
+	if j.Hold = j.Key != ""; j.Hold {
+		_ = l.queue.Update(now, j.Job)
+	}
+	l.enter(now, j)
+}
+
+// hold sets whether a job waits for its key.
+func (l *line) hold(now offer.Time, j *job, hold bool) {
+	l.leave(now, j)
+	j.Hold, l.fresh = hold, true
+	_ = l.queue.Update(now, j.Job)
 	l.enter(now, j)
 }
 
@@ -123,8 +135,11 @@ func (l *line) finish(now offer.Time, j *job) {
 	l.fresh, l.asked.progress = true, now
 }
 
-// enter records that j waits.
+// enter records that j waits for offers, unless it waits for its key.
 func (l *line) enter(now offer.Time, j *job) {
+	if j.Hold {
+		return
+	}
 	if l.members == 0 {
 		l.asked.since = now
 	}
@@ -145,8 +160,11 @@ func (l *line) enter(now offer.Time, j *job) {
 	l.count(j, 1)
 }
 
-// leave records that j no longer waits.
+// leave undoes enter.
 func (l *line) leave(now offer.Time, j *job) {
+	if j.Hold {
+		return
+	}
 	sh := l.shapes[j.shape]
 	if sh.jobs--; sh.jobs == 0 {
 		delete(l.shapes, j.shape)
@@ -165,6 +183,9 @@ func (l *line) count(j *job, n int) {
 	l.members += n * j.Count
 	if j.size.Get("gpus") > 0 {
 		l.gpus += n
+	}
+	if len(j.Prefer) > 0 {
+		l.choosy += n
 	}
 	e := j.task.Executor
 	if e == nil || e.Resources.IsEmpty() {

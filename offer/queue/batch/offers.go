@@ -80,12 +80,15 @@ func (s *Scheduler) poll(l *line) {
 	l.queue.Poll(s.now, &l.out)
 	var failed []queue.JobID
 	for _, start := range l.out.Start {
-		if !s.launch(s.jobs[start.Job], start) {
+		if j := s.jobs[start.Job]; s.keys.isFull(j) || !s.launch(j, start) {
 			failed = append(failed, start.Job)
 		}
 	}
 	for _, id := range slices.Backward(failed) {
 		_ = l.queue.Requeue(s.now, id)
+	}
+	for _, start := range l.out.Start {
+		s.reviewKey(s.jobs[start.Job])
 	}
 	s.stop(l)
 }

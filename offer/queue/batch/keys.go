@@ -1,0 +1,211 @@
+package batch
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+)
+
+// keys makes queue.Job.Key hold over all roles. The queue of a role knows only its own jobs. So a job with a key is on
+// hold there until its turn, and its role asks for no offers for it.
+type keys struct {
+	byName  map[string]*key
+	leftOut []*job     // the waiting jobs with keyTurn.leftOut, and some that no longer have it
+	moved   bool       // a turn has begun or ended during this step
+	since   offer.Time // offers could come since then
+	next    offer.Time // when to look for jobs that are too large
+}
+
+// key has the jobs with one key. It exists while there are some.
+type key struct {
+	running int
+	waiting []*job // in the order of submission
+	open    []*job // those of them that are not on hold
+}
+
+// keyTurn is what keys knows of a waiting job.
+type keyTurn struct {
+	opened  offer.Time // its turn began then
+	leftOut bool       // no offers have had room for it, so later jobs of its key may pass it
+}
+
+// A framework cannot know that a job can never start. It assumes so after keyPatience, until offers prove it wrong.
+const (
+	keyPatience      = time.Minute
+	keyCheckInterval = keyPatience / 4
+)
+
+func byNumber(a, b *job) int { return cmp.Compare(a.number, b.number) }
+
+func (j *job) keyLimit() int { return max(j.KeyLimit, 1) }
+
+// waitForKey records a job that begins to wait.
+func (s *Scheduler) waitForKey(j *job) {
+	if j.Key == "" {
+		return
+	}
+	k := s.keys.byName[j.Key]
+	if k == nil {
+		k = &key{}
+		s.keys.byName[j.Key] = k
+	}
+	at, _ := slices.BinarySearchFunc(k.waiting, j, byNumber)
+	k.waiting = slices.Insert(k.waiting, at, j)
+	s.reviewKey(j)
+}
+
+// leave records that j no longer waits. Call reviewKey when its queue knows that, too.
+func (ks *keys) leave(j *job) {
+	if k := ks.byName[j.Key]; k != nil {
+		k.waiting, k.open, j.leftOut = without(k.waiting, j), without(k.open, j), false
+	}
+}
+
+// without removes j from a list in the order of submission.
+func without(list []*job, j *job) []*job {
+	switch at, has := slices.BinarySearchFunc(list, j, byNumber); {
+	case !has:
+		return list
+	case at == 0: // the usual case must not move a long list
+		list[0] = nil
+		return list[1:]
+	default:
+		return slices.Delete(list, at, at+1)
+	}
+}
+
+// count adds n to the running jobs of j's key.
+func (ks *keys) count(j *job, n int) {
+	if k := ks.byName[j.Key]; k != nil {
+		k.running += n
+	}
+}
+
+// isFull reports whether too many jobs run with the key of j.
+func (ks *keys) isFull(j *job) bool {
+	k := ks.byName[j.Key]
+	return k != nil && k.running >= j.keyLimit()
+}
+
+// reviewKey releases the jobs whose turn it is, and holds all others with the key of changed.
+func (s *Scheduler) reviewKey(changed *job) {
+	k := s.keys.byName[changed.Key]
+	if k == nil {
+		return
+	}
+	open := k.turns()
+	for _, j := range k.open {
+		if _, stays := slices.BinarySearchFunc(open, j, byNumber); !stays {
+			j.line.hold(s.now, j, true)
+			s.keys.moved = true
+		}
+	}
+	for _, j := range open {
+		if j.Hold {
+			j.line.hold(s.now, j, false)
+			j.opened, s.keys.moved = s.now, true
+		}
+	}
+	k.open = open
+	switch {
+	case k.running+len(k.waiting) == 0:
+		delete(s.keys.byName, changed.Key)
+	case k.holdsUp():
+		s.keys.next = min(s.keys.next, s.now.Add(keyCheckInterval))
+	}
+}
+
+// turns returns the first waiting jobs, as many as the limit allows. They have one role, so its queue keeps their order.
+// Jobs that are left out do not count, but go on asking for offers.
+func (k *key) turns() (open []*job) {
+	var first *job
+	taken := k.running
+	for _, j := range k.waiting {
+		switch {
+		case j.leftOut:
+			if k.running < j.keyLimit() {
+				open = append(open, j)
+			}
+		case taken >= j.keyLimit() || first != nil && first.line != j.line:
+			return open
+		default:
+			open, first, taken = append(open, j), cmp.Or(first, j), taken+1
+		}
+	}
+	return open
+}
+
+// holdsUp reports whether jobs wait behind one that only lacks offers.
+func (k *key) holdsUp() bool { return len(k.open) > 0 && len(k.waiting) > len(k.open) }
+
+// leaveOutTooLarge lets later jobs pass those for which no offers have had room.
+func (s *Scheduler) leaveOutTooLarge() {
+	ks := &s.keys
+	if s.now < ks.next {
+		return
+	}
+	ks.next = never
+	s.readmit()
+	seen := map[string]bool{}
+	for _, name := range slices.Sorted(maps.Keys(ks.byName)) {
+		k := ks.byName[name]
+		if !k.holdsUp() {
+			continue
+		}
+		for _, j := range k.open {
+			if !j.leftOut && !s.found.searching && s.now.Sub(max(j.opened, ks.since)) >= keyPatience && !s.hasSeenRoom(j, seen) {
+				j.leftOut, ks.leftOut = true, append(ks.leftOut, j)
+			}
+		}
+		s.reviewKey(k.open[0])
+	}
+}
+
+// readmit gives jobs their place back if new offers, to whichever role, have had room for them.
+func (s *Scheduler) readmit() {
+	if len(s.keys.leftOut) == 0 {
+		return
+	}
+	seen := map[string]bool{}
+	s.keys.leftOut = slices.DeleteFunc(s.keys.leftOut, func(j *job) bool {
+		if j.leftOut && s.hasSeenRoom(j, seen) {
+			j.leftOut = false
+			s.reviewKey(j)
+		}
+		return !j.leftOut
+	})
+}
+
+// hasSeenRoom reports whether j fits into the most that any role has had on each agent. seen caches the results by shape.
+func (s *Scheduler) hasSeenRoom(j *job, seen map[string]bool) bool {
+	if !s.hasRole(j.Role) {
+		return false
+	}
+	if fits, known := seen[j.shape]; known {
+		return fits
+	}
+	match, _ := offer.NewMatch(j.Constraints) // the queue has accepted them
+	members, sum := map[offer.AgentID]int{}, 0
+	for _, l := range s.lines {
+		for id, g := range l.agents {
+			if n := j.membersIn(g.most); n > members[id] && (len(j.Constraints) == 0 || match.Allows(g.spec)) {
+				members[id], sum = n, sum+n-members[id]
+			}
+		}
+	}
+	seen[j.shape] = sum >= j.Count
+	return seen[j.shape]
+}
+
+// explain says why a job waits for its key.
+func (ks *keys) explain(j *job) string {
+	k := ks.byName[j.Key]
+	if first := slices.IndexFunc(k.waiting, func(w *job) bool { return !w.leftOut }); !ks.isFull(j) && first >= 0 {
+		return fmt.Sprintf("waits for its key %q: job %q comes first", j.Key, k.waiting[first].ID)
+	}
+	return fmt.Sprintf("waits for its key %q: it is in use by %d of at most %d jobs", j.Key, k.running, j.keyLimit())
+}

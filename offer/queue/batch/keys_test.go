@@ -1,0 +1,182 @@
+package batch_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/offertest"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/offer/queue/batch"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+// threeRoles returns a scheduler for the roles a, b and c. Use as to submit jobs.
+func (c *site) threeRoles(cfg batch.Config, id offer.FrameworkID) *team {
+	b := &team{c: c, ended: map[queue.JobID]msg.TaskStatus{}}
+	cfg.Now, cfg.Ended = c.Now, func(id queue.JobID, last msg.TaskStatus) { b.ended[id] = last }
+	var err error
+	b.Scheduler, err = batch.New(cfg)
+	require.NoError(c.t, err)
+	c.Scheduler(msg.FrameworkInfo{ID: id, Name: "batch", Roles: []role.Name{"a", "b", "c"}, FailoverTimeout: time.Hour}, b)
+	return b
+}
+
+func (b *team) as(name string) *team {
+	return &team{Scheduler: b.Scheduler, c: b.c, name: name, ended: b.ended}
+}
+
+func TestKeysHoldOverAllRoles(t *testing.T) {
+	for seed := range uint64(long.Or(t, 100, 12)) {
+		rng, rules := rand.New(rand.NewPCG(seed, 0)), []offer.Rules{offer.StrictDRF(), offer.DefaultRules(offer.V1)}[seed%2]
+		c := newSite(t, offertest.WithAgents(4, two), offertest.WithRules(rules))
+		var b *team
+		var jobs []queue.Job
+		launched, cancelled := map[queue.JobID]bool{}, map[queue.JobID]bool{}
+		cfg := batch.Config{Queue: queue.Config{Reclaim: queue.Reclaim(seed/2%2) * queue.ForPriority}}
+		cfg.Launch = func(id queue.JobID, _ *msg.TaskInfo, _ msg.Offer) {
+			j := jobs[id[0]-'A']
+			for _, earlier := range jobs[:id[0]-'A'] {
+				if j.KeyLimit == 1 && earlier.Key == j.Key && !cancelled[earlier.ID] {
+					require.Contains(t, b.ended, earlier.ID, "seed %d: %s passes it", seed, id)
+				}
+			}
+			launched[id] = true
+		}
+		b = c.threeRoles(cfg, "")
+		for step := 0; step < 24 || len(b.ended) < len(jobs); step++ {
+			require.Less(t, c.Elapsed(), time.Hour, "seed %d", seed)
+			if step < 24 {
+				j := queue.Job{ID: queue.JobID(rune('A' + step)), KeyLimit: rng.IntN(4), Count: 1 + rng.IntN(5)/4, Priority: rng.IntN(3)}
+				if j.KeyLimit > 0 {
+					j.Key = fmt.Sprint("at most ", j.KeyLimit)
+				}
+				jobs = append(jobs, j)
+				b.as("abc"[rng.IntN(3):][:1]).submit(j, []string{one, two}[rng.IntN(2)], time.Duration(1+rng.IntN(12))*time.Second)
+			}
+			switch j, tasks := jobs[rng.IntN(len(jobs))], c.Tasks(); {
+			case rng.IntN(10) == 0 && b.Cancel(j.ID) == nil:
+				cancelled[j.ID], b.ended[j.ID] = true, msg.TaskStatus{}
+			case step == 12 && len(tasks) > 0:
+				c.KillAgent(tasks[0].Agent) // its jobs wait again
+			}
+			c.Advance(time.Second)
+			running := map[string]map[string]bool{}
+			for _, name := range c.running() {
+				if j := jobs[name[0]-'A']; j.Key != "" {
+					if running[j.Key] == nil {
+						running[j.Key] = map[string]bool{}
+					}
+					running[j.Key][name] = true
+					require.LessOrEqual(t, len(running[j.Key]), j.KeyLimit, "seed %d: %v", seed, running)
+				}
+			}
+		}
+		for _, j := range jobs {
+			require.True(t, launched[j.ID] || cancelled[j.ID])
+		}
+	}
+}
+
+func TestKeyLimitIsUsedAtOnce(t *testing.T) {
+	bothRules(t, func(t *testing.T, c *site) {
+		b := c.threeRoles(batch.Config{}, "")
+		for i, name := range []string{"c", "c", "c", "a", "b"} {
+			b.as(name).submit(queue.Job{ID: queue.JobID(fmt.Sprint(i)), Key: "license", KeyLimit: 4}, one, 0)
+		}
+		c.Advance(3 * time.Second)
+		require.Equal(t, `waits for its key "license": it is in use by 4 of at most 4 jobs`, b.Explain("4"))
+		require.ElementsMatch(t, []string{"0", "1", "2", "3"}, c.running())
+	}, offertest.WithAgents(4, two))
+}
+
+func TestImpossibleJobsDoNotKeepAKey(t *testing.T) {
+	bothRules(t, func(t *testing.T, c *site) {
+		b := c.threeRoles(batch.Config{}, "")
+		b.as("a").submit(queue.Job{ID: "tall", Key: "k"}, "cpus:4;mem:128", time.Second)
+		b.as("typo").submit(queue.Job{ID: "no role", Key: "k"}, one, 0)
+		b.as("b").submit(queue.Job{ID: "fine", Key: "k"}, one, 0)
+		c.Advance(50 * time.Second)
+		require.Equal(t, `waits for its key "k": job "tall" comes first`, b.Explain("fine"))
+		c.Advance(2 * time.Minute)
+		require.Equal(t, []string{"fine"}, c.running())
+		c.AddAgent("large", "cpus:4;mem:1024")
+		c.Advance(time.Minute)
+		require.Equal(t, []string{"fine"}, c.running(), "the limit holds for the job that was left out")
+		c.Finish("fine")
+		c.Advance(time.Minute)
+		require.Contains(t, b.ended, queue.JobID("tall"))
+	}, offertest.WithAgents(1, two))
+}
+
+// Without offers, every job seems too large. The first offer, to whichever role, restores the order.
+func TestKeyKeepsItsOrderOnAFullCluster(t *testing.T) {
+	for _, roles := range [][]string{{"a", "b", "c"}, {"c", "b", "a"}} {
+		bothRules(t, func(t *testing.T, c *site) {
+			c.plainTeam("other").submit(queue.Job{ID: "other"}, two, 10*time.Minute)
+			c.Advance(2 * time.Second)
+			b := c.threeRoles(batch.Config{}, "")
+			for _, name := range roles {
+				b.as(name).submit(queue.Job{ID: queue.JobID(name), Key: "k"}, one, time.Second)
+			}
+			c.Advance(11 * time.Minute)
+			require.Len(t, b.ended, 3)
+			require.IsIncreasing(t, []time.Duration{c.starts[roles[0]][0], c.starts[roles[1]][0], c.starts[roles[2]][0]})
+		}, offertest.WithAgents(1, two))
+	}
+}
+
+func TestAdoptedJobKeepsItsKey(t *testing.T) {
+	c := newSite(t, offertest.WithAgents(2, two))
+	c.threeRoles(batch.Config{}, "").as("a").submit(queue.Job{ID: "runs", Key: "k"}, one, 0)
+	c.Advance(2 * time.Second)
+	c.KillScheduler("batch")
+	b := c.threeRoles(batch.Config{}, c.Tasks()[0].Framework)
+	b.as("b").submit(queue.Job{ID: "waits", Key: "k"}, one, 0)
+	b.as("a").submit(queue.Job{ID: "runs", Key: "k"}, one, 0)
+	c.Advance(time.Minute)
+	require.Equal(t, []string{"runs"}, c.running())
+	c.Finish("runs")
+	c.Advance(2 * time.Second)
+	require.Equal(t, []string{"waits"}, c.running())
+}
+
+func TestPrefer(t *testing.T) {
+	host := func(name string) offer.ConstraintGroup {
+		return offer.ConstraintGroup{Attributes: []offer.Constraint{{By: offer.ByHostname, Is: offer.Matches, Value: name + ".*"}}}
+	}
+	bothRules(t, func(t *testing.T, c *site) {
+		b := c.plainTeam("b")
+		var on []msg.Node
+		for _, id := range []queue.JobID{"best", "second", "any"} {
+			prefer := []offer.ConstraintGroup{host("agent-5"), host("agent-3")}
+			b.submit(queue.Job{ID: id, Prefer: prefer}, two, 0)
+			c.Advance(2 * time.Second)
+			on = append(on, c.Task(msg.TaskID(id)).Agent)
+		}
+		require.Equal(t, []msg.Node{"agent-5", "agent-3"}, on[:2])
+		broken := queue.Job{ID: "broken", Role: "b", Needs: resource.MustParse(one), Key: "k", Prefer: []offer.ConstraintGroup{host("(")}}
+		require.ErrorIs(t, b.Submit(broken, msg.TaskInfo{}), queue.ErrJob)
+	}, offertest.WithAgents(6, two))
+}
+
+func TestHoldAndPullAreRefused(t *testing.T) {
+	cfg := batch.Config{Now: func() offer.Time { return 0 }}
+	s, err := batch.New(cfg)
+	require.NoError(t, err)
+	err = s.Submit(queue.Job{ID: "x", Role: "b", Needs: resource.MustParse(one), Hold: true}, msg.TaskInfo{})
+	require.ErrorIs(t, err, queue.ErrJob)
+	require.ErrorContains(t, err, "Hold")
+	require.ErrorIs(t, s.Cancel("x"), queue.ErrUnknownJob)
+	cfg.Queue.Pull = true
+	_, err = batch.New(cfg)
+	require.ErrorIs(t, err, batch.ErrConfig)
+	require.ErrorContains(t, err, "Pull")
+}

@@ -62,6 +62,7 @@ var table = map[string]rule{
 	"offer/queue/internal/vector": {pure: true, own: values, why: "amounts as numbers"},
 	"offer/queue/batch":           {own: slices.Concat(upToMsg, []string{"offer/framework", "offer/queue"}), why: "the queue as a scheduler of a master; jobs come from any goroutine"},
 	"offer/queue/pool":            {own: append(slices.Clone(values), "offer", "offer/queue"), why: "the queue with a lock and a clock, for goroutines"},
+	"offer/queue/pool/ciserver":   {own: append(slices.Clone(values), "offer", "offer/queue", "offer/queue/pool"), why: "a scheduler to begin with"},
 	"offer/queue/workload":        {own: append(slices.Clone(values), "offer", "offer/queue"), why: "reads recorded traces and replays them on a queue"},
 	"offer/scenario":              {pure: true, own: append(slices.Clone(values), "offer"), why: "recorded scenarios, for the simulator and the tests"},
 	"offer/msg":                   {pure: true, own: append(slices.Clone(values), "offer"), why: "the one vocabulary of all machines"},

@@ -15,7 +15,9 @@ type MasterInfo struct {
 	Version string
 }
 
-// FrameworkInfo describes a framework (docs/frameworks.md §1). ID is "" until a master has assigned one.
+// FrameworkInfo describes a framework ([docs/frameworks.md §1]). [FrameworkInfo.ID] is "" until a master has assigned one.
+//
+// [docs/frameworks.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#1-subscribe
 type FrameworkInfo struct {
 	ID              offer.FrameworkID
 	Name            string
@@ -141,8 +143,10 @@ type ExecutorInfo struct {
 // KillPolicy says how much time a task has to end when it is killed. If Grace is 0, the executor decides.
 type KillPolicy struct{ Grace time.Duration }
 
-// TaskInfo describes a task to launch. Exactly one of Command and Executor is set. If the master finds an error in it, the task
-// ends with TASK_ERROR (docs/frameworks.md §2). The executor handles everything else.
+// TaskInfo describes a task to launch. Exactly one of [TaskInfo.Command] and [TaskInfo.Executor] is set. If the master finds an error in
+// it, the task ends with TASK_ERROR ([docs/frameworks.md §2]). The executor handles everything else.
+//
+// [docs/frameworks.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#2-answer-offers
 type TaskInfo struct {
 	ID        TaskID
 	Name      string
@@ -167,8 +171,10 @@ type TaskInfo struct {
 	Discovery     Opaque // Mesos's DiscoveryInfo
 }
 
-// Offer is an offer as a scheduler gets it (docs/allocator.md §3). Its resources are all allocated to Role, so they carry no
+// Offer is an offer as a scheduler gets it ([docs/allocator.md §3]). Its resources are all allocated to [Offer.Role], so they carry no
 // allocation role themselves.
+//
+// [docs/allocator.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md#3-what-an-offer-holds
 type Offer struct {
 	ID         OfferID
 	Framework  offer.FrameworkID

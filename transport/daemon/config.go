@@ -62,7 +62,7 @@ type MasterConfig struct {
 	Registry registry.Store
 }
 
-// AgentConfig configures an agent. It needs [AgentConfig.Masters] and [AgentConfig.WorkDir].
+// AgentConfig configures an agent. It needs [AgentConfig.Masters] and [Worker.WorkDir].
 type AgentConfig struct {
 	Server
 	Worker

@@ -114,14 +114,14 @@ func TestStoppedWorkIsLost(t *testing.T) {
 	}
 }
 
-// With past use, two roles could stop each other's long job for ever.
+// Two roles do not take turns on the odd cpu, whatever their past use is.
 func TestReplayEndsDespiteStops(t *testing.T) {
 	trace := read(t, "role,ran,cpus\n"+strings.Repeat("a,20h,1\nb,20h,1\n", 3))
 	got, err := workload.Replay(t.Context(), trace, workload.Options{Resources: resource.MustParse("cpus:3"),
 		Queue: queue.Config{Reclaim: queue.ForShares, MinRun: time.Minute, HalfLife: time.Hour}})
 	require.NoError(t, err)
 	require.Equal(t, 6, got.Jobs)
-	require.NotZero(t, got.Stops)
+	require.Zero(t, got.Stops)
 }
 
 func TestEndlessJobsArePlacedOrDropped(t *testing.T) {

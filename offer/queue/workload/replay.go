@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"cmp"
 	"container/heap"
 	"context"
 	"errors"
@@ -147,7 +146,6 @@ type replay struct {
 type job struct {
 	Start     // the latest one
 	seq   int // of that start; 0: the job waits
-	stops int
 }
 
 // progress reports the progress from time to time, and returns the cause if ctx has ended.
@@ -259,9 +257,6 @@ func (r *replay) poll(now time.Duration) error {
 	}
 }
 
-// maxStops is how often a job is stopped at most. Roles could otherwise stop each other's long jobs for ever.
-const maxStops = 100
-
 func (r *replay) start(now time.Duration, id queue.JobID) error {
 	j := r.jobs[id]
 	r.starts++
@@ -280,12 +275,7 @@ func (r *replay) start(now time.Duration, id queue.JobID) error {
 	if r.o.Queue.Reclaim == 0 {
 		r.count(j)
 	}
-	if j.stops < maxStops {
-		return nil
-	}
-	st, _ := r.q.Status(id)
-	st.Job.Protected = true
-	return cmp.Or(r.q.Cancel(offer.Time(now), id), r.q.RestoreStatus(offer.Time(now), st))
+	return nil
 }
 
 func (r *replay) stop(now time.Duration, id queue.JobID) error {
@@ -304,7 +294,6 @@ func (r *replay) stop(now time.Duration, id queue.JobID) error {
 		r.o.Started(lost)
 	}
 	j.Requeued = now
-	j.stops++
 	return r.q.Requeue(offer.Time(now), id)
 }
 

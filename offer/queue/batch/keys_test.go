@@ -97,6 +97,29 @@ func TestKeyLimitIsUsedAtOnce(t *testing.T) {
 	}, offertest.WithAgents(4, two))
 }
 
+// No status comes here, so the scheduler itself must pass the turn from role to role.
+func TestKeyKeepsItsOrderWhileTheLimitHasRoom(t *testing.T) {
+	c := &site{t: t, Cluster: offertest.New(t, offertest.WithAgents(3, two), offertest.WithTasks(func(*offertest.Task) {}))}
+	var launched []queue.JobID
+	b := c.threeRoles(batch.Config{Launch: func(id queue.JobID, _ *msg.TaskInfo, _ msg.Offer) { launched = append(launched, id) }}, "")
+	for _, name := range []string{"c", "b", "a"} {
+		b.as(name).submit(queue.Job{ID: queue.JobID(name), Key: "k", KeyLimit: 3}, two, 0)
+	}
+	c.Advance(4 * time.Second)
+	require.Equal(t, []queue.JobID{"c", "b", "a"}, launched)
+}
+
+func TestLostJobWaitsForItsKeyAgain(t *testing.T) {
+	c := newSite(t, offertest.WithAgents(3, two))
+	b := c.threeRoles(batch.Config{}, "")
+	b.as("a").submit(queue.Job{ID: "alone", Key: "k"}, two, 0)
+	b.as("b").submit(queue.Job{ID: "tolerant", Key: "k", KeyLimit: 2}, two, 0)
+	c.Advance(3 * time.Second)
+	c.KillAgent(c.Task("alone").Agent)
+	c.Advance(5 * time.Minute)
+	require.Equal(t, `waits for its key "k": it is in use by 1 of at most 1 jobs`, b.Explain("alone"))
+}
+
 func TestImpossibleJobsDoNotKeepAKey(t *testing.T) {
 	bothRules(t, func(t *testing.T, c *site) {
 		b := c.threeRoles(batch.Config{}, "")

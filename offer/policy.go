@@ -11,14 +11,16 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// A Policy decides a whole run in place of weighted dominant-resource fairness (docs/policies.md §1). The allocator checks each of its
+// A Policy decides a whole run in place of weighted dominant-resource fairness ([docs/policies.md §1]). The allocator checks each of its
 // grants against gates 1 to 13, reservations, limits, guarantees and the headroom. So a faulty policy can be unfair, but not unsafe.
 //
-// Poll calls Plan on its goroutine, once for each run that has an agent to visit. Plan may call only the methods of c, and must not
-// keep c or their results.
+// Poll calls [Policy.Plan] on its goroutine, once for each run that has an agent to visit. Plan may call only the methods of c, and must
+// not keep c or their results.
+//
+// [docs/policies.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/policies.md#1-what-is-checked
 type Policy interface{ Plan(c *Cycle) }
 
-// A Cycle is one run as a Policy sees it.
+// A Cycle is one run as a [Policy] sees it.
 type Cycle struct{ r *run }
 
 // An Agent has free resources and may have changed since the last run; it is valid during Plan.

@@ -96,7 +96,7 @@ func TestSubmittedRunsSurviveKills(t *testing.T) {
 			var rows []taskRow
 			if id != "" {
 				status, _, told := s.try("wait " + id)
-				require.True(t, status == 0 || phase == 1 && status == 1, "%s: %s", id, told)
+				require.Contains(t, told, fmt.Sprintf("of %d commands succeeded", size), "%s is lost, or does not end: status %d", id, status)
 			}
 			s.await("agents", "\n")
 			require.NoError(t, json.Unmarshal([]byte(s.do("ps --all --json")), &rows))
@@ -117,6 +117,7 @@ func TestSubmittedRunsSurviveKills(t *testing.T) {
 			for _, c := range page.Commands {
 				starts := strings.Count("\n\n"+strings.ReplaceAll(string(text), "\n", "\n\n"), "\n"+strconv.Itoa(c.Index)+"\n")
 				require.True(t, starts == 1 || starts == 0 && c.State == runs.Failed, "%s has started %d times: %+v", id, starts, c)
+				require.True(t, c.State == runs.Succeeded || phase == 1, "%s is %+v", c.Task, c.Fate)
 				if c.State == runs.Succeeded {
 					succeeded++
 				} else {

@@ -16,6 +16,7 @@ import (
 type cluster struct {
 	agents       []*agent // by index; nil: unused
 	agentOf      map[offer.AgentID]*agent
+	rows         []agentRow // by index; see tally
 	unused       []int
 	total        vec                 // of all agents, also the inactive ones
 	totals       resource.Quantities // the same for Config.Share
@@ -32,15 +33,17 @@ type cluster struct {
 
 // agent is the record of an agent.
 type agent struct {
+	room   room               // what is free now
+	empty  room               // what is free without jobs
+	owners []*team            // the roles with reservations, in the order of room.reserved
+	gpus   int                // the number of devices
+	end    *tree.Node[*agent] // in cluster.windows
+
 	active bool
 	moved  bool
 	index  int
-	asks   int  // see Queue.Ask
-	room   room // what is free now
+	asks   int // see Queue.Ask
 	window offer.Window
-	owners []*team // the roles with reservations, in the order of room.reserved
-	gpus   int     // the number of devices
-	empty  room    // what is free without jobs
 	size   *size
 	places []*place // of running jobs, and of promises
 	bound  vec      // unreserved resources that count in the ledger firm
@@ -53,8 +56,7 @@ type agent struct {
 	trial     agentTrial
 	worth     agentWorth
 	entries   []*entry
-	matches   []*match           // the narrow ones that allow it
-	end       *tree.Node[*agent] // in cluster.windows
+	matches   []*match // the narrow ones that allow it
 	spec      offer.AgentSpec
 }
 

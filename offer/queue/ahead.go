@@ -36,35 +36,6 @@ func (k *keeper) keepAhead(j *job, st stage) (found bool) {
 	return found
 }
 
-// manyMatches is the number of different constraints from which only rivals get claims on agents.
-const manyMatches = 16
-
-// findRivals finds the classes whose jobs may get claims on agents because j passes them. If jobs have many different
-// constraints, these are only the classes that may use an agent of j. Otherwise each start would make claims for
-// jobs on unrelated hosts, and none would be left for the jobs that are really passed.
-func (k *keeper) findRivals(j *job) {
-	q := k.q
-	if q.constraints <= manyMatches || q.cfg.Behind == Wait {
-		k.rivals.Fill(len(q.classes))
-		return
-	}
-	clear(k.rivals)
-	a := q.queryFor(j, obeysAll)
-	q.fits(&a)
-	for _, s := range q.choose(&a) {
-		for _, m := range s.agent.matches {
-			for _, c := range m.classes {
-				k.rivals.Add(c.id)
-			}
-		}
-		for id := range q.wide.Outside(k.rivals) {
-			if q.classes[id].match.admits(s.agent) {
-				k.rivals.Add(id)
-			}
-		}
-	}
-}
-
 // keepInRole is keepAhead for the jobs of leaf t that come before end. None of them fits, and next does.
 func (k *keeper) keepInRole(t *team, st stage, end, next *job) bool {
 	safe, reserved := int64(huge), k.q.hasReservations(t)
@@ -145,75 +116,6 @@ func (k *keeper) keepFor(j *job) bool {
 	return false
 }
 
-// hasUnclaimedRoom reports whether j can do without the agents that other jobs have claimed, or wait to claim.
-func (k *keeper) hasUnclaimedRoom(j *job) bool {
-	for _, l := range k.late[:min(len(k.late), maxFailures)] {
-		if l == j {
-			break
-		}
-		if (l.claim == nil || l.claim.place != onAgents) && !k.q.shortageOf(l).isLimit() && k.q.overlaps(j, l) {
-			return false
-		}
-	}
-	a := k.q.queryIn(emptyAgents, j, passesAll)
-	a.claim = &claim{rank: k.ranks + 1}
-	return len(k.onAgents) == 0 || len(k.onAgents) < maxClaims && k.q.fits(&a)
-}
-
-// overlaps reports whether j and k can use the same agent.
-func (q *Queue) overlaps(j, k *job) (both bool) {
-	a := q.queryIn(emptyAgents, j, passesAll)
-	q.eachAgent(&a, false, func(g *agent) bool {
-		both = g.couldHold(j) && g.couldHold(k)
-		return !both
-	})
-	return both
-}
-
-// contestedSizes returns the sizes of agents that the claims compete for, as a job with this match and reserver sees it.
-func (k *keeper) contestedSizes(m *match, reserver *team) set {
-	k.rivalSizes = k.rivalSizes[:0]
-	for _, c := range k.onAgents {
-		h := c.job
-		if c.isAwake() && (h.class.match == nil || h.class.match == m) && (reserver == nil || reserver == h.leaf.reserver()) {
-			k.rivalSizes.Join(k.sizesOf(c))
-		}
-	}
-	return k.rivalSizes
-}
-
-// isCovered reports whether jobs with claims compete for all agents that j can use.
-func (k *keeper) isCovered(j *job) bool {
-	contested := k.contestedSizes(j.class.match, j.leaf.reserver())
-	if k.barrier != nil || contested.IsEmpty() {
-		return k.barrier != nil
-	}
-	for i := range k.q.sizesFor(j.class).Outside(contested) {
-		if k.q.sizes[i].total.Holds(j.needs()) {
-			return false
-		}
-	}
-	return true
-}
-
-// findWanted updates covered and wanted.
-func (k *keeper) findWanted() {
-	if k.wantedAt == k.version {
-		return
-	}
-	contested := k.contestedSizes(nil, nil)
-	k.wantedAt, k.covered = k.version, k.barrier != nil || contested.CountCommon(contested) == len(k.q.sizes)
-	k.wanted.Fill(len(k.q.classes))
-	if k.covered || contested.IsEmpty() {
-		return
-	}
-	for id, c := range k.q.classes {
-		if c == nil || len(c.lanes) == 0 || k.q.sizesFor(c).IsWithin(contested) {
-			k.wanted.Remove(id)
-		}
-	}
-}
-
 // handOver gives the claim c to a job of the same role with a higher priority, if that job needs the room. It reports
 // whether c is gone.
 func (k *keeper) handOver(c *claim) bool {
@@ -230,8 +132,16 @@ func (k *keeper) handOver(c *claim) bool {
 		_, by := q.refusal(&a)
 		return !q.shortageOf(u).isLimit() && (by == c || q.overlaps(u, j))
 	}
-	u := firstHopeful(j.leaf.lanes, j, anyLane, needsIt)
-	for ; u != nil && q.isNever(u); u = firstHopeful(j.leaf.lanes, j, anyLane, needsIt) {
+	isNear := anyLane
+	if m := j.class.match; m.isNarrow() && c.place == onAgents && len(c.spares) == 0 && k.barrier != c {
+		var near set // only jobs that share an agent with j can need its room
+		for _, g := range m.agents {
+			q.addClassesOf(&near, g)
+		}
+		isNear = func(l *lane) bool { return near.Has(l.class.id) }
+	}
+	u := firstHopeful(j.leaf.lanes, j, isNear, needsIt)
+	for ; u != nil && q.isNever(u); u = firstHopeful(j.leaf.lanes, j, isNear, needsIt) {
 		k.giveUp(u)
 	}
 	if u == nil {

@@ -22,6 +22,9 @@ type site struct {
 	quota                  func(fairCPUs int) (guarantee, limit string)
 	cfg                    queue.Config
 	step                   time.Duration // between two events
+	changeAgent            func(int, *offer.AgentSpec)
+	changeJob              func(*queue.Job)
+	quiet                  int // with Pull: the agents that never ask
 	nested                 bool
 
 	*queue.Queue
@@ -34,6 +37,7 @@ type site struct {
 	running []queue.JobID
 	at      map[queue.JobID]int
 	stops   int
+	on      map[queue.JobID]offer.AgentID // with Pull: the first agent of a running job
 }
 
 func scalars(cpus, mem, gpus int) resource.Resources {
@@ -58,24 +62,36 @@ func (s *site) job() queue.Job {
 	if s.rand.IntN(100) < 2 {
 		count = 2 + s.rand.IntN(15)
 	}
-	return queue.Job{
+	j := queue.Job{
 		ID: queue.JobID(fmt.Sprint("job-", s.jobs)), Role: s.names[s.rand.IntN(s.roles)], Count: count, Priority: s.rand.IntN(3),
 		Needs: scalars(cpus, cpus*512+s.rand.IntN(cpus*4096), gpus), Takes: time.Minute + time.Duration(s.rand.Int64N(int64(4*time.Hour))),
 	}
+	if s.changeJob != nil {
+		s.changeJob(&j)
+	}
+	return j
 }
 
 func (s *site) build(b testing.TB) {
 	var err error
 	s.Queue, err = queue.New(s.cfg)
 	require.NoError(b, err)
+	s.on = map[queue.JobID]offer.AgentID{}
 	s.rand, s.at = rand.New(rand.NewPCG(1, 2)), map[queue.JobID]int{}
 	for i := range s.agents {
 		cpus, gpus := 32<<(i%3), 0
 		if i%10 == 0 {
 			gpus = 8
 		}
-		s.cpus += cpus
-		require.NoError(b, s.AddAgent(0, offer.AgentSpec{ID: offer.AgentID(fmt.Sprint("agent-", i)), Total: scalars(cpus, cpus*4096, gpus)}))
+		spec := offer.AgentSpec{ID: offer.AgentID(hostName(i)), Total: scalars(cpus, cpus*4096, gpus)}
+		if s.changeAgent != nil {
+			s.changeAgent(i, &spec)
+		}
+		s.cpus += int(spec.Total.Quantity("cpus").Float())
+		require.NoError(b, s.AddAgent(0, spec))
+		if s.cfg.Pull && i >= s.quiet {
+			require.NoError(b, s.Ask(0, spec.ID, cpus/8))
+		}
 	}
 	for i := range s.roles {
 		name := fmt.Sprint("team-", i)
@@ -119,6 +135,9 @@ func (s *site) poll(b testing.TB) {
 func (s *site) apply(b testing.TB) {
 	for _, start := range s.out.Start {
 		s.at[start.Job], s.running = len(s.running), append(s.running, start.Job)
+		if s.cfg.Pull {
+			s.on[start.Job] = start.On[0]
+		}
 	}
 	for _, stop := range s.out.Stop {
 		s.stops++
@@ -141,6 +160,10 @@ func (s *site) event(b testing.TB, next queue.Job) {
 	id := s.running[s.rand.IntN(len(s.running))]
 	if s.remove(id); s.Finish(s.now, id) != nil || s.Submit(s.now, next) != nil {
 		b.Fatal("cannot end ", id, " or submit ", next.ID)
+	}
+	if s.cfg.Pull {
+		require.NoError(b, s.Ask(s.now, s.on[id], 1))
+		delete(s.on, id)
 	}
 	s.poll(b)
 }
@@ -177,23 +200,7 @@ func BenchmarkJobsThatDiffer(b *testing.B) {
 			c.change(s)
 			s.build(b)
 			first := s.fill(b)
-			jobs := make([]queue.Job, 1024)
-			runtime.GC()
-			events, began := 0, cpuTime()
-			for b.Loop() {
-				if events%len(jobs) == 0 {
-					b.StopTimer()
-					stopped := cpuTime()
-					for i := range jobs {
-						jobs[i] = s.job()
-					}
-					began += cpuTime() - stopped
-					b.StartTimer()
-				}
-				s.event(b, jobs[events%len(jobs)])
-				events++
-			}
-			b.ReportMetric(float64((cpuTime()-began).Nanoseconds())/1e3/float64(events), "cpu-µs/event")
+			s.measureEvents(b)
 			s.poll(b)
 			used := 0.0
 			for _, name := range s.names {
@@ -201,7 +208,7 @@ func BenchmarkJobsThatDiffer(b *testing.B) {
 			}
 			b.ReportMetric(100*used/float64(s.cpus), "%cpus")
 			b.ReportMetric(first.Seconds(), "first-poll-s")
-			b.ReportMetric(float64(s.stops)/float64(events), "stops/event")
+			b.ReportMetric(float64(s.stops)/float64(b.N), "stops/event")
 		})
 	}
 }

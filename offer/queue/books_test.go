@@ -47,6 +47,7 @@ type machine struct {
 	pool     string
 	drained  bool
 	window   offer.Window
+	asks     int
 }
 
 func (m *machine) resources() resource.Resources {
@@ -55,11 +56,13 @@ func (m *machine) resources() resource.Resources {
 
 type task struct {
 	queue.Job
-	needs   amounts
-	pool    string
-	number  int
-	front   bool
-	attempt int
+	needs     amounts
+	pool      string
+	prefer    []offer.AgentID
+	number    int
+	submitted offer.Time
+	front     bool
+	attempt   int
 
 	on       []*machine // nil: it waits
 	devices  [][]int
@@ -296,3 +299,29 @@ func cpuShare(held, total resource.Quantities) float64 {
 }
 
 func minutes(n int) time.Duration { return time.Duration(n) * time.Minute }
+
+// canStart is like fits, but under Pull it also needs agents that ask.
+func (b *books) canStart(k *task, running []*task) bool {
+	n := 0
+	for _, m := range b.machines {
+		if !m.isDown(k, b.now) {
+			n += min(m.room(k, running), m.asks)
+		}
+	}
+	return b.fits(k, running) && (!b.cfg.Pull || n >= k.Count)
+}
+
+// keyBlockers returns the running jobs that fill the key of k, or else the waiting ones that have it before k.
+func (b *books) keyBlockers(k *task) []*task {
+	if k.Key == "" {
+		return nil
+	}
+	if running := b.where(func(l *task) bool { return l.Key == k.Key && l.on != nil }); len(running) >= max(k.KeyLimit, 1) {
+		return running
+	}
+	return b.where(func(l *task) bool {
+		return l.Key == k.Key && l.on == nil && l.number < k.number && !l.Hold && !b.isNever(l)
+	})
+}
+
+func (b *books) isBehindGate(k *task) bool { return k.Hold || len(b.keyBlockers(k)) > 0 }

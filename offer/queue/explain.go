@@ -43,7 +43,8 @@ func (q *Queue) why(j *job) (Reason, string) {
 		return Reason{Cause: OnHold}, "waits: it is on hold"
 	}
 	fits := q.fitsIfAsked(j, passesAll)
-	if !fits && len(q.agentOf) > 0 && q.isNever(j) {
+	gated := j.lane == nil && j.promise == nil
+	if (!fits || gated) && len(q.agentOf) > 0 && q.isNever(j) {
 		r, text := q.whyNever(j)
 		r.Never = true
 		return r, "can never start: " + text

@@ -113,6 +113,7 @@ func (c *copier) agents() {
 		f.addLabels(h)
 		f.setSize(h, g.size.total)
 		f.setWindow(h, g.window)
+		f.updateRow(h)
 		if h.active {
 			f.addEntries(h)
 			f.countAgent(h, 1)

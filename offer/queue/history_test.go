@@ -37,12 +37,16 @@ type history struct {
 	seen    map[string]int // what has happened in all histories
 
 	quotas, reservations, exact bool
+	extras                      bool // keys, holds, preferences, updates
 	manyGuarantees, oddWeights  bool
 	restarted                   bool // the twin was restored from Jobs
 }
 
 // eachSeed runs a test with many seeds.
 func eachSeed(t *testing.T, all, some int, test func(seed uint64)) {
+	if s, err := strconv.Atoi(os.Getenv("SEED")); err == nil {
+		test(uint64(s))
+		return
 	for seed := range uint64(long.Or(t, all, some)) {
 		test(seed)
 	}
@@ -58,8 +62,11 @@ func newHistory(t *testing.T, seed uint64, seen map[string]int, adjust func(*his
 	h.roles = someRoles[:pick(h, 1, 3, 3, 6, 6)]
 	h.quotas, h.exact = h.oneIn(2), h.oneIn(3)
 	h.reservations = h.oneIn(2) && (!h.quotas || h.oneIn(2))
+	h.extras = h.oneIn(2)
+	h.cfg.Pull = h.oneIn(4)
 	adjust(h)
 	h.mixed = h.quotas && h.reservations
+	h.extras = h.extras && !h.mixed // or the books would not know which jobs can never start
 	h.note("%+v", h.cfg)
 	var err error
 	h.q, err = queue.New(h.cfg)
@@ -131,23 +138,73 @@ func (h *history) anyTask() *task {
 		k.Takes = minutes(1 + h.n(20))
 	}
 	k.pool = pick(h, "", "", "", "", "x", "y")
+	if h.extras {
+		k.Key, k.KeyLimit, k.Hold = pick(h, "", "", "k1", "k2"), pick(h, 0, 0, 1, 2), h.oneIn(8)
+		for i := h.n(3); i > 0 && len(h.machines) > 0; i-- {
+			k.prefer = append(k.prefer, pick(h, h.machines...).id)
+		}
+	}
 	return k
 }
 
-func (h *history) submit(k *task) *task {
-	h.numbers++
-	k.number, k.ID = h.numbers, queue.JobID(fmt.Sprint("j", h.numbers))
+// describe fills in k.Job, and returns a line for the log.
+func (k *task) describe() string {
 	needs := k.needs
 	if needs[gpu] < 1000 {
 		k.GPUShare, needs[gpu] = float64(needs[gpu])/1000, 0
 	}
-	if k.Needs = resource.MustParse(needs.text("")); k.pool != "" {
+	k.Needs, k.Prefer = resource.MustParse(needs.text("")), nil
+	if k.pool != "" {
 		k.Constraints = []offer.ConstraintGroup{{Attributes: []offer.Constraint{{Name: "pool", Is: offer.Equals, Value: k.pool}}}}
 	}
-	h.call(func(q *queue.Queue) error { return q.Submit(h.now, k.Job) }, "submit %s of %s: %d × %v, pool %q, takes %v, priority %d, protected %v",
-		k.ID, k.Role, k.Count, k.needs, k.pool, k.Takes, k.Priority, k.Protected)
+	for i, id := range k.prefer {
+		if i%2 == 0 {
+			k.Prefer = append(k.Prefer, onHost(offer.Equals, string(id))...)
+		} else {
+			k.Prefer = append(k.Prefer, onHost(offer.Matches, string(id)+"x*")...) // no index helps with that
+		}
+	}
+	return fmt.Sprintf("%s of %s: %d × %v, pool %q, takes %v, priority %d, protected %v, key %q of %d, hold %v, prefer %v",
+		k.ID, k.Role, k.Count, k.needs, k.pool, k.Takes, k.Priority, k.Protected, k.Key, k.KeyLimit, k.Hold, k.prefer)
+}
+
+func (h *history) submit(k *task) *task {
+	h.numbers++
+	k.number, k.ID, k.submitted = h.numbers, queue.JobID(fmt.Sprint("j", h.numbers)), h.now
+	h.call(func(q *queue.Queue) error { return q.Submit(h.now, k.Job) }, "submit %s", k.describe())
 	h.tasks = append(h.tasks, k)
 	return k
+}
+
+// update changes some or all of the fields that may change.
+func (h *history) update(k *task) {
+	l := h.anyTask()
+	switch {
+	case k.on == nil && h.oneIn(3):
+		l.ID, l.number, l.front, l.attempt, l.submitted = k.ID, k.number, k.front, k.attempt, k.submitted
+		*k = *l
+	case k.on == nil && h.oneIn(3):
+		k.prefer = l.prefer
+	case h.oneIn(2):
+		k.Hold = !k.Hold && k.on != nil
+	default:
+		k.Priority, k.Protected, k.Takes = l.Priority, l.Protected, l.Takes
+	}
+	h.call(func(q *queue.Queue) error { return q.Update(h.now, k.Job) }, "update %s", k.describe())
+}
+
+func (h *history) ask(m *machine, members int) {
+	m.asks = members
+	h.call(func(q *queue.Queue) error { return q.Ask(h.now, m.id, members) }, "%s asks for %d", m.id, members)
+}
+
+// askAll lets all agents take what they can.
+func (h *history) askAll() {
+	for _, m := range h.machines {
+		if h.cfg.Pull && m.asks < 100 {
+			h.ask(m, 1000)
+		}
+	}
 }
 
 func (h *history) finish(k *task) {
@@ -225,25 +282,39 @@ func (h *history) refuse() {
 		h.q.Submit(later, queue.Job{ID: "bad", Role: "new", Needs: cpu, Count: -1}),
 		h.q.Submit(later, queue.Job{ID: "bad", Role: "new", Needs: cpu, GPUShare: 0.0005}),
 		h.q.Restore(later, 0, queue.Job{ID: "bad", Role: "new", Needs: cpu}, "nowhere"),
+		h.q.Submit(later, queue.Job{ID: "bad", Role: "new", Needs: cpu, Key: "k1", Prefer: onHost(offer.Matches, "(")}),
+		h.q.Update(later, queue.Job{ID: "bad", Role: "new", Needs: cpu}), h.q.Ask(later, "bad", 1),
 		h.q.Finish(later, "bad"), h.q.Cancel(later, "bad"), h.q.RemoveAgent(later, "bad"), h.q.UpdateAgent(later, "bad", cpu),
 		h.q.SetWeights(later, role.Weight{Role: "a", Weight: 9}, role.Weight{Role: "b", Weight: -1}),
 		h.q.SetQuota(later, quota.Config{Role: "a"}, quota.Config{Role: "a"}),
 		h.q.SetPastUse(later, queue.PastUse{Role: "a", Share: 1}, queue.PastUse{Role: "b", Share: -1}),
 	}
 	for _, k := range h.tasks {
+		bad := k.Job
+		bad.KeyLimit, bad.Priority = -1, 9
+		errs = append(errs, h.q.Update(later, bad))
+		if bad.KeyLimit, bad.Count = k.KeyLimit, k.Count+1; k.on != nil {
+			errs = append(errs, h.q.Update(later, bad))
+		}
 		errs = append(errs, h.q.Submit(later, k.Job), h.q.FinishAttempt(later, k.ID, k.attempt-1), h.q.RequeueAttempt(later, k.ID, k.attempt+1))
 		if k.on == nil {
 			errs = append(errs, h.q.Finish(later, k.ID), h.q.FinishAttempt(later, k.ID, k.attempt))
 		}
 	}
 	for _, m := range h.machines {
-		errs = append(errs, h.q.AddAgent(later, offer.AgentSpec{ID: m.id}), h.q.SetWindow(later, m.id, offer.Window{Duration: -2}))
+		errs = append(errs, h.q.AddAgent(later, offer.AgentSpec{ID: m.id}), h.q.SetWindow(later, m.id, offer.Window{Duration: -2}), h.q.Ask(later, m.id, -1))
 	}
 	h.want(!slices.Contains(errs, nil), "bad call %d is accepted", slices.Index(errs, nil))
 }
 
 // step makes one random call.
 func (h *history) step() {
+	if h.extras && h.oneIn(6) && len(h.tasks) > 0 {
+		h.update(pick(h, h.tasks...))
+	}
+	if h.cfg.Pull && h.oneIn(3) && len(h.machines) > 0 {
+		h.ask(pick(h, h.machines...), pick(h, 0, 1, 1, 2, 5))
+	}
 	running := h.running()
 	switch n := h.n(100); {
 	case n < 35 && len(h.tasks) < 30:
@@ -278,6 +349,8 @@ func (h *history) step() {
 	}
 	if h.oneIn(8) && len(h.tasks) > 0 {
 		h.q.Order()
+		h.judgeRoles()
+		h.q.AgentsNeeded(offer.AgentSpec{Total: scalars(8, 16, 1)})
 		h.q.PastUse(h.now.Add(time.Hour))
 		h.judgeReason(pick(h, h.tasks...), false)
 	}
@@ -302,11 +375,12 @@ func (h *history) play(steps int) {
 	}
 	h.judgeLists()
 	h.now = h.now.Add(time.Hour) // after all maintenance that ends
+	h.askAll()
 	for h.poll(); len(h.running()) > 0; h.poll() {
 		h.finish(pick(h, h.running()...))
 	}
 	for _, k := range h.tasks {
-		h.want(h.isNever(k) || h.mixed && h.q.Why(k.ID).Never, "nothing runs, and %s %s", k.ID, h.q.Explain(k.ID))
+		h.want(k.Hold || h.isNever(k) || h.mixed && h.q.Why(k.ID).Never, "nothing runs, and %s %s", k.ID, h.q.Explain(k.ID))
 	}
 }
 
@@ -324,7 +398,8 @@ func TestPropertyRandomHistories(t *testing.T) {
 	t.Parallel()
 	seen := map[string]int{}
 	eachSeed(t, 600, 45, func(seed uint64) { newHistory(t, seed, seen, func(*history) {}).play(120) })
-	wantSeen(t, seen, "start", "lost", "plain order", "too full", "limit", "guarantee", "kept room", "in line", "never", "maintenance")
+	wantSeen(t, seen, "start", "lost", "plain order", "too full", "limit", "guarantee", "kept room", "in line", "never", "maintenance",
+		"on hold", "key busy", "not asked", "preferred")
 }
 
 // The same promises, and the rules of stops, hold with every combination of the settings.

@@ -86,6 +86,7 @@ func (q *Queue) reindex() {
 			e.unfile()
 			q.file(e)
 		}
+		q.updateRow(g)
 		g.moved, q.moved[i] = false, nil
 	}
 	q.moved = q.moved[:0]

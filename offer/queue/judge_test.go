@@ -2,11 +2,13 @@ package queue_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
 
@@ -55,6 +57,7 @@ func (h *history) judgeStart(s queue.Start) {
 	k, running := h.task(s.Job), h.running()
 	h.want(k != nil && k.on == nil && len(s.On) == k.Count && s.Attempt == k.attempt+1, "%v does not suit the job", s)
 	h.want(h.quotaAllows(k, running), "quota does not allow %s", k.ID)
+	h.want(!h.isBehindGate(k), "%s is on hold, or its key is busy", k.ID)
 	h.want((s.Devices != nil) == (k.needs[gpu] > 0), "%s has the devices %v", k.ID, s.Devices)
 	if h.cfg.Behind == queue.Pass && h.cfg.Reclaim == 0 && !h.reservations {
 		h.judgeOrder(k, s, running)
@@ -67,6 +70,8 @@ func (h *history) judgeStart(s queue.Start) {
 	for i, id := range s.On {
 		m := h.machine(id)
 		h.want(m != nil && m.room(k, running) > 0 && !m.isDown(k, h.now), "member %d of %s does not fit on %s", i, k.ID, id)
+		m.asks--
+		h.want(!h.cfg.Pull || m.asks >= 0, "%s does not ask for %s", id, k.ID)
 		_, reserved, devices := m.free(running)
 		for r := range reserved {
 			if reserved[r] = min(reserved[r], k.needs[r]); !k.Role.IsWithin(m.owner) {
@@ -96,12 +101,10 @@ func (h *history) judgeOrder(k *task, s queue.Start, running []*task) {
 	for _, l := range h.waiting() {
 		sooner := l.Role == k.Role && l.before(k) ||
 			len(h.roles) <= 3 && h.share(held(running, l.Role), l.Role) < h.share(held(running, k.Role), k.Role)
-		h.want(guarantees || !sooner || !h.fits(l, running), "%s starts before %s", k.ID, l.ID)
+		h.want(guarantees || !sooner || !h.canStart(l, running) || h.isBehindGate(l), "%s starts before %s", k.ID, l.ID)
 	}
 	h.seen["plain order"]++
-	if h.cfg.Fill == queue.LeastWaste {
-		return
-	}
+	tier := func(m *machine) uint { return uint(slices.Index(k.prefer, m.id)) } // -1 is the last
 	placed := *k
 	placed.reserved, placed.devices = make([]amounts, k.Count), nil
 	var want []offer.AgentID
@@ -109,15 +112,27 @@ func (h *history) judgeOrder(k *task, s queue.Start, running []*task) {
 		with := append(slices.Clone(running), &placed)
 		var best *machine
 		for _, m := range h.machines {
-			left := m.room(k, running) - len(slices.DeleteFunc(slices.Clone(placed.on), func(o *machine) bool { return o != m }))
-			if left > 0 && !m.isDown(k, h.now) && (best == nil || h.isFilledFirst(m, best, with)) {
+			left := m.room(k, running)
+			if h.cfg.Pull {
+				left = min(left, m.asks)
+			}
+			left -= len(slices.DeleteFunc(slices.Clone(placed.on), func(o *machine) bool { return o != m }))
+			if left > 0 && !m.isDown(k, h.now) && (best == nil || tier(m) < tier(best) || tier(m) == tier(best) && h.isFilledFirst(m, best, with)) {
 				best = m
 			}
 		}
 		h.want(best != nil, "%s does not fit", k.ID)
 		placed.on, want = append(placed.on, best), append(want, best.id)
 	}
-	h.want(slices.Equal(slices.Sorted(slices.Values(want)), slices.Sorted(slices.Values(s.On))), "%s belongs on %v", k.ID, want)
+	got := slices.Clone(s.On)
+	if h.cfg.Fill == queue.LeastWaste { // only the preferred agents are known
+		other := func(id offer.AgentID) bool { return !slices.Contains(k.prefer, id) }
+		want, got = slices.DeleteFunc(want, other), slices.DeleteFunc(got, other)
+	}
+	if len(want) > 0 && slices.Contains(k.prefer, want[0]) {
+		h.seen["preferred"]++
+	}
+	h.want(slices.Equal(slices.Sorted(slices.Values(want)), slices.Sorted(slices.Values(got))), "%s belongs on %v", k.ID, want)
 }
 
 func (h *history) isFilledFirst(m, o *machine, running []*task) bool {
@@ -156,6 +171,14 @@ func (h *history) judgeReason(k *task, polled bool) {
 	case k.on != nil:
 		want(why == queue.Reason{Cause: queue.Runs})
 		return
+	case k.Hold:
+		want(why == queue.Reason{Cause: queue.OnHold})
+		h.seen["on hold"]++
+		return
+	case why.Cause == queue.KeyBusy:
+		want(slices.Contains(h.keyBlockers(k), h.task(why.Job)))
+		h.seen["key busy"]++
+		return
 	case len(h.machines) == 0:
 		want(why.Cause == queue.NoAgents)
 		return
@@ -163,6 +186,7 @@ func (h *history) judgeReason(k *task, polled bool) {
 	if h.mixed && (why.Cause == queue.Guarantee || why.Never && !h.isNever(k)) {
 		return
 	}
+	want(why.Never || !h.isBehindGate(k))
 	fits, r, other := h.fits(k, running), slices.Index(kinds[:], why.Resource), h.task(why.Job)
 	want(why.Never == (h.isNever(k) && !fits) || fits && h.isNever(k))
 	if why.Never {
@@ -172,18 +196,24 @@ func (h *history) judgeReason(k *task, polled bool) {
 	anywhere := func(*machine) bool { return true }
 	switch why.Cause {
 	case queue.NextPoll:
-		want(!polled && (fits || h.cfg.Reclaim != 0))
+		want(!polled && (h.canStart(k, running) || h.cfg.Reclaim != 0))
+	case queue.NotAsked:
+		want(h.cfg.Pull && (fits && !h.canStart(k, running) || h.cfg.Reclaim != 0))
+		h.seen["not asked"]++
 	case queue.AwaitsStop:
 		want(other != nil && other.stopFor != "")
 	case queue.KeptRoom, queue.InLine:
-		promised := h.q.Why(why.Job).Cause == queue.AwaitsStop || h.cfg.Reclaim&queue.ForGuarantees != 0 || !polled && h.cfg.Reclaim != 0 || h.q.Why(why.Job).Never
+		promised := h.q.Why(why.Job).Cause == queue.AwaitsStop || h.cfg.Pull && h.cfg.Reclaim != 0 || h.cfg.Reclaim&queue.ForGuarantees != 0 || !polled && h.cfg.Reclaim != 0 || h.q.Why(why.Job).Never
 		want((fits || promised) && other != nil && other.on == nil && other != k && (h.cfg.Behind != queue.Pass || promised))
-		want(!polled || promised || !h.isNever(other))
+		want(!polled || !h.isBehindGate(other) && (promised || !h.isNever(other)))
 		h.seen[map[queue.Cause]string{queue.KeptRoom: "kept room", queue.InLine: "in line"}[why.Cause]]++
 	case queue.TooFull, queue.TooSmall:
 		lacks := func(m *machine) bool { return !m.drained && m.roomIn(r, k, running) < k.Count }
 		want(!fits && r >= 0 && k.needs[r] > 0 && slices.ContainsFunc(h.machines, lacks) && (why.Cause == queue.TooSmall) == why.Never)
 		want(!h.hasAgents(k, running, anywhere))
+		for r := range kinds { // a limit comes first
+			want(!slices.ContainsFunc(path(k.Role), func(name role.Name) bool { return h.exceedsLimit(k, running, name, r) }))
+		}
 		h.seen["too full"]++
 	case queue.Maintenance:
 		want(!fits && h.hasAgents(k, running, anywhere))
@@ -233,6 +263,30 @@ func (h *history) judgeLists() {
 	}
 }
 
+// judgeRoles checks Roles.
+func (h *history) judgeRoles() {
+	var want []queue.RoleStatus
+	for _, name := range slices.Sorted(slices.Values(someRoles)) {
+		waiting := slices.DeleteFunc(h.waiting(), func(k *task) bool { return !k.Role.IsWithin(name) })
+		running := slices.DeleteFunc(h.running(), func(k *task) bool { return !k.Role.IsWithin(name) })
+		quantities := func(list []*task) (sum resource.Quantities) {
+			for r, n := range held(list, name) {
+				sum = sum.Add(resource.SumQuantities(resource.Quantity{Name: kinds[r], Amount: resource.Scalar(n)}))
+			}
+			return sum
+		}
+		s := queue.RoleStatus{Role: name, Waiting: len(waiting), Running: len(running), Held: quantities(running), Wanted: quantities(waiting)}
+		s.Share = h.share(held(running, name), "")
+		if len(waiting) > 0 {
+			s.Oldest = waiting[0].submitted
+		}
+		if s.Waiting+s.Running > 0 {
+			want = append(want, s)
+		}
+	}
+	h.want(fmt.Sprint(h.q.Roles()) == fmt.Sprint(want), "Roles returns %v, not %v", h.q.Roles(), want)
+}
+
 // branches returns the roles where the paths of two roles part. "" stands for the own jobs of the role above.
 func branches(a, b role.Name) (role.Name, role.Name) {
 	top := func(a, b role.Name) (name role.Name) {
@@ -255,7 +309,7 @@ func (h *history) judgeStops(out queue.Batch) {
 		h.want(h.cfg.Reclaim != 0 && v != nil && v.on != nil && v.stopFor == "" && s.Attempt == v.attempt, "%v cannot be stopped", s)
 		h.want(!v.Protected && h.now >= v.since.Add(h.cfg.MinRun), "%s is protected or too young", v.ID)
 		h.want(!slices.ContainsFunc(out.Start, func(t queue.Start) bool { return t.Job == v.ID }), "%s starts and stops", v.ID)
-		h.want(k != nil && k.on == nil, "%s does not wait", s.For)
+		h.want(k != nil && k.on == nil && !h.isBehindGate(k), "%s does not wait", s.For)
 		if v.Role == k.Role {
 			h.want(h.cfg.Reclaim&queue.ForPriority != 0 && v.Priority < k.Priority, "%s may not stop %s", k.ID, v.ID)
 			h.seen["stop for priority"]++
@@ -327,6 +381,7 @@ func (h *history) settleStops() {
 	for _, v := range h.stopping() {
 		h.requeue(v)
 	}
+	h.askAll()
 	h.twin = h.twin.Fork()
 	stopped, owed := map[[2]queue.JobID]bool{}, map[queue.JobID]bool{}
 	for round := 0; ; round++ {
@@ -344,6 +399,7 @@ func (h *history) settleStops() {
 		}
 		list := h.stopping()
 		if len(list) == 0 {
+			maps.DeleteFunc(owed, func(id queue.JobID, _ bool) bool { return h.isBehindGate(h.task(id)) })
 			h.want(len(owed) == 0, "jobs were stopped in vain for %v", owed)
 			return
 		}

@@ -190,3 +190,17 @@ func allPairs(heads, tails []string) (list []string) {
 	}
 	return list
 }
+
+// addClassesOf adds the classes whose constraints allow g.
+func (q *Queue) addClassesOf(classes *set, g *agent) {
+	for _, m := range g.matches {
+		for _, c := range m.classes {
+			classes.Add(c.id)
+		}
+	}
+	for id := range q.wide.Outside(*classes) {
+		if q.classes[id].match.admits(g) {
+			classes.Add(id)
+		}
+	}
+}

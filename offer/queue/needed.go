@@ -76,8 +76,9 @@ type scaler struct {
 func (s *scaler) addKind(kind offer.AgentSpec) {
 	var sample *agent
 	if id, ok := s.add(kind); ok {
-		g := *s.q.agentOf[id]
-		sample = &g
+		g := s.q.agentOf[id]
+		sample = &agent{spec: g.spec, active: g.active, owners: g.owners, gpus: g.gpus, window: g.window, end: g.end}
+		sample.empty.copy(&g.empty)
 		_ = s.q.RemoveAgent(s.q.now, id) // it was just added
 	}
 	s.samples = append(s.samples, sample)

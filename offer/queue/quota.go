@@ -141,6 +141,12 @@ func (q *Queue) bookAmounts(r *run, sign int64) {
 		if r.isPromise() {
 			t.promised.AddTimes(needs, n)
 		}
+		switch r.state {
+		case earmarked:
+			t.planned.AddTimes(needs, n)
+		case marked:
+			t.planned.AddTimes(needs, -n)
+		}
 	}
 	if q.isBound(j.class) {
 		q.bind(r, sign)

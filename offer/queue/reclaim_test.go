@@ -12,6 +12,7 @@ import (
 	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
 )
@@ -264,4 +265,180 @@ func TestALargeQueueFindsEveryStop(t *testing.T) {
 	}
 	require.Greater(t, polls, 1)
 	require.Equal(t, []queue.Stop{{"low2079", "small", 1}}, stops)
+}
+
+// The three rules would let these jobs stop each other in turn: for a guarantee, for a priority and for a share.
+func TestStopsDoNotGoInACircle(t *testing.T) {
+	f := newFloor(t, queue.Config{Reclaim: allRules, Quota: []quota.Config{quotaOf("a", "gpus:1", "")}}, "cpus:8;mem:100;gpus:1")
+	f.add(1, "a", 0, 0, protected, needs("cpus:4;mem:80"))
+	f.add(1, "b", 4, 0)
+	f.settle()
+	f.add(1, "a", 4, 0, priority(1))
+	f.add(1, "a", 0, 0, needs("cpus:4;gpus:1"))
+	for range 100 {
+		f.add(1, "c", 0, time.Minute, needs("mem:1")) // other jobs come and go
+		f.pass(time.Minute)
+	}
+	require.LessOrEqual(t, f.stops, 3)
+}
+
+func needs(text string) func(*queue.Job) {
+	return func(j *queue.Job) { j.Needs = resource.MustParse(text) }
+}
+
+// Each job is within its own guarantee, and would borrow what the other one is guaranteed.
+func TestTheRunningJobStaysIfGuaranteesCross(t *testing.T) {
+	quotas := []quota.Config{quotaOf("a", "cpus:4", ""), quotaOf("b", "gpus:1", "")}
+	f := newFloor(t, queue.Config{Reclaim: queue.ForGuarantees, Quota: quotas}, "cpus:4;gpus:1")
+	for _, name := range []role.Name{"a", "b"} {
+		f.add(1, name, 0, 0, needs("cpus:4;gpus:1"))
+		f.pass(time.Minute)
+	}
+	require.Zero(t, f.stops)
+}
+
+func TestWhoYieldsToAGuarantee(t *testing.T) {
+	type job struct {
+		role  role.Name
+		needs string
+	}
+	for name, c := range map[string]struct {
+		quota          []string // pairs of a role and its guarantee
+		running, owner []job
+	}{
+		"another guarantee": {[]string{"ml", "gpus:4", "web", "cpus:8"}, slices.Repeat([]job{{"web", "cpus:1;gpus:1"}}, 4), []job{{"ml", "cpus:1;gpus:4"}}},
+		"the parent's":      {[]string{"eng", "cpus:8", "eng/x", "cpus:2"}, slices.Repeat([]job{{"b", "cpus:1"}}, 8), slices.Repeat([]job{{"eng/x", "cpus:1"}}, 8)},
+		"over in cpus":      {[]string{"a", "cpus:4;gpus:4"}, []job{{"b", "gpus:4"}, {"a", "cpus:5"}}, []job{{"a", "gpus:2"}}},
+	} {
+		for behind := range queue.Pass + 1 {
+			cfg := queue.Config{Reclaim: queue.ForGuarantees, Behind: behind}
+			for pair := range slices.Chunk(c.quota, 2) {
+				cfg.Quota = append(cfg.Quota, quotaOf(pair[0], pair[1], ""))
+			}
+			f := newFloor(t, cfg, "cpus:8;gpus:4")
+			for _, j := range c.running {
+				f.add(1, j.role, 0, 0, needs(j.needs))
+			}
+			f.pass(time.Minute)
+			f.add(1, c.owner[0].role, 40, 0) // it can never start
+			for _, j := range c.owner {
+				f.add(1, j.role, 0, 0, needs(j.needs))
+			}
+			f.pass(time.Minute)
+			require.Equal(t, 1, f.waiting[c.owner[0].role], "%s, Behind %d", name, behind)
+		}
+	}
+}
+
+// While the owner waits for MinRun, its room is not lent again. Other resources are.
+func TestRoomIsKeptUntilMinRun(t *testing.T) {
+	cfg := queue.Config{Reclaim: queue.ForGuarantees, MinRun: time.Hour, Behind: queue.Pass, Quota: []quota.Config{quotaOf("a", "cpus:4", "")}}
+	r := newRig(t, cfg, "cpus:4;mem:4")
+	r.submit("young", "b", "cpus:2")
+	r.poll()
+	r.submit("owner", "a", "cpus:4")
+	r.submit("next", "b", "cpus:2")
+	r.submit("other", "b", "mem:4")
+	require.Equal(t, []queue.JobID{"other"}, r.poll())
+	require.Equal(t, queue.Reason{Cause: queue.KeptRoom, Job: "owner"}, r.Why("next"))
+	require.Equal(t, queue.Reason{Cause: queue.TooFull, Resource: "cpus", NoStop: queue.VictimsTooYoung}, r.Why("owner"))
+	require.Equal(t, queue.Reason{Cause: queue.Runs}, r.Why("young"))
+	r.now, _ = r.NextDeadline()
+	r.poll()
+	require.Equal(t, []queue.Stop{{"young", "owner", 1}}, r.out.Stop)
+}
+
+func TestALaterStopMakesAnEarlierOneNeedless(t *testing.T) {
+	r := newRig(t, queue.Config{Reclaim: queue.ForGuarantees, Quota: []quota.Config{quotaOf("a", "cpus:8", "")}}, "cpus:8")
+	r.submit("big", "b", "cpus:6")
+	r.submit("small", "b", "cpus:2")
+	r.poll()
+	r.submit("x", "a", "cpus:2")
+	r.submit("y", "a", "cpus:4")
+	r.poll()
+	require.Equal(t, []queue.Stop{{"big", "y", 1}}, r.out.Stop)
+	require.NoError(t, r.Requeue(0, "big"))
+	require.ElementsMatch(t, []queue.JobID{"x", "y"}, r.poll())
+}
+
+func TestSharesComeFromTheRichest(t *testing.T) {
+	for _, size := range []int{1, 4} {
+		f := newFloor(t, queue.Config{Reclaim: queue.ForShares}, "cpus:12")
+		f.add(9, "a", 1, 0)
+		f.pass(time.Minute)
+		f.add(3, "b", 1, 0)
+		f.pass(time.Minute)
+		f.add(4/size, "c", size, 0)
+		f.pass(time.Minute)
+		require.Equal(t, []int{5, 3, 4, 4}, []int{f.cpus("a"), f.cpus("b"), f.cpus("c"), f.stops})
+	}
+}
+
+// Equal weighted shares allow a stop, whatever the last bits of their values are.
+func TestEqualSharesAreEqual(t *testing.T) {
+	for a := 1; a < 12; a++ {
+		for b := 1; b < 12; b++ {
+			weights := []role.Weight{{Role: "a", Weight: float64(a) / 10}, {Role: "b", Weight: float64(b) / 10}}
+			f := newFloor(t, queue.Config{Reclaim: queue.ForShares, Weights: weights}, fmt.Sprint("cpus:", a+b))
+			f.add(a+b, "a", 1, 0)
+			f.settle()
+			f.add(1, "b", b, 0)
+			f.settle()
+			require.Equal(t, b, f.cpus("b"), "weights %d and %d", a, b)
+		}
+	}
+}
+
+// A job that has lost an hour is safe from ForShares for two, also after a restart.
+func TestLostTimeProtects(t *testing.T) {
+	cfg := queue.Config{Reclaim: queue.ForShares}
+	f := newFloor(t, cfg, "cpus:2")
+	f.add(1, "a", 1, 0, protected)
+	victim := f.add(1, "a", 1, 0)
+	f.settle()
+	f.add(1, "b", 1, time.Minute)
+	f.pass(time.Hour)
+	f.pass(time.Minute)
+	r := newRig(t, cfg, "cpus:2")
+	r.now = f.now
+	for _, s := range f.Jobs() {
+		require.NoError(t, r.RestoreStatus(r.now, s))
+	}
+	r.submit("later", "c", "cpus:1")
+	r.poll()
+	require.Equal(t, queue.VictimsTooYoung, r.Why("later").NoStop)
+	r.now, _ = r.NextDeadline()
+	require.Equal(t, f.now.Add(2*time.Hour), r.now)
+	r.poll()
+	require.Equal(t, []queue.Stop{{victim, "later", 2}}, r.out.Stop)
+}
+
+// A restored job runs already, so it keeps its devices although they were promised to another job.
+func TestARestoredJobComesBeforeAPromise(t *testing.T) {
+	r := newRig(t, queue.Config{Reclaim: queue.ForPriority}, "gpus:1")
+	r.submit("low", "a", "gpus:1")
+	r.poll()
+	r.submit("high", "a", "gpus:1", priority(1))
+	r.poll()
+	s, _ := r.Status("low")
+	require.NoError(t, r.Cancel(0, "low"))
+	require.NoError(t, r.RestoreStatus(0, s))
+	require.Empty(t, r.poll())
+	require.Equal(t, []queue.Stop{{"low", "high", 1}}, r.out.Stop)
+}
+
+func TestSmallUseIsRemembered(t *testing.T) {
+	f := newFloor(t, queue.Config{HalfLife: 7 * 24 * time.Hour}, "cpus:400000")
+	for range 100 {
+		f.add(1, "a", 1, minutes(30))
+		f.settle()
+		f.pass(minutes(30))
+		f.pass(minutes(90))
+	}
+	require.InEpsilon(t, 3.5e-7, f.PastUse(f.now)[0].Share, 0.05)
+}
+
+func TestCausesHaveNames(t *testing.T) {
+	require.Equal(t, "NotKnown TooFull AwaitsStop NotAsked Cause(99) None NotEnough",
+		fmt.Sprint(queue.NotKnown, queue.TooFull, queue.AwaitsStop, queue.NotAsked, queue.Cause(99), queue.NoStop(0), queue.NotEnough))
 }

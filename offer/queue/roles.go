@@ -49,6 +49,7 @@ type team struct {
 	taken    vec // by running jobs and promises
 	stopping vec // the part of taken that is being stopped
 	promised vec // the part of taken that is only promised
+	planned  vec // what earmarks have, minus what marked jobs have
 	account
 	teamClaims
 	teamStops
@@ -73,10 +74,15 @@ func (t *team) within(top *team) bool {
 // use returns what counts as the holdings of t: a stopping job has left already, and a promise is kept already.
 func (t *team) use(r int) int64 { return t.taken.At(r) - t.stopping.At(r) }
 
-// uses returns use for all resources, in the memory of v.
+// mostUse and leastUse are use with and without the earmarks. A stop must be right in both cases.
+func (t *team) mostUse(r int) int64  { return t.use(r) - min(t.planned.At(r), 0) }
+func (t *team) leastUse(r int) int64 { return t.use(r) - max(t.planned.At(r), 0) }
+
+// uses returns use for all resources, in the memory of v, for shares. Earmarks do not count for these.
 func (t *team) uses(v vec) vec {
 	v = append(v[:0], t.taken...)
 	v.AddTimes(t.stopping, -1)
+	v.AddTimes(t.planned, -1)
 	return v
 }
 

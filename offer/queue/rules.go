@@ -63,7 +63,7 @@ func (q *Queue) isGuaranteed(t *team, d demand) bool {
 func (t *team) covers(d demand, more int64) (named bool) {
 	for r, amount := range t.guarantee {
 		if total := d.total(r); amount > 0 && total > 0 {
-			if t.use(r)+more*total > amount {
+			if t.mostUse(r)+more*total > amount {
 				return false
 			}
 			named = true
@@ -85,7 +85,7 @@ func (t *team) isBelowGuarantee() bool {
 }
 
 // isOver reports whether t holds more of resource r than it is guaranteed.
-func (t *team) isOver(r int) bool { return t.use(r) > t.guarantee.At(r) }
+func (t *team) isOver(r int) bool { return t.leastUse(r) > t.guarantee.At(r) }
 
 // borrowsFrom reports whether r may be a borrower for the jobs of leaf t.
 func (r *run) borrowsFrom(t *team) bool {
@@ -133,7 +133,7 @@ func (h *stopSearch) may(v victim, lacked *resourceSet) (allowed bool) {
 func (v victim) keepsGuarantees() bool {
 	for t := v.leaf; t != v.side.parent; t = t.parent {
 		for r, amount := range t.guarantee {
-			if total := v.run.job.demand().total(r); amount > 0 && total > 0 && t.use(r)-total < amount {
+			if total := v.run.job.demand().total(r); amount > 0 && total > 0 && t.leastUse(r)-total < amount {
 				return false
 			}
 		}

@@ -39,6 +39,7 @@ func (h *history) arrive() {
 
 // rest answers all stops and follows all deadlines, while no job ends. It returns the number of stops.
 func (h *history) rest() (stops int) {
+	h.askAll()
 	for {
 		stops += len(h.poll().Stop)
 		h.want(stops <= 3*len(h.tasks), "stops do not end")
@@ -92,7 +93,7 @@ func (b *books) borrows(v, k *task, r int, running []*task) bool {
 	mine, side := branches(k.Role, v.Role)
 	owner := b.owner(k, mine, append(slices.Clone(running), k))
 	switch {
-	case v.Protected || v.Role == k.Role || owner == "" || v.needs[r] == 0 || k.needs[r] == 0:
+	case v.Protected || v.Role == k.Role || owner == "" || k.Key != "" && v.Key == k.Key || v.needs[r] == 0 || k.needs[r] == 0:
 		return false
 	case side != "" && held(running, side)[r] <= b.guarantees[side][r]:
 		return false
@@ -173,6 +174,7 @@ func TestPropertyLendingCostsOnlyMinRun(t *testing.T) {
 	eachSeed(t, 600, 30, func(seed uint64) {
 		h := stopHistory(t, seed, seen, func(h *history) {
 			h.cfg.Reclaim, h.cfg.MinRun, h.quotas, h.reservations = h.cfg.Reclaim|queue.ForGuarantees, minutes(10), false, false
+			h.extras, h.cfg.Pull = false, false
 		})
 		h.guarantees["a"] = amounts{100_000, 100_000, 100_000, 100_000}
 		h.call(func(q *queue.Queue) error { return q.SetQuota(h.now, quotaOf("a", h.guarantees["a"].text(""), "")) }, "guarantee %v", h.guarantees)
@@ -276,7 +278,7 @@ func (h *history) restart() *queue.Queue {
 	for _, m := range h.machines {
 		attributes, _ := resource.ParseAttributes("pool:" + m.pool)
 		err := q.AddAgent(h.now, offer.AgentSpec{ID: m.id, Total: m.resources(), Attributes: attributes, Inactive: m.drained, Window: m.window})
-		h.want(err == nil, "%v", err)
+		h.want(err == nil && (!cfg.Pull || q.Ask(h.now, m.id, m.asks) == nil), "%v", err)
 	}
 	for _, s := range h.q.Jobs() {
 		err := q.RestoreStatus(h.now, s)
@@ -302,6 +304,7 @@ func TestPropertyARestartChangesNoDecision(t *testing.T) {
 		}
 		for range 6 {
 			h.arrive()
+			h.askAll()
 			for h.poll(); len(h.stopping()) > 0; h.poll() {
 				h.requeue(h.stopping()[0])
 			}
@@ -324,5 +327,3 @@ func TestPropertyARestartChangesNoDecision(t *testing.T) {
 	})
 	wantSeen(t, seen, "stop for share", "stop for guarantee")
 }
-
-func (h *history) isBehindGate(*task) bool { return false }

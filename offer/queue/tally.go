@@ -15,18 +15,64 @@ type tally struct {
 	fitDown     int // those that would fit in addition without maintenance,
 	fitInactive int // and on agents that are not active
 	lacking     vec // for each resource, the agents that lack it for one more member
-	largest     vec // the most that an agent has for the job
+	largest     vec // the most that an empty agent has for the job
+}
+
+// agentRow is a copy of the amounts of an active agent without reservations. On a large, full cluster, tally reads the
+// rows much faster than the agents.
+type agentRow struct {
+	valid       bool
+	free, total [knownNames]int64
+}
+
+func (q *Queue) updateRow(g *agent) {
+	if q.agents[g.index] != g { // it was removed
+		return
+	}
+	for len(q.rows) <= g.index {
+		q.rows = append(q.rows, agentRow{})
+	}
+	row := &q.rows[g.index]
+	row.valid = g.active && len(g.owners) == 0
+	copy(row.free[:], g.room.free)
+	copy(row.total[:], g.empty.free)
+}
+
+// countFull counts an agent whose row shows that no member of j fits. It reports whether it did.
+func (t *tally) countFull(row *agentRow, j *job) bool {
+	needs := j.needs()
+	switch {
+	case !row.valid || vec(row.free[:]).Holds(needs):
+		return false
+	case !vec(row.total[:]).Holds(needs):
+		t.tooSmall++
+		return true
+	case j.class.gpus != noDevices: // the amounts do not tell whether a device is free
+		return false
+	}
+	t.tooFull++
+	for r, need := range needs {
+		if need > 0 && row.free[r] < need {
+			t.lacking[r]++
+		}
+	}
+	return true
 }
 
 // tally counts the agents for j, as they are or as if they were empty.
 func (q *Queue) tally(j *job, empty bool) tally {
 	t := tally{all: len(q.agentOf), count: j.count(), lacking: make(vec, len(j.needs())), largest: make(vec, len(j.needs()))}
-	for _, g := range q.agents {
-		if g == nil {
+	q.reindex()
+	simple := !empty && j.class.match == nil && len(j.needs()) == knownNames
+	for i, g := range q.agents {
+		if g == nil || simple && i < len(q.rows) && t.countFull(&q.rows[i], j) {
 			continue
 		}
 		m := g.roomOf(empty)
-		n, allowed := g.unitsOf(m, j, t.count), j.class.match.admits(g)
+		n, most, allowed := 0, 0, j.class.match.admits(g)
+		if allowed {
+			n, most = g.unitsOf(m, j, t.count), g.unitsOf(&g.empty, j, t.count)
+		}
 		switch {
 		case !g.active:
 			t.inactive++
@@ -37,7 +83,7 @@ func (q *Queue) tally(j *job, empty bool) tally {
 		case !allowed:
 			t.excluded++
 			continue
-		case !g.couldHold(j):
+		case most == 0:
 			t.tooSmall++
 		case n == 0:
 			t.tooFull++
@@ -46,11 +92,12 @@ func (q *Queue) tally(j *job, empty bool) tally {
 		default:
 			t.fit += n
 		}
-		counts := empty || n < g.unitsOf(&g.empty, j, t.count)
-		for r := range j.needs() {
-			reserved, open := g.usable(m, j.leaf, r)
-			t.largest[r] = max(t.largest[r], reserved+open)
-			if counts && g.isShortOf(m, j, r, n+1) {
+		for r, need := range j.needs() {
+			if empty {
+				reserved, open := g.usable(m, j.leaf, r)
+				t.largest[r] = max(t.largest[r], reserved+open)
+			}
+			if need > 0 && (empty || n < most) && g.isShortOf(m, j, r, n+1) {
 				t.lacking[r]++
 			}
 		}

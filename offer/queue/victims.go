@@ -74,11 +74,9 @@ func (h *stopSearch) run(q *Queue, j *job) outcome {
 	hasBorrower := func(g *agent) bool {
 		return slices.ContainsFunc(g.places, func(p *place) bool { return p.run.borrowsFrom(j.leaf) })
 	}
-	if slices.ContainsFunc(q.search.blocker.agents, hasBorrower) {
+	if slices.ContainsFunc(q.search.blocker.agents, hasBorrower) || h.search(q, j, func(c *claim) bool { return !a.obeys(c) }) == madeRoom {
+		h.chosen, h.reach = nil, ripeJobs // the kept room is cheaper than a stop
 		return h.place(nil)
-	}
-	if h.search(q, j, func(c *claim) bool { return !a.obeys(c) }) == madeRoom {
-		return madeRoom
 	}
 	return noNeed
 }
@@ -102,10 +100,13 @@ func (h *stopSearch) search(q *Queue, j *job, passes func(*claim) bool) outcome 
 		}
 	}
 	h.commit()
+	leftovers := h.sure
 	if h.rule != ForGuarantees {
 		h.try(h.ripe)
 	} else if !h.try(h.freshThenRipe) {
 		h.cross = true
+		h.putBack(leftovers)
+		h.commit()
 		for _, g := range h.seen {
 			g.trial.pending = nil
 		}

@@ -282,6 +282,12 @@ func violations(t *testing.T, l *loader, dir string, files []string, r rule) []s
 	c := &checker{fset: l.fset, rule: r, types: l.info.Types}
 	for _, f := range parsed {
 		c.names = map[string]string{}
+		c.anyOrder = map[int]bool{}
+		for _, group := range f.Comments {
+			if strings.HasPrefix(group.Text(), "any order: ") {
+				c.anyOrder[l.fset.Position(group.Pos()).Line] = true
+			}
+		}
 		c.imports(f)
 		if r.pure {
 			ast.Inspect(f, c.visit)
@@ -296,6 +302,8 @@ type checker struct {
 	types map[ast.Expr]types.TypeAndValue
 	names map[string]string // of the file at hand: local name of an import → its path
 	found []string
+
+	anyOrder map[int]bool // of the file at hand: the lines whose comment says why the order of a map does not matter
 }
 
 func (c *checker) report(at token.Pos, format string, args ...any) {
@@ -350,8 +358,9 @@ func (c *checker) visit(n ast.Node) bool {
 	case *ast.SelectorExpr:
 		c.selector(n)
 	case *ast.RangeStmt:
-		if c.isMap(n.X) {
-			c.report(n.Pos(), "a pure package ranges over a map; its order is random: range over slices.Sorted(maps.Keys(m))")
+		if c.isMap(n.X) && !c.anyOrder[c.fset.Position(n.Pos()).Line] {
+			c.report(n.Pos(), "a pure package ranges over a map; its order is random: range over slices.Sorted(maps.Keys(m)), "+
+				"or end the line with // any order: REASON")
 		}
 	}
 	return true
@@ -447,7 +456,7 @@ func (l *loader) Import(p string) (*types.Package, error) {
 func (l *loader) check(p string, names []string) (*types.Package, []*ast.File, error) {
 	var files []*ast.File
 	for _, name := range names {
-		f, err := parser.ParseFile(l.fset, name, nil, parser.SkipObjectResolution)
+		f, err := parser.ParseFile(l.fset, name, nil, parser.SkipObjectResolution|parser.ParseComments)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -3,7 +3,6 @@ package master
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/proffer-go/proffer/offer"
@@ -177,7 +176,7 @@ func (m *Machine) absentAgents() (recovered []RecoveredRow, unreachable []Unreac
 
 func (m *Machine) unsortedAbsent() (r AgentsResult) {
 	r.Recovered = slices.Grow(r.Recovered, len(m.recovered))
-	for a := range maps.Values(m.recovered) {
+	for _, a := range m.recovered { // any order: they are sorted outside the master's loop
 		r.Recovered = append(r.Recovered, RecoveredRow(a))
 	}
 	for _, l := range m.unreachable.all {

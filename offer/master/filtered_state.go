@@ -40,7 +40,7 @@ func (m *Machine) captureFor(only msg.TaskFilter) *moment {
 		b.addFramework(f, p)
 	}
 	if only.Framework == "" {
-		for f := range maps.Values(m.frameworks) {
+		for _, f := range m.frameworks { // any order: they are sorted outside the master's loop
 			b.addFramework(f, p)
 		}
 		for _, c := range m.completed.all {

@@ -48,7 +48,7 @@ const (
 func (m *Machine) capture(p parts) *moment {
 	b := &moment{}
 	b.addAgents(m, p, slices.AppendSeq(make([]*agent, 0, len(m.agents)), maps.Values(m.agents)))
-	for f := range maps.Values(m.frameworks) {
+	for _, f := range m.frameworks { // any order: they are sorted outside the master's loop
 		b.addFramework(f, p)
 	}
 	for _, c := range m.completed.all {
@@ -74,13 +74,13 @@ func (b *moment) addAgents(m *Machine, p parts, agents []*agent) {
 		x := &b.agents[i]
 		x.id = a.info.ID
 		if start := len(taskRows); p&withTasks != 0 {
-			for t := range maps.Values(a.tasks) {
+			for _, t := range a.tasks { // any order: they are sorted outside the master's loop
 				taskRows = append(taskRows, t.show())
 			}
 			x.tasks = taskRows[start:]
 		}
 		if start := len(executorRows); p&withExecutors != 0 {
-			for e := range maps.Values(a.executors) {
+			for _, e := range a.executors { // any order: they are sorted outside the master's loop
 				executorRows = append(executorRows, &e.ExecutorReport)
 			}
 			x.executors = executorRows[start:]

@@ -3,7 +3,6 @@ package master
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/proffer-go/proffer/offer"
@@ -44,7 +43,7 @@ func (m *Machine) Allocator() *offer.Allocator { return m.alloc.Fork() }
 // Totals returns the sums of the scalar resources of all registered agents.
 func (m *Machine) Totals() resource.Quantities {
 	var all []resource.Quantity
-	for a := range maps.Values(m.agents) {
+	for _, a := range m.agents { // any order: it only adds
 		for e := range a.total.Items() {
 			if e.Kind() != resource.KindScalar {
 				continue

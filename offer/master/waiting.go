@@ -3,7 +3,6 @@ package master
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/proffer-go/proffer/offer"
@@ -108,7 +107,7 @@ func (e *explainer) capture(m *Machine, later bool) {
 		e.alloc = m.alloc.Fork()
 	}
 	e.agents = make([]candidate, 0, len(m.agents))
-	for a := range maps.Values(m.agents) {
+	for _, a := range m.agents { // any order: they are sorted outside the master's loop
 		e.agents = append(e.agents, candidate{a.info.ID, a.info.Hostname, a.total, m.isOffered(a), m.whyAgentIsNotOffered(a)})
 	}
 }

@@ -90,7 +90,7 @@ func (q *Queue) AddAgent(now offer.Time, s offer.AgentSpec) error {
 	if n := len(q.unused); n > 0 {
 		g.index, q.unused = q.unused[n-1], q.unused[:n-1]
 		q.agents[g.index] = g
-		for _, m := range q.matchOf {
+		for _, m := range q.matchOf { // any order: each forgets one bit
 			m.known.Remove(g.index)
 		}
 	} else {

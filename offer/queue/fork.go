@@ -151,8 +151,8 @@ func (c *copier) jobs() {
 			f.gate.list(k)
 		}
 	}
-	for name, l := range q.gate.keys {
-		m := f.gate.keys[name]
+	for _, l := range q.gate.keys { // any order: each is copied by itself
+		m := f.gate.keys[l.name]
 		m.running, m.open = copies(l.running, c.job), c.job(l.open)
 		if q.gate.skipping[l] {
 			f.gate.skipping[m] = true
@@ -219,7 +219,7 @@ func (t *stopper) copy(c *copier) {
 	s := &c.from.stops
 	t.leaving, t.promises = copies(s.leaving, c.run), copies(s.promises, c.run)
 	t.rounds, t.polls, t.lentAt, t.retry, t.unfinished = s.rounds, s.polls, s.lentAt, s.retry, s.unfinished
-	for id := range s.yields.to {
+	for id := range s.yields.to { // any order: each is copied by itself
 		t.yields.restore(id, s.yields.list(id))
 	}
 	for _, leaf := range c.from.leaves {

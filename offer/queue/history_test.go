@@ -44,9 +44,6 @@ type history struct {
 
 // eachSeed runs a test with many seeds.
 func eachSeed(t *testing.T, all, some int, test func(seed uint64)) {
-	if s, err := strconv.Atoi(os.Getenv("SEED")); err == nil {
-		test(uint64(s))
-		return
 	for seed := range uint64(long.Or(t, all, some)) {
 		test(seed)
 	}

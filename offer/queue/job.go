@@ -14,7 +14,7 @@ import (
 // JobID identifies a job, from Submit until its end.
 type JobID string
 
-// Job describes a job to place.
+// Job describes a job to place. Pass it to [Queue.Submit].
 type Job struct {
 	ID   JobID
 	Role role.Name

@@ -18,12 +18,12 @@ var update = flag.Bool("update", false, "write "+pinnedFile+" again")
 const (
 	// pinnedFile has a line for each history: its seed, its settings, and two letters for each Poll.
 	pinnedFile      = "testdata/decisions.txt"
-	pinnedHistories = 3000
+	pinnedHistories = 3150
 )
 
 // The queue decides as it did when the digests were written. If you mean to change decisions, run
 //
-//	go test ./offer/queue -run TestPinnedDecisions -update
+//	go test ./offer/queue -v -run TestPinnedDecisions -update
 //
 // and say in the commit which decisions have changed, and why. The command prints the settings of these histories.
 func TestPinnedDecisions(t *testing.T) {

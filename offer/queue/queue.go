@@ -52,7 +52,7 @@ const (
 	LeastWaste
 )
 
-// Config has the settings of a Queue. The zero value is useful.
+// Config has the settings of a [Queue]. The zero value is useful.
 type Config struct {
 	Weights  []role.Weight  // the default is 1
 	Quota    []quota.Config // guarantees and limits of roles
@@ -70,13 +70,14 @@ type Config struct {
 	// MinRun is how long a job runs before it can be stopped.
 	MinRun time.Duration
 	// HalfLife turns on fairness over time: a role's share is its share now plus its mean share of the past. That mean
-	// forgets half in each HalfLife.
+	// forgets half in each HalfLife. It decides who starts next, and never stops a job.
 	HalfLife time.Duration
 	// Pull is for workers that ask for their next job: an agent takes a member only while it asks. See [Queue.Ask].
 	Pull bool
 }
 
-// Queue decides which job starts next, and where. The package comment describes its use.
+// Queue decides which job starts next, and where. Make one with [New], call [Queue.AddAgent] and [Queue.Submit], and then
+// [Queue.Poll]. Report the end of each job with [Queue.Finish].
 type Queue struct {
 	cfg     Config
 	now     offer.Time
@@ -115,7 +116,7 @@ type Start struct {
 // Lost names a running job that has lost an agent. It waits again, before all others of its role and priority.
 type Lost struct{ Job JobID }
 
-// Batch has the results of a Poll. The caller passes the same Batch again, so that its memory is reused.
+// Batch has the results of [Queue.Poll]. The caller passes the same Batch again, so that its memory is reused.
 type Batch struct {
 	Start []Start
 	Lost  []Lost

@@ -6,7 +6,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Reason says why a job does not start, or that it runs. Explain says the same in a sentence.
+// Reason says why a job does not start, or that it runs. [Queue.Why] returns it, and [Queue.Explain] says the same in a sentence.
 type Reason struct {
 	Cause Cause
 	// Never says that the job could not start even if no job ran. Only a change of agents or quota can help.

@@ -34,8 +34,8 @@ type recording struct {
 	jobs    map[queue.JobID]*recorded
 	names   int
 
-	hosts, labels, backlog, estimates, longest int
-	on                                         map[string]bool
+	hosts, labels, backlog, estimates, longest, pace int
+	on                                               map[string]bool
 }
 
 type recorded struct {
@@ -52,7 +52,7 @@ func (r *recording) isLogging() bool   { return len(r.digests)/2 <= r.logUntil }
 func (r *recording) has(s string) bool { return r.on[s] }
 
 // role returns a random role. The sub-roles come late.
-func (r *recording) role() role.Name { return r.roles[r.n(min(len(r.roles), 2+r.names/12))] }
+func (r *recording) role() role.Name { return r.roles[r.n(min(len(r.roles), 2+r.names/r.pace))] }
 
 // choose turns a setting on in one of n histories.
 func (r *recording) choose(setting string, n int) bool {
@@ -111,8 +111,11 @@ func (r *recording) configure(seed uint64) (steps int) {
 	r.choose("hostnames", 10)
 	r.roles = someRoles[:r.of(1, 2, 3, 6, 6)]
 	r.hosts, r.labels, r.estimates, r.longest, steps = 1+r.n(6), r.of(0, 0, 2, 3), r.n(4), r.of(20, 20, 200), 40
-	r.backlog = 4 + r.n(20)
+	r.backlog, r.pace = 4+r.n(20), 12
 	switch {
+	case seed >= 3000: // a role has much more than its share, and sub-roles come when their parent has waited at its limit
+		r.hosts, r.longest, r.pace, steps, r.settings = 1+r.n(2), 3, 60, 700, append(r.settings, "long", "starved")
+		r.cfg.Weights, r.roles = []role.Weight{{Role: role.Name("ab"[seed%2:][:1]), Weight: 0.001}}, someRoles[:r.of(2, 5)]
 	case seed%250 == 199:
 		r.hosts, r.backlog, steps, r.settings = 400, 1800, 10, append(r.settings, "huge")
 	case seed%40 == 9:
@@ -189,7 +192,7 @@ func (r *recording) setQuota() {
 		if r.oneIn(3) {
 			limit = amounts{g[0] + 1000*(2+r.n(4*r.hosts)), 0, r.of(0, g[gpu]+2000)}
 		}
-		if r.now > 0 || g != (amounts{}) || limit != (amounts{}) {
+		if comesLate := r.pace > 12 && len(name) > 1; !comesLate && (r.now > 0 || g != (amounts{}) || limit != (amounts{})) {
 			r.cfg.Quota = append(r.cfg.Quota, quotaOf(string(name), g.text(""), limit.text("")))
 		}
 	}
@@ -231,8 +234,11 @@ func (r *recording) submit() {
 		j.GPUShare = float64(r.of(25, 60)) / 100
 	}
 	j.Takes = []time.Duration{0, k.runs, minutes(r.of(10, 20)), time.Duration(r.n(3)) * k.runs}[r.estimates]
-	if r.oneIn(150) {
+	if r.oneIn(150) || r.pace > 12 && len(r.jobs) == 0 {
 		k.runs = 1000 * time.Hour
+	}
+	if r.pace > 12 && len(r.jobs) == 0 { // the service that gives the role its share
+		j = queue.Job{ID: k.id, Role: r.cfg.Weights[0].Role, Needs: scalars(0, 1, 0), Protected: true}
 	}
 	r.jobs[k.id] = k
 	r.did(r.q.Submit(r.now, j), "Submit", j)

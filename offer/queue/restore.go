@@ -15,7 +15,7 @@ import (
 // others have passed. You can also restore a job that has ended, without agents. Do this if its role has no more
 // running jobs, to keep the role's place in the order of equal shares.
 //
-// RestoreStatus also restores attempts and devices.
+// [Queue.RestoreStatus] restores more: attempts, devices, reservations and stops.
 func (q *Queue) Restore(now, since offer.Time, j Job, on ...offer.AgentID) error {
 	if len(on) > 0 {
 		return q.RestoreStatus(now, Status{Job: j, State: Running, On: on, Submitted: since, Started: since})
@@ -79,7 +79,7 @@ func (q *Queue) reservedRooms(held map[offer.AgentID]resource.Resources) map[*ag
 		return nil
 	}
 	rooms := map[*agent]*room{}
-	for id, list := range held {
+	for id, list := range held { // any order: each agent has its own room
 		g := q.agentOf[id]
 		if g == nil {
 			continue

@@ -28,7 +28,7 @@ func (s State) String() string {
 	return [...]string{"waiting", "running", "stopping"}[s]
 }
 
-// Status describes a job of a queue. It shares no memory with the queue.
+// Status describes a job of a queue; see [Queue.Jobs]. It shares no memory with the queue.
 type Status struct {
 	Job       Job // Count is at least 1
 	State     State

@@ -50,18 +50,18 @@ func (y *yields) knows(id JobID) bool { return y.to[id] != nil || y.from[id] != 
 
 // renew lets a job take room again that has lost its own for a reason that is gone.
 func (y *yields) renew(taker JobID) {
-	for victim := range y.from[taker] {
+	for victim := range y.from[taker] { // any order: it fills maps
 		y.set(victim, taker, 1)
 	}
 }
 
 // forget removes a job that has ended or changed.
 func (y *yields) forget(id JobID) {
-	for victim := range y.from[id] {
+	for victim := range y.from[id] { // any order: it changes maps
 		y.to.remove(victim, id)
 		y.renew(victim)
 	}
-	for taker := range y.to[id] {
+	for taker := range y.to[id] { // any order: it changes maps
 		y.from.remove(taker, id)
 	}
 	delete(y.to, id)
@@ -75,7 +75,7 @@ func (y *yields) displacers(id JobID) map[JobID]bool {
 	}
 	found := map[JobID]bool{}
 	for open := []JobID{id}; len(open) > 0; open = open[1:] {
-		for taker := range y.to[open[0]] {
+		for taker := range y.to[open[0]] { // any order: the result is a set
 			if !found[taker] {
 				found[taker], open = true, append(open, taker)
 			}
@@ -86,7 +86,7 @@ func (y *yields) displacers(id JobID) map[JobID]bool {
 
 // list returns Status.YieldedTo.
 func (y *yields) list(victim JobID) (takers []JobID) {
-	for taker, n := range y.to[victim] {
+	for taker, n := range y.to[victim] { // any order: the result is sorted
 		takers = append(takers, slices.Repeat([]JobID{taker}, n)...)
 	}
 	slices.Sort(takers)

@@ -1,0 +1,57 @@
+package queue_test
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/internal/mutant"
+)
+
+// The random histories find each bug of testdata/mutants, without the help of the pinned decisions.
+func TestMutants(t *testing.T) {
+	files, err := filepath.Glob("testdata/mutants/*.txt")
+	require.NoError(t, err)
+	require.NotEmpty(t, files)
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			text, err := os.ReadFile(file)
+			require.NoError(t, err)
+			changed, err := mutant.Apply(string(text), os.ReadFile)
+			require.NoError(t, err)
+			long.Only(t, "builds the package with a bug")
+			t.Parallel()
+			long.IfTimeIsLeft(t)
+
+			dir, replace := t.TempDir(), map[string]string{}
+			for name, source := range changed {
+				replace[name] = filepath.Join(dir, name)
+				require.NoError(t, os.WriteFile(replace[name], []byte(source), 0o600))
+			}
+			overlay, err := json.Marshal(map[string]any{"Replace": replace})
+			require.NoError(t, err)
+			require.NoError(t, os.WriteFile(filepath.Join(dir, "overlay.json"), overlay, 0o600))
+			finder := finders[filepath.Base(file)]
+			cmd := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", filepath.Join(dir, "overlay.json"), "-run", "^"+finder+"$", ".")
+			cmd.Env = append(os.Environ(), "PROFFER_DEADLINE=")
+			out, _ := cmd.CombinedOutput()
+			require.Contains(t, string(out), "--- FAIL: "+finder)
+		})
+	}
+}
+
+// finders names the test that must find each bug.
+var finders = map[string]string{
+	"endless-stops.txt":          "TestPropertyStopsEnd",
+	"no-earmarks.txt":            "TestPropertyLendingCostsOnlyMinRun",
+	"no-cross.txt":               "TestPropertyGuaranteesComeBack",
+	"stop-in-vain.txt":           "TestPropertyNoStopInVain",
+	"reservations-forgotten.txt": "TestPropertyARestartChangesNoDecision",
+	"key-limit.txt":              "TestPropertyRandomHistories",
+	"asks-kept.txt":              "TestPropertyRandomHistories",
+}

@@ -111,7 +111,7 @@ func TestRebootIsNamed(t *testing.T) {
 // The agent remembers the sandboxes of a bounded number of ended runs, without their commands.
 func TestHistory(t *testing.T) {
 	r := registered(t)
-	for i := range 1002 {
+	for i := range 202 {
 		b := runCommand()
 		b.Tasks[0].ID = msg.TaskID(strconv.Itoa(i))
 		r.master(b)
@@ -119,7 +119,7 @@ func TestHistory(t *testing.T) {
 		r.master(msg.StatusAck{Framework: "F1", Task: b.Tasks[0].ID, UUID: r.updates()[0].Status.UUID})
 	}
 	all := r.m.History()
-	require.Len(t, all, 1000)
+	require.Len(t, all, 200)
 	require.True(t, all[0].Ended)
 	require.Equal(t, r.starts["2"].Directory, all[0].Start.Directory)
 	require.Equal(t, msg.TaskFailed, all[0].Tasks[0].State)

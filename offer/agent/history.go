@@ -15,10 +15,13 @@ type RunHistory struct {
 	Tasks []msg.TaskReport
 }
 
-// endedRuns is the number of ended runs that the agent remembers.
-const endedRuns = 1000
+// maxHistory limits the ended runs that the agent remembers. A run with several tasks counts once for each.
+const maxHistory = 200
 
-// History describes the latest 1,000 runs that have ended since the agent started, oldest first, and then those that have not ended.
+func (r RunHistory) size() int { return max(len(r.Tasks), 1) }
+
+// History describes the runs that have ended since the agent started, oldest first, and then those that have not ended. It keeps ended runs
+// for the latest 200 tasks.
 func (m *Machine) History() []RunHistory {
 	all := slices.Clone(m.history)
 	for _, e := range m.allExecutors() {
@@ -44,7 +47,12 @@ func (m *Machine) noteEndedRun(e *executor) {
 	s := Start{Container: e.container, Framework: e.framework.info, Command: e.command, Directory: e.directory, Role: e.role,
 		Executor:  msg.ExecutorInfo{ID: e.id, Name: e.info.Name, Command: onlyUser(e.info.Command)},
 		Allowance: Allowance{Resources: e.info.Resources}}
-	m.history = appendLatest(m.history, endedRuns, RunHistory{Start: s, Ended: true, Tasks: e.history})
+	run := RunHistory{Start: s, Ended: true, Tasks: e.history}
+	m.history, m.historySize = append(m.history, run), m.historySize+run.size()
+	for m.historySize > maxHistory {
+		m.historySize -= m.history[0].size()
+		m.history[0], m.history = RunHistory{}, m.history[1:]
+	}
 }
 
 // onlyUser returns a command without the parts that may be large or secret.

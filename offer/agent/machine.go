@@ -47,15 +47,16 @@ type Machine struct {
 	halted     bool       // ended at once, by halt
 	err        error      // the reason for the end; nil for msg.StopAgent
 
-	links      map[msg.Link]*peer // to executors and unknown peers
-	frameworks map[offer.FrameworkID]*framework
-	containers map[msg.ContainerID]*executor
-	tasks      int // of all frameworks
-	updates    int // unacknowledged updates of all tasks
-	rate       updateRate
-	ends       map[msg.TaskState]int // number of tasks that ended in each state
-	history    []RunHistory          // runs that have ended, newest last
-	gpus       gpus
+	links       map[msg.Link]*peer // to executors and unknown peers
+	frameworks  map[offer.FrameworkID]*framework
+	containers  map[msg.ContainerID]*executor
+	tasks       int // of all frameworks
+	updates     int // unacknowledged updates of all tasks
+	rate        updateRate
+	ends        map[msg.TaskState]int // number of tasks that ended in each state
+	history     []RunHistory          // runs that have ended, newest last
+	historySize int                   // the sum of their sizes
+	gpus        gpus
 
 	work    map[uint64]*work // volume effects without an answer
 	ops     []*operation     // pending ones, in order of arrival

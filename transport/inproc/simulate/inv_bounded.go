@@ -95,8 +95,10 @@ func (b *bounded) most(name string, parts int) int {
 		return few + ever
 	case "offer.offerTable.spare", "drf.Pool.by":
 		return few + 64
-	case "agent.executor.finished": // the last 200 of each executor
+	case "agent.executor.finished", "agent.executor.history": // the last 200 of each executor
 		return few + 200*parts
+	case "agent.Machine.history", "agent.RunHistory.Tasks": // the last 200 of each agent
+		return 200 * len(b.w.plan.Agents)
 	case "durations.List.latest": // the last 1,000 commits of each master
 		return 1000 * len(b.w.masters)
 	case "inproc.Cluster.timers": // set by the simulation itself

@@ -126,3 +126,25 @@ func ExampleAllocator_SetHostname() {
 	// the host of agent "a1" is not on the whitelist
 	// it would be offered cpus:4; mem:1024
 }
+
+// For an agent without a host name, constraints use its id.
+//
+// docs/allocator.md §5
+func TestConstraintsUseTheIDWithoutAHostname(t *testing.T) {
+	notM1 := []offer.ConstraintGroup{{Attributes: []offer.Constraint{{By: offer.ByHostname, Is: offer.NotEquals, Value: "m1"}}}}
+	agents := []offer.AgentSpec{{ID: "m1"}, {ID: "m2"}, {ID: "m3", Hostname: "m1"}}
+	match, err := offer.NewMatch(notM1)
+	require.NoError(t, err)
+	a, err := offer.New(offer.Config{})
+	require.NoError(t, err)
+	for _, s := range agents {
+		s.Total = resource.MustParse("cpus:1;mem:64")
+		require.Equal(t, s.ID == "m2", match.Allows(s), s.ID)
+		require.NoError(t, a.AddAgent(0, s))
+	}
+	require.NoError(t, a.AddFramework(0, offer.FrameworkSpec{ID: "F", Roles: []role.Name{"r"}, Constraints: map[role.Name][]offer.ConstraintGroup{"r": notM1}}))
+	var out offer.Batch
+	a.Poll(offer.Time(time.Minute), &out)
+	require.Len(t, out.Offers, 1)
+	require.Equal(t, offer.AgentID("m2"), out.Offers[0].Agent)
+}

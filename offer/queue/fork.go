@@ -151,14 +151,8 @@ func (c *copier) jobs() {
 			f.gate.list(k)
 		}
 	}
-	for _, l := range q.gate.keys { // any order: each is copied by itself
-		m := f.gate.keys[l.name]
-		m.running, m.open = copies(l.running, c.job), c.job(l.open)
-		if q.gate.skipping[l] {
-			f.gate.skipping[m] = true
-		}
-	}
-	f.gate.review, f.gate.reviewAt, f.number = q.gate.review, q.gate.reviewAt, q.number
+	f.gate.copy(c)
+	f.number = q.number
 	f.seq, f.starts, f.services, f.lost = q.seq, q.starts, q.services, slices.Clone(q.lost)
 	for _, t := range q.teams {
 		u := c.team(t)
@@ -209,6 +203,18 @@ func (k *keeper) copy(c *copier) {
 	for _, g := range from.freed {
 		k.freed = append(k.freed, cmp.Or(c.agent(g), &agent{})) // it counts, even if it was removed
 	}
+}
+
+func (g *gate) copy(c *copier) {
+	from := &c.from.gate
+	for name, l := range from.keys { // any order: each is copied by itself
+		m := g.keys[name]
+		m.running, m.open = copies(l.running, c.job), c.job(l.open)
+		if from.skipping[l] {
+			g.skipping[m] = true
+		}
+	}
+	g.review, g.reviewAt = from.review, from.reviewAt
 }
 
 func (*stopper) copyState(to, from *run) {

@@ -2,6 +2,7 @@ package queue
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 
@@ -193,16 +194,21 @@ func (g *gate) beginPoll() {
 	var list []*keyLine
 	switch {
 	case g.review == reviewAll || g.reviewAt <= g.q.now:
-		list, g.reviewAt = slices.Collect(maps.Values(g.keys)), never
+		list, g.reviewAt = sortedLines(maps.Values(g.keys)), never
 	case g.review == reviewSkipping:
-		list = slices.Collect(maps.Keys(g.skipping))
+		list = sortedLines(maps.Keys(g.skipping))
 	}
 	g.review = reviewNone
-	list = slices.DeleteFunc(list, func(l *keyLine) bool { return l.waiting.First == nil || l.waiting.First.Next() == nil })
-	slices.SortFunc(list, func(l, m *keyLine) int { return bySubmission(l.waiting.First.Item, m.waiting.First.Item) })
 	for _, l := range list {
 		g.update(l)
 	}
+}
+
+// sortedLines returns the lines with several waiting jobs, by their first jobs.
+func sortedLines(lines iter.Seq[*keyLine]) []*keyLine {
+	list := slices.DeleteFunc(slices.Collect(lines), func(l *keyLine) bool { return l.waiting.First == nil || l.waiting.First.Next() == nil })
+	slices.SortFunc(list, func(l, m *keyLine) int { return bySubmission(l.waiting.First.Item, m.waiting.First.Item) })
+	return list
 }
 
 // blocker returns a job that keeps the waiting job j from its key, or nil.

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 
@@ -34,10 +35,14 @@ func (q *Queue) AgentsNeeded(kinds ...offer.AgentSpec) []int {
 		}
 	}
 	for _, j := range f.inTurns() {
-		// A start may let the next job of its key pass the gate.
-		for j != nil && s.place(j) && j.keyLine() != nil {
-			j = j.keyLine().open
+		if l := j.keyLine(); l != nil {
+			s.placeKey(l)
+		} else {
+			s.place(j)
 		}
+	}
+	for _, l := range sortedLines(maps.Keys(f.gate.skipping)) { // their keys may be full only for later jobs
+		s.placeKey(l)
 	}
 	return counts
 }
@@ -91,10 +96,21 @@ func (s *scaler) add(kind offer.AgentSpec) (offer.AgentID, bool) {
 	return kind.ID, s.q.AddAgent(s.q.now, kind) == nil
 }
 
+// placeKey places the jobs of a key in their order. That includes those that can start only on new agents.
+func (s *scaler) placeKey(l *keyLine) {
+	for n := l.waiting.First; n != nil; {
+		j, next := n.Item, n.Next()
+		if (l.isFullFor(j) || !s.place(j)) && !s.q.isNever(j) {
+			return
+		}
+		n = next
+	}
+}
+
 // place starts j if agents can help it, and reports whether it did.
 func (s *scaler) place(j *job) bool {
 	q := s.q
-	if j.lane == nil || q.shortageOf(j).isLimit() {
+	if j.promise != nil || q.shortageOf(j).isLimit() {
 		return false
 	}
 	if q.startIfFits(j) {

@@ -182,6 +182,11 @@ func (s *stopper) borrow(p *run) {
 
 // ended is called when a run has ended.
 func (s *stopper) ended(r *run) {
+	for i := 0; len(s.promises) > 0 && s.q.lends() && i < len(r.places); i++ {
+		for _, p := range r.places[i].agent.places { // an earmark there may need less now
+			p.run.doubted = p.run.doubted || p.run.state == earmarked
+		}
+	}
 	if !r.isLeaving() {
 		return
 	}

@@ -160,6 +160,7 @@ func TestAgentsNeededCountsOnlyWhatAgentsCanHelp(t *testing.T) {
 		r.submit(id("held"), "a", "cpus:1", func(j *queue.Job) { j.Hold = true })
 		r.submit(id("huge"), "a", "cpus:100")
 	}
+	r.submit("typo", "a", "cpus:100", key("k", 2))
 	r.submit("gang", "b", "gpus:1", count(5))
 	broken := offer.AgentSpec{Total: scalars(64, 0, 0), Window: offer.Window{Duration: -2}}
 	require.Equal(t, []int{0, 3, 0, 3}, r.AgentsNeeded(broken, offer.AgentSpec{Total: scalars(4, 0, 0)}, offer.AgentSpec{Total: scalars(8, 0, 0)}, offer.AgentSpec{Total: scalars(0, 0, 2)}))

@@ -1,6 +1,7 @@
 package offer_test
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -18,7 +19,7 @@ import (
 
 // plainFacts says what a selector finds: the texts of what there is, nil for what is not text and left to the framework.
 func plainFacts(g offer.AgentSpec, c offer.Constraint, every bool) (facts []*string) {
-	value := map[offer.Selector]string{offer.ByHostname: g.Hostname, offer.ByRegion: g.Region, offer.ByZone: g.Zone}
+	value := map[offer.Selector]string{offer.ByHostname: cmp.Or(g.Hostname, string(g.ID)), offer.ByRegion: g.Region, offer.ByZone: g.Zone}
 	if c.By != offer.ByAttribute {
 		if v := value[c.By]; v != "" || c.By == offer.ByHostname {
 			facts = append(facts, &v)

@@ -63,6 +63,10 @@ func growth(heap []float64) (before, after float64) {
 	return slices.Min(heap[third : 2*third]), slices.Min(heap[2*third:])
 }
 
+// swing is how many MiB the heap may differ without a leak. The agents' histories of ended tasks have a bound, but restarts empty
+// them, so they are never full for long.
+const swing = 0.5
+
 // The live heap of a whole cluster and its observers does not grow with time, once the histories of the machines are full. The run
 // has 12 hours, with a sample every 20 minutes after a garbage collection.
 //
@@ -74,7 +78,7 @@ func TestLiveHeapDoesNotGrow(t *testing.T) {
 	require.NotZero(t, r.Operations.Ended)
 	before, after := growth(heap)
 	t.Logf("%d tasks, %d operations; live heap in MiB: %.2f, then %.2f", r.Launched, r.Operations.Begun, before, after)
-	require.Less(t, after, before*1.02+0.05, "%v", heap)
+	require.Less(t, after, before+swing, "%v", heap)
 }
 
 // The test notices a leak of 768 KiB per hour.
@@ -85,7 +89,7 @@ func TestLiveHeapBroken(t *testing.T) {
 	var leaked [][]byte
 	heap, _ := sampled(t, 4*time.Hour, func(*world) { leaked = append(leaked, make([]byte, 256<<10)) })
 	before, after := growth(heap)
-	require.Greater(t, after, before*1.02+0.05, "%v", heap)
+	require.Greater(t, after, before+swing, "%v", heap)
 	require.NotEmpty(t, leaked)
 }
 

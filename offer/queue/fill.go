@@ -45,14 +45,11 @@ func (q *Queue) choose(a *query) []slot {
 // wasteLeast is choose for LeastWaste.
 func (q *Queue) wasteLeast(a *query, count int, isNew func(*agent) bool) []slot {
 	s := &q.search
-	q.waste.prepare()
+	q.waste.prepare(a.job)
 	best, visits := key{huge}, 0
 	visit := func(g *agent) bool {
-		rank, known := q.waste.knownRank(g)
-		if !known && !g.seemsToHold(a.demand.needs()) {
-			return true
-		}
 		visits++
+		rank, known := q.waste.knownRank(g)
 		if known && best.Before(&rank) || !isNew(g) {
 			return true
 		}
@@ -68,8 +65,8 @@ func (q *Queue) wasteLeast(a *query, count int, isNew func(*agent) bool) []slot 
 		return true
 	}
 	if 4*s.visits > len(q.agents) && !a.narrowest().isNarrow() { // most agents have room, so the index does not help
-		for _, g := range q.agents {
-			if g != nil {
+		for i, g := range q.agents {
+			if g != nil && q.rows[i].seemsToHold(a.demand.needs()) {
 				visit(g)
 			}
 		}
@@ -123,6 +120,7 @@ func (q *Queue) distribute(j *job, count int, rank func(*agent) key) []slot {
 	}
 	for i, slot := range chosen {
 		slot.agent.room.give(parts[i], 1)
+		q.touch(slot.agent)
 	}
 	return chosen
 }

@@ -15,7 +15,8 @@ import (
 // Agents with about the same free cpus and gpus share a bucket. In one tree for all, an agent with free cpus and another
 // with free memory would together look like an agent with both.
 type index struct {
-	buckets []*bucket            // those with agents; the most cpus first
+	buckets []*bucket // those with agents; the most cpus first
+	agents  int
 	few     []*tree.Node[*agent] // memory for fewInOrder
 }
 
@@ -138,7 +139,7 @@ func (q *Queue) file(e *entry) {
 	if !found {
 		x.buckets = slices.Insert(x.buckets, at, &bucket{label: label, cpus: 2 * least})
 	}
-	e.bucket = x.buckets[at]
+	e.bucket, x.agents = x.buckets[at], x.agents+1
 	e.bucket.agents.Insert(&e.Node)
 }
 
@@ -152,7 +153,7 @@ func (e *entry) unfile() {
 		return
 	}
 	s.agents.Remove(&e.Node)
-	e.bucket = nil
+	e.bucket, e.index.agents = nil, e.index.agents-1
 	if s.agents.Root == nil {
 		x := e.index
 		at, _ := x.locate(s.label)
@@ -207,7 +208,7 @@ func (x *index) fewInOrder(agents []*agent, needs vec, yield func(*agent) bool) 
 
 // inOrder is like each, in the order of filling. It returns false if yield did.
 func (x *index) inOrder(m *match, needs vec, yield func(*agent) bool) bool {
-	if m.isNarrow() {
+	if m.isNarrow() && (len(m.agents) < 32 || 8*len(m.agents) < x.agents) { // otherwise the buckets soon yield one of them
 		return x.fewInOrder(m.agents, needs, yield)
 	}
 	pass := needs.HasRoom

@@ -442,3 +442,42 @@ func TestCausesHaveNames(t *testing.T) {
 	require.Equal(t, "NotKnown TooFull AwaitsStop NotAsked Cause(99) None NotEnough",
 		fmt.Sprint(queue.NotKnown, queue.TooFull, queue.AwaitsStop, queue.NotAsked, queue.Cause(99), queue.NoStop(0), queue.NotEnough))
 }
+
+// Within the side that gives, the sub-role with the largest weighted share gives first.
+func TestSharesComeFromTheRichestSubRole(t *testing.T) {
+	f := newFloor(t, queue.Config{Reclaim: queue.ForShares, Weights: []role.Weight{{Role: "b/x", Weight: 9}}}, "cpus:6")
+	f.add(2, "b/y", 1, 0)
+	f.settle()
+	f.add(4, "b/x", 1, 0)
+	f.pass(time.Minute)
+	f.add(1, "a", 1, 0)
+	f.settle()
+	require.Equal(t, []int{4, 1}, []int{f.cpus("b/x"), f.cpus("b/y")})
+}
+
+// A large queue keeps its earmarks from Poll to Poll. It still uses room that comes free, and stops borrowers in time.
+func TestEarmarksOfALargeQueue(t *testing.T) {
+	for _, ends := range []bool{false, true} {
+		cfg := queue.Config{Reclaim: queue.ForGuarantees, MinRun: time.Hour, Behind: queue.Pass, Quota: []quota.Config{quotaOf("a", "cpus:3", "")}}
+		f := newFloor(t, cfg, "cpus:4")
+		old := f.add(1, "b", 1, 0, protected)
+		f.add(1, "b", 1, 0)
+		f.settle()
+		f.add(1, "a", 3, 0)
+		f.add(2100, "b", 1, 0)
+		for range 10 {
+			f.add(1, "b", 1, 0)
+			f.pass(time.Minute)
+		}
+		require.Equal(t, 2, f.cpus("b"))
+		if ends {
+			require.NoError(t, f.Finish(f.now, old))
+			f.settle()
+		} else {
+			f.pass(minutes(50))
+		}
+		require.Equal(t, 3, f.cpus("a"))
+		require.Equal(t, ends, f.stops == 0)
+		require.NoError(t, f.Check())
+	}
+}

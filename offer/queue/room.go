@@ -204,9 +204,6 @@ func (g *agent) fill() float64 {
 	return sum / float64(max(n, 1))
 }
 
-// seemsToHold is a quick test whether a member with these needs may fit on g.
-func (g *agent) seemsToHold(needs vec) bool { return len(g.owners) > 0 || g.room.free.Holds(needs) }
-
 // isShortOf reports whether m has too little of resource r for n members of j.
 func (g *agent) isShortOf(m *room, j *job, r, n int) bool {
 	reserved, open := g.usable(m, j.leaf, r)

@@ -38,6 +38,11 @@ func (q *Queue) updateRow(g *agent) {
 	copy(row.total[:], g.empty.free)
 }
 
+// seemsToHold is a quick test whether a member with these needs may fit.
+func (row *agentRow) seemsToHold(needs vec) bool {
+	return !row.valid || vec(row.free[:]).Holds(needs[:knownNames])
+}
+
 // countFull counts an agent whose row shows that no member of j fits. It reports whether it did.
 func (t *tally) countFull(row *agentRow, j *job) bool {
 	needs := j.needs()

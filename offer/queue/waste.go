@@ -21,8 +21,10 @@ type waste struct {
 	heaviest []weighed // the kinds that count
 	step     int64     // the cost of each place in the list of agents; so equal agents fill up one after the other
 	version  uint64    // counts weighings
-	choice   uint64    // counts the jobs that were placed
-	equals   map[equalKey]*equalAgents
+
+	equals      map[equalKey]*losses
+	shapes      map[shape]uint64 // numbers the recent shapes, from 1
+	last, shape uint64           // the highest number, and that of the job that is being placed
 }
 
 // kindKey has what the jobs of a kind have in common.
@@ -45,28 +47,9 @@ type weighed struct {
 	weight         int64
 }
 
-// agentWorth is the worth of the room of an agent.
-type agentWorth struct {
-	known   bool   // sum and equals are up to date
-	kinds   uint32 // the kinds whose constraints allow the agent
-	version uint64
-	sum     int64
-	equals  *equalAgents // nil unless the agent is empty
-}
-
-// equalAgents stands for the empty agents that have the same size and suit the same kinds.
-type equalAgents struct {
-	choice uint64
-	loss   int64 // the worth that the job of this choice destroys on one of them
-}
-
-type equalKey struct {
-	size  *size
-	kinds uint32
-}
-
 const (
 	maxKinds    = 1024
+	maxShapes   = 256
 	maxHeaviest = 32
 	weighEvery  = 4096    // GPU jobs; at first the kinds are weighed after 1, 2, 4, … jobs
 	forgetAfter = 1 << 18 // GPU jobs; then the older ones count half
@@ -117,8 +100,16 @@ func (w *waste) forget() {
 }
 
 // prepare is called before the agents are ranked for a job.
-func (w *waste) prepare() {
-	w.choice++
+func (w *waste) prepare(j *job) {
+	s := shape{[knownNames]int64(j.needs()), j.class.gpus}
+	if w.shapes[s] == 0 {
+		if len(w.shapes) == maxShapes {
+			clear(w.shapes)
+		}
+		w.last++
+		w.shapes[s] = w.last
+	}
+	w.shape = w.shapes[s]
 	if len(w.equals) > 2*len(w.q.agentOf) { // sizes have come and gone
 		clear(w.equals)
 	}
@@ -128,6 +119,7 @@ func (w *waste) prepare() {
 	}
 	w.weighAt, w.agents = min(2*w.seen, w.seen+weighEvery)+1, agents
 	w.version++
+	clear(w.equals)
 	list := make([]weighed, len(w.kinds))
 	for i, k := range w.kinds {
 		e := weighed{kindKey: kindKey{k.match, k.gpus, mean(k.cpus, k.jobs), mean(k.mem, k.jobs)}}
@@ -205,74 +197,4 @@ func (k *weighed) room(free *gpuRoom) int64 {
 		fed = int64(by)
 	}
 	return 3*usable + fed
-}
-
-// worthOf returns the worth of the room of g.
-func (w *waste) worthOf(g *agent) (sum int64) {
-	var rests [16]uint32
-	free := g.freeForGPUs(rests[:0])
-	if free.untouched == 0 && len(free.rests) == 0 {
-		return 0
-	}
-	for i := range w.heaviest {
-		if g.worth.kinds&(1<<i) != 0 {
-			sum += w.heaviest[i].weight * w.heaviest[i].room(&free)
-		}
-	}
-	return sum
-}
-
-// appraise updates g.worth.
-func (w *waste) appraise(g *agent) {
-	a := &g.worth
-	if a.version != w.version {
-		*a = agentWorth{version: w.version}
-		for i := range w.heaviest {
-			if w.heaviest[i].match.admits(g) {
-				a.kinds |= 1 << i
-			}
-		}
-	}
-	if a.known {
-		return
-	}
-	a.known, a.sum, a.equals = true, w.worthOf(g), nil
-	if len(g.places) == 0 && len(g.owners) == 0 && slices.Equal(g.room.free, g.empty.free) {
-		key := equalKey{g.size, a.kinds}
-		a.equals = cmp.Or(w.equals[key], &equalAgents{})
-		w.equals[key] = a.equals
-	}
-}
-
-// knownRank returns the result of rank, if an equal agent has been ranked for the same job.
-func (w *waste) knownRank(g *agent) (key, bool) {
-	if a := &g.worth; a.known && a.version == w.version && a.equals != nil && a.equals.choice == w.choice {
-		return w.rankByLoss(g, a.equals.loss), true
-	}
-	return key{}, false
-}
-
-func (w *waste) rankByLoss(g *agent, loss int64) key {
-	return key{1, loss + int64(g.index)*w.step, int64(g.index)}
-}
-
-// rank returns the place of g in the order of agents for one member of j, which fits there.
-func (w *waste) rank(g *agent, j *job) key {
-	if g.size.total[gpus] == 0 {
-		return w.q.rankOf(g)
-	}
-	w.appraise(g)
-	if rank, ok := w.knownRank(g); ok {
-		return rank
-	}
-	loss := g.worth.sum
-	if loss > 0 {
-		parts := g.take(make([]part, 0, 16), j, 1, nil, nil)
-		loss -= w.worthOf(g)
-		g.room.give(parts, 1)
-	}
-	if e := g.worth.equals; e != nil {
-		e.choice, e.loss = w.choice, loss
-	}
-	return w.rankByLoss(g, loss)
 }

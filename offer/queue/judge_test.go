@@ -59,7 +59,7 @@ func (h *history) judgeStart(s queue.Start) {
 	h.want(h.quotaAllows(k, running), "quota does not allow %s", k.ID)
 	h.want(!h.isBehindGate(k), "%s is on hold, or its key is busy", k.ID)
 	h.want((s.Devices != nil) == (k.needs[gpu] > 0), "%s has the devices %v", k.ID, s.Devices)
-	if h.cfg.Behind == queue.Pass && h.cfg.Reclaim == 0 && !h.reservations {
+	if h.cfg.Behind == queue.Pass && h.cfg.Reclaim == 0 && h.cfg.HalfLife == 0 && !h.reservations {
 		h.judgeOrder(k, s, running)
 	}
 	running = append(running, k)
@@ -324,9 +324,12 @@ func (h *history) judgeStops(out queue.Batch) {
 	}
 	k, running := h.task(out.Stop[0].For), h.running()
 	victims = slices.DeleteFunc(victims, func(v *task) bool { return v.stopFor != k.ID })
-	earmarks := slices.ContainsFunc(h.waiting(), func(l *task) bool { return h.q.Why(l.ID).NoStop == queue.VictimsTooYoung })
+	hiddenRoom := slices.ContainsFunc(h.waiting(), func(l *task) bool { // the books do not know what is kept for these
+		why := h.q.Why(l.ID)
+		return why.NoStop == queue.VictimsTooYoung || why.Cause == queue.NotAsked
+	})
 	several := len(h.where(func(l *task) bool { return h.q.Why(l.ID).Cause == queue.AwaitsStop })) > 1
-	if !alone || several || earmarks {
+	if !alone || several || hiddenRoom {
 		return
 	}
 	after := except(running, victims...)

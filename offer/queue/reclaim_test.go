@@ -244,17 +244,7 @@ func TestStopsIgnoreThePast(t *testing.T) {
 
 // A large queue spreads its search over several Polls. It finds the one job that can stop another, and then rests.
 func TestALargeQueueFindsEveryStop(t *testing.T) {
-	r := newRig(t, queue.Config{Reclaim: queue.ForPriority, Behind: queue.Pass}, slices.Repeat([]string{"cpus:3"}, 2100)...)
-	for i := range 2100 {
-		name := role.Name(fmt.Sprint("r", i%30))
-		for k, id := range []string{"service", "low"} {
-			j := queue.Job{ID: queue.JobID(fmt.Sprint(id, i)), Role: name, Needs: scalars(2-k, 0, 0), Protected: k == 0}
-			require.NoError(t, r.Restore(0, 0, j, agentID(i+1)))
-		}
-	}
-	for i := range 30 * 60 { // none of them fits beside a service, and each needs less than the one before
-		r.submit(queue.JobID(fmt.Sprint("high", i)), role.Name(fmt.Sprint("r", i%30)), fmt.Sprint("cpus:", 3-float64(i/30)/100), priority(1))
-	}
+	r := largeQueue(t)
 	r.submit("small", "r9", "cpus:1", priority(1))
 	var stops []queue.Stop
 	polls := 0
@@ -480,4 +470,29 @@ func TestEarmarksOfALargeQueue(t *testing.T) {
 		require.Equal(t, ends, f.stops == 0)
 		require.NoError(t, f.Check())
 	}
+}
+
+// A large queue may need many Polls to look at all roles. A new job does not wait for that.
+func TestANewJobOfALargeQueueStopsOthersAtOnce(t *testing.T) {
+	r := largeQueue(t)
+	r.Poll(0, &r.out)
+	r.submit("new", "r9", "cpus:1", priority(1))
+	r.Poll(0, &r.out)
+	require.Equal(t, []queue.Stop{{"low2079", "new", 1}}, r.out.Stop)
+}
+
+// largeQueue has many jobs that look for victims in vain.
+func largeQueue(t *testing.T) *rig {
+	r := newRig(t, queue.Config{Reclaim: queue.ForPriority, Behind: queue.Pass}, slices.Repeat([]string{"cpus:3"}, 2100)...)
+	for i := range 2100 {
+		name := role.Name(fmt.Sprint("r", i%30))
+		for k, id := range []string{"service", "low"} {
+			j := queue.Job{ID: queue.JobID(fmt.Sprint(id, i)), Role: name, Needs: scalars(2-k, 0, 0), Protected: k == 0}
+			require.NoError(t, r.Restore(0, 0, j, agentID(i+1)))
+		}
+	}
+	for i := range 30 * 60 { // none of them fits beside a service, and each needs less than the one before
+		r.submit(queue.JobID(fmt.Sprint("high", i)), role.Name(fmt.Sprint("r", i%30)), fmt.Sprint("cpus:", 3-float64(i/30)/100), priority(1))
+	}
+	return r
 }

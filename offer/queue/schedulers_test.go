@@ -165,3 +165,16 @@ func TestAgentsNeededCountsOnlyWhatAgentsCanHelp(t *testing.T) {
 	broken := offer.AgentSpec{Total: scalars(64, 0, 0), Window: offer.Window{Duration: -2}}
 	require.Equal(t, []int{0, 3, 0, 3}, r.AgentsNeeded(broken, offer.AgentSpec{Total: scalars(4, 0, 0)}, offer.AgentSpec{Total: scalars(8, 0, 0)}, offer.AgentSpec{Total: scalars(0, 0, 2)}))
 }
+
+// A job for which another one was stopped still takes a preferred agent, if that has come free meanwhile.
+func TestPreferHoldsAfterAStop(t *testing.T) {
+	r := newRig(t, queue.Config{Reclaim: queue.ForPriority}, "cpus:1", "cpus:1")
+	r.submit("low", "a", "cpus:1")
+	r.submit("other", "b", "cpus:1")
+	r.poll()
+	r.submit("high", "a", "cpus:1", priority(1), prefer("n2"))
+	r.poll()
+	r.finish("low", "other")
+	r.poll()
+	require.Equal(t, []offer.AgentID{"n2"}, r.out.Start[0].On)
+}

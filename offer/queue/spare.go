@@ -138,6 +138,7 @@ func (s *stopper) spare(v *run) {
 	s.named, v.sparedIn = remove(s.named, v), s.reports // only once, so that the Poll ends
 	for _, p := range list {
 		waits := remove(p.links.others, v)
+		known := len(waits)
 		var slots []slot
 		for _, place := range p.places {
 			slots = append(slots, slot{place.agent, int(place.count)})
@@ -147,6 +148,7 @@ func (s *stopper) spare(v *run) {
 				}
 			}
 		}
+		slices.SortFunc(waits[known:], bySeq) // the order of agent.places is not the same after a restart
 		if p.state == promised && s.isEnough(waits, p.job, slots) {
 			s.promise(p.job, promised, slots, waits)
 		} else {

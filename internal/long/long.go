@@ -2,7 +2,7 @@
 // PROFFER_TESTS=long adds the slow tests: more cases of each property, faults built into the code, and large clusters. .ci/run sets it.
 // PROFFER_TESTS=long-and-more adds tests that are too slow even for .ci/run. Only tests import this package.
 //
-// On a slow machine .ci/run must still end in time, so it sets PROFFER_DEADLINE, in seconds since 1970. The tests of a package that
+// On a slow machine .ci/run must still end in time, so it sets LONG_TESTS_UNTIL, in seconds since 1970. The tests of a package that
 // begins after that time all run, but with the few cases of the default run.
 package long
 
@@ -53,11 +53,11 @@ func OrMore(t testing.TB, all, some int) int {
 	return some
 }
 
-// IfTimeIsLeft skips a test after PROFFER_DEADLINE. It is for one of many slow cases of the same kind.
+// IfTimeIsLeft skips a test after LONG_TESTS_UNTIL. It is for one of many slow cases of the same kind.
 func IfTimeIsLeft(t testing.TB) {
 	t.Helper()
 	if late() {
-		t.Skip("PROFFER_DEADLINE has passed")
+		t.Skip("LONG_TESTS_UNTIL has passed")
 	}
 }
 
@@ -65,7 +65,7 @@ func IfTimeIsLeft(t testing.TB) {
 var beganLate = late()
 
 func late() bool {
-	deadline, err := strconv.ParseInt(os.Getenv("PROFFER_DEADLINE"), 10, 64)
+	deadline, err := strconv.ParseInt(os.Getenv("LONG_TESTS_UNTIL"), 10, 64)
 	return err == nil && time.Now().Unix() >= deadline
 }
 

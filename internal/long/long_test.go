@@ -15,8 +15,8 @@ import (
 
 // Long tests run where they are asked for, and the reason why one is skipped names how.
 func TestSwitch(t *testing.T) {
-	if os.Getenv("PROFFER_DEADLINE") != "" {
-		require.Contains(t, runAlone(t, "TestSwitch", "PROFFER_DEADLINE="), "--- PASS: TestSwitch")
+	if os.Getenv("LONG_TESTS_UNTIL") != "" {
+		require.Contains(t, runAlone(t, "TestSwitch", "LONG_TESTS_UNTIL="), "--- PASS: TestSwitch")
 		return
 	}
 	t.Setenv("PROFFER_TESTS", "")
@@ -38,10 +38,10 @@ func TestSwitch(t *testing.T) {
 
 // After the deadline, long tests still run, but with few cases.
 func TestDeadline(t *testing.T) {
-	late := runAlone(t, "TestNumbers", "PROFFER_TESTS=long", "PROFFER_DEADLINE=1")
+	late := runAlone(t, "TestNumbers", "PROFFER_TESTS=long", "LONG_TESTS_UNTIL=1")
 	require.Contains(t, late, "2 cases, 20 checks")
 	require.Contains(t, late, "--- SKIP")
-	early := runAlone(t, "TestNumbers", "PROFFER_TESTS=long", "PROFFER_DEADLINE=99999999999")
+	early := runAlone(t, "TestNumbers", "PROFFER_TESTS=long", "LONG_TESTS_UNTIL=99999999999")
 	require.Contains(t, early, "10 cases, 100 checks")
 	require.Contains(t, early, "--- PASS")
 }

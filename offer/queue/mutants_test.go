@@ -38,7 +38,7 @@ func TestMutants(t *testing.T) {
 			require.NoError(t, os.WriteFile(filepath.Join(dir, "overlay.json"), overlay, 0o600))
 			finder := finders[filepath.Base(file)]
 			cmd := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", filepath.Join(dir, "overlay.json"), "-run", "^"+finder+"$", ".")
-			cmd.Env = append(os.Environ(), "PROFFER_DEADLINE=")
+			cmd.Env = append(os.Environ(), "LONG_TESTS_UNTIL=")
 			out, _ := cmd.CombinedOutput()
 			require.Contains(t, string(out), "--- FAIL: "+finder)
 		})

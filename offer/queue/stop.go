@@ -1,6 +1,10 @@
 package queue
 
-import "github.com/proffer-go/proffer/offer"
+import (
+	"slices"
+
+	"github.com/proffer-go/proffer/offer"
+)
 
 // Reclaim says for what running jobs may be stopped. Combine the values with |.
 //
@@ -201,6 +205,12 @@ func (s *stopper) stopBy(j *job, rule Reclaim) outcome {
 		h.farthest = youngJobs
 	}
 	result := h.run(q, j)
+	if fresh := slices.DeleteFunc(slices.Clone(h.chosen), func(r *run) bool { return !r.fresh }); h.reach > ripeJobs && len(fresh) > 0 {
+		// The next Poll must find the earmark again, when these starts have been taken back.
+		if again := (stopSearch{rule: rule, farthest: youngJobs, gone: fresh}); again.run(q, j) == noRoom {
+			result = noRoom
+		}
+	}
 	if h.metFresh && (result == noRoom || h.reach > ripeJobs) {
 		// A search is greedy, so more candidates can mislead it. The next Poll would not have these.
 		again := stopSearch{rule: rule, skipsFresh: true}

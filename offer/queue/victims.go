@@ -10,7 +10,8 @@ type stopSearch struct {
 	*trial
 	rule       Reclaim
 	farthest   reach
-	skipsFresh bool // it leaves out the starts of this Poll
+	gone       []*run // jobs that it treats as ended
+	skipsFresh bool   // it leaves out the starts of this Poll
 
 	sources    []source
 	sourceOf   map[*team]*source
@@ -88,6 +89,9 @@ func (h *stopSearch) search(q *Queue, j *job, passes func(*claim) bool) outcome 
 	}, true)
 	h.books, h.cross, h.reach, h.postponed, h.open = true, false, ripeJobs, nil, nil
 	defer h.putBack(0)
+	for _, r := range h.gone {
+		h.lift(r)
+	}
 	if h.done() {
 		return noNeed
 	}

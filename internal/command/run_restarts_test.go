@@ -25,9 +25,9 @@ var restarts = flag.Int("restarts", 6, "how often TestCommandsAcrossRandomRestar
 // failedIn returns the indexes that the summary of a run names as failed.
 func failedIn(t *testing.T, told string) map[int]bool {
 	failed := map[int]bool{}
-	list := regexp.MustCompile(`commands succeeded; \d+ failed: ([-\d, ]+)\n$`).FindStringSubmatch(told)
+	list := regexp.MustCompile(`commands succeeded; \d+ failed: ([-\d,]+)\n$`).FindStringSubmatch(told)
 	require.NotNil(t, list, told)
-	for part := range strings.SplitSeq(list[1], ", ") {
+	for part := range strings.SplitSeq(list[1], ",") {
 		var first, last int
 		_, _ = fmt.Sscanf(part, "%d-%d", &first, &last) // an error: it is one index
 		for i := first; i <= max(first, last); i++ {

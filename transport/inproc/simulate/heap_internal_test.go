@@ -85,9 +85,9 @@ func TestLiveHeapDoesNotGrow(t *testing.T) {
 //
 // docs/design.md §4
 func TestLiveHeapBroken(t *testing.T) {
-	long.Only(t, "runs a cluster for 4 hours")
+	long.Only(t, "runs a cluster for 8 hours")
 	var leaked [][]byte
-	heap, _ := sampled(t, 4*time.Hour, func(*world) { leaked = append(leaked, make([]byte, 256<<10)) })
+	heap, _ := sampled(t, 8*time.Hour, func(*world) { leaked = append(leaked, make([]byte, 256<<10)) })
 	before, after := growth(heap)
 	require.Greater(t, after, before+swing, "%v", heap)
 	require.NotEmpty(t, leaked)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"unicode"
 )
 
 // This file finds values that can be read, but may not mean what the file's author meant.
@@ -37,18 +38,46 @@ func linesText(lines []int) string {
 	return fmt.Sprintf("line %d and %d more", lines[0], len(lines)-1)
 }
 
-// noteSimilarNames notes the first two names of a column that differ only in case or punctuation.
+// noteSimilarNames notes the first two names of a column that differ only in case or punctuation, or in how their
+// accents are stored.
 func (t *table) noteSimilarNames(name string) {
 	seen := map[string]string{}
+	spellings := map[spelling]string{}
 	for _, r := range t.rows {
 		text := (&cells{table: t, row: r}).text(name)
 		other, has := seen[fold(text)]
+		if s := spellingOf(text); !has {
+			spellings[s] = text
+			other, has = spellings[spelling{s.outline, !s.marks}]
+		}
 		if has && other != text {
 			t.notes = append(t.notes, fmt.Sprintf("line %d: %s %.40q is not the same as %.40q", r.line, t.columns[name].title, text, other))
 			return
 		}
 		seen[fold(text)] = text
 	}
+}
+
+// spelling tells an é that is one character from an e with a combining accent, as macOS writes it.
+type spelling struct {
+	outline string // the name, with ? for each letter outside of ASCII or with an accent
+	marks   bool   // it has combining accents
+}
+
+func spellingOf(name string) (s spelling) {
+	var outline []rune
+	for _, r := range name {
+		switch {
+		case unicode.Is(unicode.Mn, r) && len(outline) > 0:
+			outline[len(outline)-1], s.marks = '?', true
+		case r > unicode.MaxASCII:
+			outline = append(outline, '?')
+		default:
+			outline = append(outline, r)
+		}
+	}
+	s.outline = string(outline)
+	return s
 }
 
 // checkNotDays refuses a column of times that may have the dates of a spreadsheet, which counts days since 1900.

@@ -134,3 +134,9 @@ func TestEndlessJobsArePlacedOrDropped(t *testing.T) {
 	require.InDelta(t, 3.4/4, got.GPUsAtFullLoad, 1e-9)
 	require.InDelta(t, 3.8/4, got.GPUUtilisation, 1e-9)
 }
+
+func TestNamesThatLookAlikeGetANote(t *testing.T) {
+	for other, notes := range map[string]int{"cafe\u0301": 1, "caf\u00e9": 0, "caf\u00e8": 0, "cafe": 0} {
+		require.Len(t, read(t, "role,cpus,ran\ncaf\u00e9,1,60\n"+other+",1,60\n").Notes, notes, other)
+	}
+}

@@ -127,10 +127,24 @@ func TestALateJobGetsAClaim(t *testing.T) {
 		for step := 0; f.began[late] == 0; step++ {
 			require.Less(t, step, 5000, f.Explain(late))
 			for i := 0; f.waiting["p/b"] < 6; i++ {
-				f.add(1, "p/b", 1, minutes(2+(step+i)%3), takes(minutes(4)))
+				f.add(1, "p/b", []int{1, 1, 3}[f.jobs%3], minutes(2+(step+i)%3), takes(minutes(4))) // the larger ones get claims
 			}
 			f.pass(time.Minute)
 		}
 		require.Greater(t, f.now, offer.Time(time.Hour), "it is late only after many turns of the others")
 	}
+}
+
+// A claim under a limit stays only while no other role uses that limit. A new sub-role has its turn first.
+func TestANewSubRolePassesAClaimUnderTheLimit(t *testing.T) {
+	f := newFloor(t, queue.Config{Quota: []quota.Config{quotaOf("p", "", "cpus:2")}}, "cpus:9")
+	f.add(1, "p", 1, time.Hour, takes(time.Hour))
+	f.settle()
+	large := f.add(1, "p", 2, 0)
+	small := f.add(1, "p", 1, 0)
+	f.settle()
+	require.Equal(t, queue.Reason{Cause: queue.KeptRoom, Job: large}, f.Why(small))
+	f.add(1, "p/x", 1, 0)
+	f.settle()
+	require.Equal(t, 1, f.cpus("p/x"))
 }

@@ -114,7 +114,7 @@ func TestSubmit(t *testing.T) {
 	local.end(t, syscall.SIGTERM)
 	s.fails("submit", 1, "proffer local --work-dir DIR", "true")
 
-	require.Zero(t, run([]string{"salvage", dir + "/work/master", dir + "/copy"}, nil, io.Discard, os.Stderr))
+	require.Zero(t, run([]string{"salvage", filepath.Join(dir, "work", "master"), filepath.Join(dir, "copy")}, nil, io.Discard, os.Stderr))
 	require.FileExists(t, runs.Dir(dir+"/copy")+"/snapshot")
 }
 

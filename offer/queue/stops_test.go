@@ -1,9 +1,12 @@
 package queue_test
 
 import (
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
@@ -329,4 +332,29 @@ func TestPropertyARestartChangesNoDecision(t *testing.T) {
 		}
 	})
 	wantSeen(t, seen, "stop for share", "stop for guarantee")
+}
+
+// S4: stops for shares do not ruin the schedule. From submission to end, jobs take at most twice as long as without stops.
+func TestPropertyStopsKeepTheSchedule(t *testing.T) {
+	stops := 0
+	eachSeed(t, 60, 6, func(seed uint64) {
+		minutesInQueue := func(cfg queue.Config) (sum int) {
+			r := rand.New(rand.NewPCG(seed, 4))
+			f := newFloor(t, cfg, "cpus:32")
+			for minute := 0; minute < 2000 || len(f.running) > 0; minute++ {
+				if minute < 2000 && r.IntN(12) == 0 {
+					runs := minutes(1 + r.IntN(1+r.IntN(200)))
+					f.add(1, someRoles[r.IntN(3)], 1+r.IntN(1+r.IntN(20)), runs, takes(2*runs))
+				}
+				f.pass(time.Minute)
+				waiting, running := f.Counts()
+				sum += waiting + running
+			}
+			stops += f.stops
+			return sum
+		}
+		cfg := queue.Config{Reclaim: queue.ForShares, MinRun: minutes(10 * int(seed%2)), HalfLife: time.Duration(seed%3) * time.Hour}
+		require.LessOrEqual(t, minutesInQueue(cfg), 2*minutesInQueue(queue.Config{}), "seed %d", seed)
+	})
+	require.Positive(t, stops)
 }

@@ -67,7 +67,7 @@ func ExampleAllocator_Charge() {
 	task := resource.MustParse("cpus:3;mem:512")
 	must(a.Charge(0, where, task))
 
-	// The loop of whoever embeds an allocator: sleep until the deadline or the next event, poll, hand out.
+	// One pass of the loop: sleep until the deadline or the next event, poll, and answer the offers.
 	now := offer.Time(0)
 	poll := func() {
 		due, ok := a.NextDeadline()

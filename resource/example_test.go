@@ -3,6 +3,7 @@ package resource_test
 import (
 	"errors"
 	"fmt"
+	"log"
 
 	"github.com/proffer-go/proffer/resource"
 )
@@ -55,8 +56,14 @@ func ExampleSum() {
 }
 
 func ExampleLimits_Sub() {
-	limits, _ := resource.ParseLimits("cpus:4;mem:1024")
-	used, _ := resource.ParseQuantities("cpus:1;disk:100")
+	limits, err := resource.ParseLimits("cpus:4;mem:1024")
+	if err != nil {
+		log.Fatal(err)
+	}
+	used, err := resource.ParseQuantities("cpus:1;disk:100")
+	if err != nil {
+		log.Fatal(err)
+	}
 	fmt.Println(limits.Sub(used))
 	// Output: cpus:3; mem:1024
 }

@@ -2,6 +2,7 @@ package offertest_test
 
 import (
 	"fmt"
+	"log"
 	"testing"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 // keeper keeps one web server running.
 type keeper struct {
 	framework.NopScheduler
-	server   msg.TaskID // "": none
+	server   msg.TaskID // empty while there is no server
 	launches int
 }
 
@@ -28,18 +29,27 @@ func (k *keeper) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 			k.server = msg.TaskID(fmt.Sprint("server-", k.launches))
 			reply.Tasks = []msg.TaskInfo{{ID: k.server, Resources: needs, Command: &msg.CommandInfo{Value: "httpd"}}}
 		}
-		framework.Answer(d, reply, o)
+		report(framework.Answer(d, reply, o))
 	}
-	d.Reconcile(msg.TaskRef{Task: k.server}) // updates can get lost, so ask for the server
-	d.Reconcile()                            // and for all other tasks
+	if k.server != "" {
+		report(d.Reconcile(msg.TaskRef{Task: k.server})) // updates can get lost, so ask for the server
+	}
+	report(d.Reconcile()) // and for all other tasks
 }
 
 func (k *keeper) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
 	if s.Task == k.server && s.State.Terminal() {
 		k.server = ""
-		d.Revive() // asks for offers now
+		report(d.Revive()) // asks for offers now
 	} else if s.Task != k.server && !s.State.Terminal() {
-		d.Kill(s.Task, s.Agent, msg.KillPolicy{}) // a lost server has come back
+		report(d.Kill(s.Task, s.Agent, msg.KillPolicy{})) // a lost server has come back
+	}
+}
+
+// A call of the driver fails only if it is invalid, or if the driver has stopped.
+func report(err error) {
+	if err != nil {
+		log.Print(err)
 	}
 }
 

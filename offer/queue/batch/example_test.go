@@ -2,6 +2,7 @@ package batch_test
 
 import (
 	"fmt"
+	"log"
 	"time"
 
 	"github.com/proffer-go/proffer/offer/framework"
@@ -20,7 +21,9 @@ type printer struct{ framework.NopExecutor }
 
 func (printer) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 	fmt.Println("runs", t.Name)
-	_ = d.SendStatus(msg.TaskStatus{Task: t.ID, State: msg.TaskFinished})
+	if err := d.SendStatus(msg.TaskStatus{Task: t.ID, State: msg.TaskFinished}); err != nil {
+		log.Print(err)
+	}
 }
 
 // This batch framework submits jobs, and the scheduler does the rest. Here the cluster is in this process, and the
@@ -32,10 +35,16 @@ func Example() {
 	c.AddAgent("agent-1", msg.AgentInfo{Resources: resource.MustParse("cpus:1;mem:1024")},
 		host.Executors{"": func(host.StartInfo) framework.Executor { return printer{} }})
 
-	jobs, _ := batch.New(batch.Config{Now: c.Now, Ended: func(id queue.JobID, last msg.TaskStatus) { fmt.Println(id, last.State) }})
+	jobs, err := batch.New(batch.Config{Now: c.Now, Ended: func(id queue.JobID, last msg.TaskStatus) { fmt.Println(id, last.State) }})
+	if err != nil {
+		log.Fatal(err)
+	}
 	for _, id := range []queue.JobID{"one", "two"} {
-		_ = jobs.Submit(queue.Job{ID: id, Role: "batch", Needs: resource.MustParse("cpus:1;mem:64")},
+		err := jobs.Submit(queue.Job{ID: id, Role: "batch", Needs: resource.MustParse("cpus:1;mem:64")},
 			msg.TaskInfo{Command: &msg.CommandInfo{Value: "echo " + string(id), Shell: true}})
+		if err != nil {
+			log.Fatal(err)
+		}
 	}
 	c.AddScheduler(msg.FrameworkInfo{Name: "batch", Roles: []role.Name{"batch"}}, jobs)
 	c.Advance(10 * time.Second)

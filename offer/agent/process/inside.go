@@ -39,7 +39,7 @@ type insider struct {
 func (l *Launcher) startInside(s agent.Start, dir string) (process, error) {
 	r := record{Agent: s.Agent, Framework: s.Framework.ID, Container: s.Container, Task: s.Task.ID, Killing: s.Framework.Capabilities.TaskKillingState,
 		Recovery: s.RecoveryTimeout, Shutdown: s.ShutdownGrace, KillGrace: s.Task.Kill.Grace, Limit: s.Task.MaxCompletion,
-		GraceAtLimit: builtin.GraceAtLimit(s.Task) > 0}
+		GraceAtLimit: builtin.GraceAtLimit(s.Task) > 0, Sandbox: dir}
 	err := l.makeDir(s.Container)
 	if err == nil {
 		err = l.lasting.write(r)
@@ -77,7 +77,7 @@ func (l *Launcher) adoptInside(r record) (process, error) {
 	if in.missed = reaper.NeverBegan(l.lasting.dir(r.Container)); in.missed {
 		return in, nil // the agent drops the task when the executor subscribes without it
 	}
-	t := &task{info: r.task(), cancel: func() {}, proc: reaper.Adopt(l.lasting.dir(r.Container))}
+	t := &task{info: r.task(), dir: r.Sandbox, cancel: func() {}, proc: reaper.Adopt(l.lasting.dir(r.Container))}
 	x.step(func(m *builtin.Machine, now offer.Time) {
 		x.tasks[r.Task] = t
 		m.Launch(now, t.info)

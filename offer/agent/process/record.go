@@ -26,6 +26,7 @@ type record struct {
 	Force                                offer.Time `json:",omitempty"` // when SIGKILL is due; 0: the task was not asked to end
 	GraceAtLimit                         bool       `json:",omitempty"` // the task has builtin.GraceLabel
 	Overdue                              bool       `json:",omitempty"` // it was asked to end because of Limit
+	Sandbox                              string     `json:",omitempty"` // "": an older release has written the record
 }
 
 // task returns what the executor must know of its task.

@@ -25,7 +25,8 @@ type traces struct {
 }
 
 func readTraces(t *task, exit reaper.Exit) (found traces) {
-	if found.excess = notedExcess(t.proc); t.dir == "" { // an earlier run of the agent has started it
+	found.excess = notedExcess(t.proc)
+	if t.dir == "" { // an older release has started it
 		return found
 	}
 	if builtin.IsBrief(t.info) {

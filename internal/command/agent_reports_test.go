@@ -5,6 +5,7 @@ package command
 import (
 	"encoding/json"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -83,4 +84,37 @@ func TestStoppedAgentReportsStubbornTasks(t *testing.T) {
 	c.until(t, func() bool { return c.states["t"].State != msg.TaskRunning })
 	require.Contains(t, c.states["t"].Message, "the agent is shutting down")
 	require.NoError(t, c.agent.Wait())
+}
+
+// docs/resources.md §6: a task gets its agent's numbering of devices, and cannot undo that the agent has none. A task with a check has a
+// separate executor.
+func TestTasksKeepTheDevicesOfTheirAgent(t *testing.T) {
+	t.Setenv("CUDA_DEVICE_ORDER", "PCI_BUS_ID")
+	t.Setenv("CUDA_VISIBLE_DEVICES", "")
+	c := startLasting(t)
+	command := &msg.CommandInfo{Shell: true, Value: `test "$CUDA_DEVICE_ORDER ${CUDA_VISIBLE_DEVICES-all}" = "PCI_BUS_ID "`,
+		Env: []msg.EnvVar{{Name: "CUDA_VISIBLE_DEVICES", Value: "0"}}}
+	o := c.offer(t)
+	plain := msg.TaskInfo{ID: "plain", Name: "t", Agent: o.Agent, Resources: resource.MustParse("cpus:1;mem:32"), Command: command}
+	checked := plain
+	checked.ID, checked.Check = "checked", &msg.CheckInfo{Command: &msg.CommandInfo{Shell: true, Value: "true"}}
+	c.accept(t, o, msg.Launch(plain, checked))
+	for _, id := range []msg.TaskID{plain.ID, checked.ID} {
+		c.until(t, func() bool { return c.states[id].State.Terminal() })
+		require.Equal(t, msg.TaskFinished, c.states[id].State, id)
+	}
+}
+
+// A script's proof that its command has not started also counts if the agent was restarted meanwhile.
+func TestUnstartedScriptAcrossARestart(t *testing.T) {
+	c := startLasting(t)
+	file := filepath.Join(c.dir, "pid")
+	c.launch(t, "t", "echo $$ >"+file+"; until test -e "+file+".end; do sleep 0.02; done; : >"+builtin.UnstartedFile+"; exit 2")
+	pidIn(t, file)
+	require.NoError(t, c.agent.Process.Signal(syscall.SIGUSR2))
+	require.NoError(t, c.agent.Wait())
+	c.start(t)
+	require.NoError(t, os.WriteFile(file+".end", nil, 0o600))
+	c.until(t, func() bool { return c.states["t"].State.Terminal() })
+	require.True(t, builtin.FailedToStart(c.states["t"]), "%+v", c.states["t"])
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/proffer-go/proffer/internal/long"
 )
 
-var restarts = flag.Int("restarts", 6, "how often TestCommandsAcrossRandomRestarts ends the agent, in each way")
+var restarts = flag.Int("restarts", 6, "how often the tests with random restarts end an agent, in each way")
 
 // failedIn returns the indexes that the summary of a run names as failed.
 func failedIn(t *testing.T, told string) map[int]bool {

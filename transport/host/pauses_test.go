@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/role"
@@ -62,4 +63,27 @@ func TestALiveMasterNoticesItsPause(t *testing.T) {
 			require.Equal(t, c.stays, frameworks, "%+v", c)
 		})
 	}
+}
+
+// A live agent that was paused postpones its timers, here the one of its registration.
+func TestALiveAgentNoticesItsPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &wire{dial: func(in transport.Inbox) (msg.Link, error) {
+			in.Up(1, "master", "")
+			return 1, nil
+		}}
+		n, err := OpenAgent(t.Context(), w, agent.Config{Info: msg.AgentInfo{Hostname: "agent-1"}, Timeouts: agent.Timeouts{RegistrationBackoff: time.Minute}}, nil)
+		require.NoError(t, err)
+		defer n.Close()
+		go func() { _ = n.Run(t.Context()) }()
+		synctest.Wait()
+		var before, after offer.Time
+		require.NoError(t, n.Do(t.Context(), func(m *agent.Machine) {
+			before, _ = m.NextDeadline()
+			time.Sleep(12 * time.Second)
+		}))
+		synctest.Wait()
+		require.NoError(t, n.Do(t.Context(), func(m *agent.Machine) { after, _ = m.NextDeadline() }))
+		require.InDelta(t, 12, after.Sub(before).Seconds(), minAgentPause.Seconds()/4)
+	})
 }

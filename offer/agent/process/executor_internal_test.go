@@ -25,13 +25,14 @@ type session struct {
 	framework.ExecutorDriver
 	mu      sync.Mutex
 	states  []msg.TaskState
+	last    msg.TaskStatus
 	stopped bool
 }
 
 func (s *session) SendStatus(u msg.TaskStatus) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.states = append(s.states, u.State)
+	s.states, s.last = append(s.states, u.State), u
 	return nil
 }
 

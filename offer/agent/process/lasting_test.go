@@ -23,7 +23,8 @@ import (
 // TestMain plays an executor of command tasks that cannot work.
 func TestMain(m *testing.M) {
 	if os.Getenv("PROFFER_EXECUTOR") != "" {
-		fmt.Fprintln(os.Stderr, "an executor ends here")
+		dir, _ := os.Getwd()
+		fmt.Fprintln(os.Stderr, "an executor ends in", filepath.Base(dir))
 		os.Exit(3)
 	}
 	os.Exit(m.Run())
@@ -144,11 +145,11 @@ func TestNobodyAdopts(t *testing.T) {
 	require.FileExists(t, filepath.Join(sandbox, "asked"))
 }
 
-// Why an executor of command tasks ended early is told.
+// Why an executor of command tasks ended early is told. It is this program, so it starts in the same directory.
 func TestExecutorComplains(t *testing.T) {
 	r := newRuns(t)
 	sandbox := t.TempDir()
 	s := agent.Start{Container: "c", Command: true, Directory: sandbox, RecoveryTimeout: time.Minute}
 	require.NoError(t, r.now.Start(s, func(e host.Exit) { r.exits <- exit{"c", e} }))
-	require.Contains(t, (<-r.exits).Message, "it exited with status 3: an executor ends here")
+	require.Contains(t, (<-r.exits).Message, "it exited with status 3: an executor ends in process")
 }

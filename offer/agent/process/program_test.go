@@ -60,3 +60,14 @@ func TestProgramIsKilled(t *testing.T) {
 		})
 	}
 }
+
+// As in Mesos, a fetched program needs no ./ before its name.
+func TestProgramIsFoundInItsSandbox(t *testing.T) {
+	l := process.New(inproc.NewLive(inproc.Config{}), process.Options{ExecutorEnv: func(agent.Start) []msg.EnvVar { return nil }})
+	defer l.Close()
+	dir, exit := t.TempDir(), make(chan host.Exit, 1)
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "fetched"), []byte("#!/bin/sh\nexit 3"), 0o755))
+	s := agent.Start{Container: "c", Directory: dir, Executor: msg.ExecutorInfo{ID: "e", Command: &msg.CommandInfo{Value: "fetched"}}}
+	require.NoError(t, l.Start(s, func(e host.Exit) { exit <- e }))
+	require.Equal(t, "it exited with status 3", (<-exit).Message)
+}

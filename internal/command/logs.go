@@ -95,20 +95,49 @@ func (o *operator) copyOutput(t taskRow, follow bool) error {
 	if err != nil {
 		return err
 	}
+	files := taskFiles{task: t.ID, host: t.Host, agent: agent, dir: outputDirectory(o.Ctx, agent, *t.report)}
+	if follow {
+		only := msg.TaskFilter{Framework: t.Framework, Agent: t.Agent, Name: string(t.ID), Current: true}
+		files.awaitEnd = func(o *operator) error {
+			return o.watch(only, func(state master.StateResult) (bool, error) { return hasEnded(state, *t.report), nil })
+		}
+	}
+	return o.copyFiles(files)
+}
+
+// taskFiles are the stdout and the stderr of a task.
+type taskFiles struct {
+	task      msg.TaskID
+	host, dir string
+	agent     *mesosv1.AgentClient
+	empty     [2]bool       // the file need not be read
+	patience  time.Duration // more time for an agent that does not answer after the task's end
+	// awaitEnd returns when the task has ended. Its error stops the copy. nil: copy what the files have now, one after the other.
+	awaitEnd func(*operator) error
+}
+
+func (o *operator) copyFiles(t taskFiles) error {
 	ctx, stop := context.WithCancel(o.Ctx)
 	defer stop()
-	dir, ended := outputDirectory(ctx, agent, *t.report), make(chan struct{})
+	ended := make(chan struct{})
 	var failed [3]error
 	copyFile := func(n int, name string, to io.Writer) {
-		err := agent.Copy(ctx, to, path.Join(dir, name), ended)
+		if t.empty[n] {
+			return
+		}
+		var since time.Time
+		err := t.agent.CopyPatiently(ctx, to, path.Join(t.dir, name), ended, func(error) bool {
+			since = cmp.Or(since, time.Now())
+			return time.Since(since) < t.patience
+		})
 		if err == nil || ctx.Err() != nil {
 			return
 		}
-		if failed[n] = fmt.Errorf("%s of %s: %w", name, t.ID, explainOutput(t, err)); !errors.As(err, new(*mesosv1.MissingError)) {
+		if failed[n] = fmt.Errorf("%s of %s: %w", name, t.task, explainOutput(t.host, err)); !errors.As(err, new(*mesosv1.MissingError)) {
 			stop() // the other file would fail in the same way
 		}
 	}
-	if !follow {
+	if t.awaitEnd == nil {
 		close(ended)
 		copyFile(0, "stdout", o.Stdout)
 		copyFile(1, "stderr", o.Stderr)
@@ -119,20 +148,26 @@ func (o *operator) copyOutput(t taskRow, follow bool) error {
 	var copying sync.WaitGroup
 	copying.Go(func() { copyFile(0, "stdout", o.Stdout) })
 	copying.Go(func() { copyFile(1, "stderr", call.Stderr) })
-	only := msg.TaskFilter{Framework: t.Framework, Agent: t.Agent, Name: string(t.ID), Current: true}
-	failed[2] = watcher.watch(only, func(state master.StateResult) (bool, error) { return hasEnded(state, *t.report), nil })
+	if failed[2] = t.awaitEnd(&watcher); failed[2] != nil {
+		stop()
+	}
 	close(ended)
 	copying.Wait()
-	return cmp.Or(failed[:]...)
+	return cmp.Or(failed[0], failed[1], failed[2], o.Ctx.Err())
 }
 
+var (
+	errAgentAway = errors.New("cannot reach its agent")
+	errNoOutput  = errors.New("the task has not started, or its files were removed; proffer why tells its state")
+)
+
 // explainOutput returns why the output of a task cannot be read, without the agent's internal paths.
-func explainOutput(t taskRow, err error) error {
+func explainOutput(host string, err error) error {
 	if failed, ok := errors.AsType[*url.Error](err); ok {
-		return fmt.Errorf("cannot reach its agent on %s: %w", t.Host, failed.Err)
+		return fmt.Errorf("%w on %s: %w", errAgentAway, host, failed.Err)
 	}
 	if errors.Is(err, mesosv1.ErrNoFile) {
-		return fmt.Errorf("%s does not have it: the task has not started, or its files were removed; proffer why tells its state", t.Host)
+		return fmt.Errorf("%s does not have it: %w", host, errNoOutput)
 	}
 	return err
 }
@@ -159,7 +194,7 @@ func outputDirectory(ctx context.Context, agent *mesosv1.AgentClient, t master.T
 	return sandbox
 }
 
-// lockedWriter is a writer for several goroutines.
+// lockedWriter is a writer for several goroutines. Writes are not mixed.
 type lockedWriter struct {
 	mu sync.Mutex
 	w  io.Writer

@@ -2,18 +2,14 @@ package command
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/url"
-	"sync"
+	"io/fs"
 	"time"
 
 	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/internal/runner"
 	"github.com/proffer-go/proffer/internal/runs"
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/mesosv1"
@@ -25,28 +21,21 @@ const upgradePatience = time.Minute
 // runLogs prints the output of the commands of a submitted run.
 type runLogs struct {
 	*operator
-	client *runs.Client
 	id     string
 	follow bool
 	page   runs.Page // the latest one
 
-	addresses map[offer.AgentID]msg.AgentInfo // when logs began
-	agents    map[string]*mesosv1.AgentClient // by their addresses in commands
-	away      map[*mesosv1.AgentClient]bool   // they have not answered, so they are not asked again
-	skipped   int                             // commands on these
-	failed    bool
+	known   master.AgentsResult // when logs began
+	agents  map[runs.Place]*mesosv1.AgentClient
+	away    map[runs.Place]bool // they have not answered, so they are not asked again
+	skipped int                 // commands on these
+	started bool                // one of the commands has
+	failed  bool                // the user was told that some output is missing
 }
 
 func (o *operator) logsOfRun(id string, index *int, follow bool) error {
-	call := *o.Call
-	own := *o
-	own.Call, call.Stderr = &call, &lockedWriter{w: o.Stderr}
-	l := &runLogs{operator: &own, client: own.runs(busyPatience), id: id, follow: follow, agents: map[string]*mesosv1.AgentClient{}, away: map[*mesosv1.AgentClient]bool{}}
-	if follow {
-		l.client.Patience = runs.Forever
-	}
-	started, err := l.printAll(index)
-	switch {
+	l := &runLogs{operator: o, id: id, follow: follow, agents: map[runs.Place]*mesosv1.AgentClient{}, away: map[runs.Place]bool{}}
+	switch err := l.printAll(index); {
 	case o.Ctx.Err() != nil:
 		return cli.Exit(cli.ExitInterrupted, nil)
 	case err != nil:
@@ -55,169 +44,105 @@ func (o *operator) logsOfRun(id string, index *int, follow bool) error {
 		return fmt.Errorf("the output of %d more commands is missing, because their agents do not answer", l.skipped)
 	case l.failed:
 		return cli.Exit(cli.ExitFail, nil)
-	case !started && index != nil:
-		return fmt.Errorf("command %d of %s has not started; proffer why says why", *index, id)
-	case !started:
-		return fmt.Errorf("%s has started no command; proffer why says why", id)
+	case !l.started:
+		return fmt.Errorf("%s has not started; proffer why says why", commandOrRun(id, index))
 	}
 	return nil
 }
 
-func (l *runLogs) printAll(index *int) (started bool, err error) {
-	for from := 0; ; from = l.page.Next {
-		if l.page, err = l.client.Commands(l.Ctx, l.id, index, from, l.follow); err != nil {
-			return false, err
+func (l *runLogs) printAll(index *int) (err error) {
+	client := l.runs(busyPatience)
+	if l.follow {
+		client.Patience = runs.Forever
+	}
+	for more := true; more; more = l.page.Next > 0 {
+		if l.page, err = client.Commands(l.Ctx, l.id, index, l.page.Next, l.follow); err != nil {
+			return err
 		}
-		if from == 0 {
-			l.readAddresses()
+		if l.known.Agents == nil {
+			l.known, _ = askMaster[master.AgentsResult](l.operator, msg.GetAgents{}) // an error: the stored addresses will do
 		}
 		for _, c := range l.page.Commands {
-			if l.follow && !c.State.Ended() {
-				c, err = l.followCommand(c.Index)
-			} else {
-				ended := make(chan struct{})
-				close(ended)
-				err = l.copy(l.Ctx, c, ended)
+			if err := l.print(c); err != nil {
+				return err
 			}
-			if started = started || c.Task != ""; err != nil {
-				return started, err
-			}
-		}
-		if l.page.Next == 0 {
-			return started, nil
 		}
 	}
+	return nil
 }
 
-// await returns a command when done accepts it. Its State is "" if it will never start.
-func (l *runLogs) await(ctx context.Context, index int, done func(runs.Command) bool) (c runs.Command, err error) {
+var errLaunchedAgain = errors.New("the launch has started nothing, and the command waits again")
+
+// print prints the output of a command. With follow it waits for its start and its end.
+func (l *runLogs) print(c runs.Command) (err error) {
+	hasStarted := func(now runs.Command) bool { return now.State == runs.Running || now.State.Ended() }
+	if l.follow && !hasStarted(c) {
+		if c, err = l.await(l.operator, c.Index, hasStarted); err != nil {
+			return err
+		}
+	}
+	if l.started = l.started || c.Task != ""; c.Task == "" || c.NoStdout && c.NoStderr {
+		return nil
+	}
+	if l.away[c.Place] {
+		l.skipped++
+		return nil
+	}
+	files, err := l.files(c)
+	if err != nil {
+		return err
+	}
+	switch err := l.copyFiles(files); {
+	case err == errLaunchedAgain:
+		return l.print(runs.Command{Index: c.Index})
+	case l.Ctx.Err() != nil, errors.As(err, new(*fs.PathError)): // the user, or the terminal
+		return err
+	case err != nil && (c.State != runs.Launched || !errors.Is(err, errNoOutput)):
+		l.failed, l.away[c.Place] = true, errors.Is(err, errAgentAway) || errors.Is(err, mesosv1.ErrSilent)
+		l.Tell(printable(err.Error()))
+	}
+	return nil
+}
+
+func (l *runLogs) files(c runs.Command) (f taskFiles, err error) {
+	if l.agents[c.Place] == nil {
+		at := msg.AgentInfo{Hostname: c.Host, IP: c.IP, Port: c.Port, TLS: c.TLS}
+		for _, a := range l.known.Agents {
+			if a.Info.ID == c.Agent { // it may have another address by now
+				at = a.Info
+			}
+		}
+		l.agents[c.Place], err = l.remote.agentClient(at.Hostname, at.IP, at.Port, at.TLS)
+	}
+	f = taskFiles{task: c.Task, host: c.Host, agent: l.agents[c.Place], dir: runner.OutputPath(l.page.Framework, c.Task, ""), empty: [2]bool{c.NoStdout, c.NoStderr}}
+	if l.follow {
+		f.patience = upgradePatience
+	}
+	if l.follow && !c.State.Ended() {
+		f.awaitEnd = func(o *operator) error {
+			last, err := l.await(o, c.Index, func(now runs.Command) bool { return now.State.Ended() || now.Task != c.Task })
+			if last.Task != c.Task {
+				return cmp.Or(err, errLaunchedAgain)
+			}
+			return nil
+		}
+	}
+	return f, err
+}
+
+// await returns a command when done accepts it. It is zero if it will never start.
+func (l *runLogs) await(o *operator, index int, done func(runs.Command) bool) (c runs.Command, err error) {
 	var only *int
 	if l.page.Many {
 		only = &index
 	}
-	for pause := 10 * time.Millisecond; ; pause = min(2*pause, 500*time.Millisecond) {
-		p, err := l.client.Commands(ctx, l.id, only, 0, true)
-		if err != nil || len(p.Commands) == 0 {
-			return c, err
-		}
-		if done(p.Commands[0]) {
-			return p.Commands[0], nil
-		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done(): // the next request says so
-		}
+	var p runs.Page
+	runs.Poll(o.Ctx, func() bool {
+		p, err = o.runs(runs.Forever).Commands(o.Ctx, l.id, only, 0, true)
+		return err != nil || len(p.Commands) == 0 || done(p.Commands[0])
+	})
+	if err == nil && len(p.Commands) > 0 {
+		c = p.Commands[0]
 	}
-}
-
-// followCommand prints the output of a command until it ends. A launch that started nothing is followed by another one.
-func (l *runLogs) followCommand(index int) (c runs.Command, err error) {
-	for {
-		if c, err = l.await(l.Ctx, index, func(now runs.Command) bool { return now.State == runs.Running || now.State.Ended() }); err != nil {
-			return c, err
-		}
-		ctx, stop := context.WithCancel(l.Ctx)
-		ended, last := make(chan struct{}), c
-		var unknown error
-		go func() {
-			defer close(ended)
-			if c.State == runs.Running {
-				if last, unknown = l.await(ctx, c.Index, func(now runs.Command) bool { return now.State.Ended() || now.Task != c.Task }); last.Task != c.Task {
-					stop()
-				}
-			}
-		}()
-		if err = l.copy(ctx, c, ended); err != nil {
-			stop()
-		}
-		<-ended
-		stop()
-		if err = cmp.Or(err, unknown); err != nil || last.Task == c.Task {
-			return c, err
-		}
-	}
-}
-
-// copy prints the files of a command. It tells the user what is missing. Its error is that of the terminal.
-func (l *runLogs) copy(ctx context.Context, c runs.Command, ended <-chan struct{}) error {
-	if c.Task == "" || c.NoStdout && c.NoStderr {
-		return nil
-	}
-	agent, err := l.agent(c)
-	if err != nil {
-		return err
-	}
-	if l.away[agent] {
-		l.skipped++
-		return nil
-	}
-	var errs [2]error
-	var unreachable [2]bool
-	var copying sync.WaitGroup
-	out := &checkedWriter{w: l.Stdout}
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	for i, file := range []string{"stdout", "stderr"} {
-		if [2]bool{c.NoStdout, c.NoStderr}[i] {
-			continue
-		}
-		copying.Go(func() {
-			var since time.Time
-			err := agent.CopyPatiently(ctx, [2]io.Writer{out, l.Stderr}[i], runner.OutputPath(l.page.Framework, c.Task, file), ended, func(error) bool {
-				since = cmp.Or(since, time.Now())
-				return l.follow && time.Since(since) < upgradePatience
-			})
-			if i == 0 && out.err != nil {
-				stop()
-			}
-			if err != nil && ctx.Err() == nil && (c.State != runs.Launched || !errors.Is(err, mesosv1.ErrNoFile)) {
-				unreachable[i] = errors.As(err, new(*url.Error)) || errors.Is(err, mesosv1.ErrSilent)
-				errs[i] = fmt.Errorf("%s of %s: %w", file, c.Task, explainOutput(taskRow{Host: c.Host}, err))
-			}
-		})
-		if !l.follow || c.State.Ended() { // so that the two files are not mixed
-			if copying.Wait(); unreachable[i] {
-				break
-			}
-		}
-	}
-	copying.Wait()
-	if err := cmp.Or(errs[:]...); err != nil {
-		l.failed, l.away[agent] = true, unreachable[0] || unreachable[1]
-		l.Tell(printable(err.Error()))
-	}
-	return cmp.Or(out.err, l.Ctx.Err())
-}
-
-// readAddresses asks the master for its agents. If that fails, the stored addresses will do.
-func (l *runLogs) readAddresses() {
-	all, _ := askMaster[master.AgentsResult](l.operator, msg.GetAgents{})
-	l.addresses = map[offer.AgentID]msg.AgentInfo{}
-	for _, a := range all.Agents {
-		l.addresses[a.Info.ID] = a.Info
-	}
-}
-
-// agent returns a client for the agent of a command. The agent may have another address by now.
-func (l *runLogs) agent(c runs.Command) (client *mesosv1.AgentClient, err error) {
-	key := fmt.Sprint(c.Agent, " ", c.IP, " ", c.Port)
-	if l.agents[key] == nil {
-		at := msg.AgentInfo{Hostname: c.Host, IP: c.IP, Port: c.Port, TLS: c.TLS}
-		if now, known := l.addresses[c.Agent]; known {
-			at = now
-		}
-		l.agents[key], err = l.remote.agentClient(at.Hostname, at.IP, at.Port, at.TLS)
-	}
-	return l.agents[key], err
-}
-
-// checkedWriter remembers the error of a writer.
-type checkedWriter struct {
-	w   io.Writer
-	err error
-}
-
-func (c *checkedWriter) Write(p []byte) (n int, err error) {
-	n, c.err = c.w.Write(p)
-	return n, c.err
+	return c, err
 }

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"os/user"
-	"sync"
 
 	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/internal/runner"
@@ -55,7 +54,7 @@ func runSpec(c *cli.Call, to remote, spec runner.Spec, inOrder bool) (err error)
 		Agent: func(o msg.Offer) (*mesosv1.AgentClient, error) {
 			return to.agentClient(o.Hostname, o.IP, o.Port, o.TLS)
 		}}
-	c.Stderr = &shared{w: c.Stderr}
+	c.Stderr = &lockedWriter{w: c.Stderr}
 	atOnce, abort := context.WithCancelCause(c.AtOnce)
 	defer abort(nil)
 	var own *daemon.Daemon
@@ -93,18 +92,6 @@ func startTemporary(c *cli.Call, to *remote, spec runner.Spec) (*daemon.Daemon, 
 		to.masters = []string{d.Status().URL}
 	}
 	return d, err
-}
-
-// shared is a writer for several goroutines. Writes are not mixed.
-type shared struct {
-	mu sync.Mutex
-	w  io.Writer
-}
-
-func (s *shared) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.w.Write(p)
 }
 
 // isDevice reports whether w is a terminal, or a device like it.

@@ -17,7 +17,6 @@ import (
 
 	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/internal/runner"
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -189,19 +188,19 @@ func volumeNeed(r role.Name, id string) (resource.Resources, error) {
 		Disk:         &resource.Disk{Persistence: &resource.Persistence{ID: id}, Volume: &resource.Volume{ContainerPath: id, Mode: resource.ReadWrite}}})
 }
 
-func readConstraints(texts []string) (all []offer.Constraint, err error) {
+func readConstraints(texts []string) (all []runner.Pair, err error) {
 	for _, text := range texts {
 		name, value, _ := strings.Cut(text, "=")
 		if name, value = strings.TrimSpace(name), strings.TrimSpace(value); name == "" || value == "" || strings.Contains(value, "=") {
 			return nil, fmt.Errorf("--on %q: want one NAME=VALUE, such as rack=abc; repeat the flag for more attributes", text)
 		}
-		all = append(all, offer.Constraint{By: offer.ByAttribute, Name: name, Is: offer.Equals, Value: value})
+		all = append(all, runner.Pair{Name: name, Value: value})
 	}
 	return all, nil
 }
 
 // readVariables reads --env. Its errors show no value, because values may be secret.
-func readVariables(texts []string) (all []msg.EnvVar, err error) {
+func readVariables(texts []string) (all []runner.Pair, err error) {
 	for _, text := range texts {
 		name, value, set := strings.Cut(text, "=")
 		if !set {
@@ -215,7 +214,7 @@ func readVariables(texts []string) (all []msg.EnvVar, err error) {
 		case !utf8.ValidString(name + "=" + value):
 			return nil, fmt.Errorf("--env %q: the variable is not UTF-8, and the HTTP API needs UTF-8", name)
 		}
-		all = append(slices.DeleteFunc(all, func(v msg.EnvVar) bool { return v.Name == name }), msg.EnvVar{Name: name, Value: value})
+		all = append(slices.DeleteFunc(all, func(v runner.Pair) bool { return v.Name == name }), runner.Pair{Name: name, Value: value})
 	}
 	return all, nil
 }

@@ -37,7 +37,7 @@ var submitCommand = cli.Command{Name: "submit", Summary: "store a run that goes 
 				}
 				return checkRemote()
 			}, func(c *cli.Call) error {
-				o.Call = c
+				o.Call, o.master = c, o.remote.client()
 				if err := o.printReceipt(o.runs(changePatience).Submit(c.Ctx, userName(), &spec)); err != nil {
 					return printableError{err}
 				}
@@ -62,7 +62,7 @@ const changePatience = 2 * time.Minute
 
 // runs returns a client for submitted runs.
 func (o *operator) runs(patience time.Duration) *runs.Client {
-	return &runs.Client{Masters: o.remote.masters, HTTP: o.remote.client().HTTP.(*http.Client), User: o.remote.credential.Principal,
+	return &runs.Client{Masters: o.remote.masters, HTTP: o.master.HTTP.(*http.Client), User: o.remote.credential.Principal,
 		Password: o.remote.credential.Secret, Patience: patience,
 		Retrying: func(err error) { o.Tell(printable("no answer of the master; trying again: " + err.Error())) }}
 }
@@ -91,19 +91,15 @@ func explainRunError(err error) error {
 }
 
 func (o *operator) wait(id string) error {
-	for client := o.runs(runs.Forever); ; {
-		r, err := client.Wait(o.Ctx, id)
-		if o.Ctx.Err() != nil {
-			return cli.Exit(cli.ExitInterrupted, nil)
-		}
-		if err != nil {
-			return explainRunError(err)
-		}
-		if r.State.Ended() {
-			for _, line := range r.Lines {
-				o.Tell(printable(line))
-			}
-			return cli.Exit(r.Status, nil)
-		}
+	r, err := o.runs(runs.Forever).Wait(o.Ctx, id)
+	if o.Ctx.Err() != nil {
+		return cli.Exit(cli.ExitInterrupted, nil)
 	}
+	if err != nil {
+		return explainRunError(err)
+	}
+	for _, line := range r.Lines {
+		o.Tell(printable(line))
+	}
+	return cli.Exit(r.Status, nil)
 }

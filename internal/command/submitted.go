@@ -127,11 +127,16 @@ func (o *operator) whyRun(id string) error {
 	return nil
 }
 
-func (o *operator) killRun(id string, index *int) error {
-	what := id
-	if index != nil {
-		what = fmt.Sprintf("command %d of %s", *index, id)
+// commandOrRun names a run, or its command with an index.
+func commandOrRun(id string, index *int) string {
+	if index == nil {
+		return id
 	}
+	return fmt.Sprintf("command %d of %s", *index, id)
+}
+
+func (o *operator) killRun(id string, index *int) error {
+	what := commandOrRun(id, index)
 	switch killed, err := o.runs(changePatience).Kill(o.Ctx, id, index); {
 	case err != nil:
 		return explainRunError(err)

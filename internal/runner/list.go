@@ -95,17 +95,17 @@ func ParseArray(text string) (*List, error) {
 	return l, nil
 }
 
-// FormatArray writes sorted indexes as ParseArray reads them.
-func FormatArray(indexes []int) string {
+// Format writes the indexes at sorted positions as ParseArray reads them.
+func (l *List) Format(positions []int) string {
 	var parts []string
-	for i := 0; i < len(indexes); i++ {
-		first := indexes[i]
-		for i+1 < len(indexes) && indexes[i+1] == indexes[i]+1 {
+	for i := 0; i < len(positions); i++ {
+		first := l.Index(positions[i])
+		for i+1 < len(positions) && l.Index(positions[i+1]) == l.Index(positions[i])+1 {
 			i++
 		}
 		part := strconv.Itoa(first)
-		if indexes[i] > first {
-			part += "-" + strconv.Itoa(indexes[i])
+		if last := l.Index(positions[i]); last > first {
+			part += "-" + strconv.Itoa(last)
 		}
 		parts = append(parts, part)
 	}

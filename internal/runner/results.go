@@ -15,13 +15,13 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// maxListed limits the failures that the summary describes. Of the others it names only the indexes.
-const maxListed = 50
+// MaxListed limits the failures that the summary describes. Of the others it names only the indexes.
+const MaxListed = 50
 
 // results are the outcomes of the commands that have ended.
 type results struct {
 	succeeded int
-	failed    []int          // indexes
+	failed    []int          // positions
 	causes    map[int]string // of the first failures
 	status    int            // the exit status of the last command
 	hint      string
@@ -69,11 +69,11 @@ func (s *session) record(c *Command, f *follower) {
 	if missing != nil {
 		text += "; " + missing.Error()
 	}
-	if r.failed = append(r.failed, c.Index); len(r.causes) < maxListed {
+	if r.failed = append(r.failed, c.Position); len(r.causes) < MaxListed {
 		if r.causes == nil {
 			r.causes = map[int]string{}
 		}
-		r.causes[c.Index] = fmt.Sprintf("%s on %s: %s", s.cfg.Title(c.Position), c.On.Hostname, text)
+		r.causes[c.Position] = fmt.Sprintf("%s on %s: %s", s.cfg.Title(c.Position), c.On.Hostname, text)
 	}
 }
 
@@ -103,27 +103,27 @@ func (s *session) verdict() int {
 func (s *session) summarize() {
 	r := &s.results
 	slices.Sort(r.failed)
-	for _, index := range r.failed {
-		if cause, ok := r.causes[index]; ok {
+	for _, position := range r.failed {
+		if cause, ok := r.causes[position]; ok {
 			s.console.conclude("%s", cause)
 		}
 	}
 	var open []int
 	for _, c := range s.tasks {
-		open = append(open, c.Index)
+		open = append(open, c.Position)
 	}
 	slices.Sort(open)
 	s.console.conclude("%s", s.cfg.Summary(r.succeeded, r.failed, open))
 }
 
-// Summary returns the last line about a run of many commands. The indexes must be sorted.
+// Summary returns the last line about a run of many commands. failed and open are sorted positions.
 func (s *Spec) Summary(succeeded int, failed, open []int) string {
 	text := fmt.Sprintf("%d of %d commands succeeded", succeeded, s.Count())
 	if len(failed) > 0 {
-		text += fmt.Sprintf("; %d failed: %s", len(failed), FormatArray(failed))
+		text += fmt.Sprintf("; %d failed: %s", len(failed), s.Many.Format(failed))
 	}
 	if len(open) > 0 {
-		text += fmt.Sprintf("; %d had not ended: %s", len(open), FormatArray(open))
+		text += fmt.Sprintf("; %d had not ended: %s", len(open), s.Many.Format(open))
 	}
 	if left := s.Count() - succeeded - len(failed) - len(open); left > 0 {
 		if text += fmt.Sprintf("; %d did not start", left); s.MaxFails > 0 && len(failed) >= s.MaxFails {

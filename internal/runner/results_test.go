@@ -100,13 +100,13 @@ func TestArrays(t *testing.T) {
 	for text, want := range map[string]string{"3,7,10-20": "3,7,10-20", " 7, 0-2 ,4,8": "0-2,4,7-8", "5": "5", "1-9,2-3,10": "1-10", "1-4,3-6,9,9": "1-6,9"} {
 		l, err := ParseArray(text)
 		require.NoError(t, err)
-		var indexes []int
+		var positions []int
 		for position := range l.Count {
-			indexes = append(indexes, l.Index(position))
+			positions = append(positions, position)
 			back, exists := l.Position(l.Index(position))
 			require.True(t, exists && back == position)
 		}
-		require.Equal(t, want, FormatArray(indexes))
+		require.Equal(t, want, l.Format(positions))
 		_, exists := l.Position(21)
 		require.False(t, exists)
 	}

@@ -88,7 +88,7 @@ func (s *Scheduler) Add(r *Run) {
 // describe returns the job for the next try of a command. No two tries have the same id.
 func (r *Run) describe(c *Command) (queue.Job, msg.TaskInfo) {
 	job := queue.Job{ID: queue.JobID(r.TaskPrefix(r.Unique, c.Position)), Role: r.Role, Needs: r.Needs, Priority: -2 * r.number,
-		Constraints: r.constraintsWithout(c.avoids)}
+		Constraints: r.constraints(c.avoids...)}
 	if c.Tries > 0 {
 		job.ID += queue.JobID(fmt.Sprint("-try", c.Tries+1))
 		job.Priority++ // it has waited longest

@@ -24,23 +24,29 @@ const Label = "proffer/run"
 // failoverTimeout is how long the master keeps the tasks of a run without a connection, and how long a run looks for a master.
 const failoverTimeout = time.Minute
 
-// Spec says what to run.
+// Spec says what to run. Package runs stores its JSON, so every later release must read these fields.
 type Spec struct {
-	Name    string
-	Role    role.Name
-	Command []string
+	Name    string    `json:"name"`
+	Role    role.Name `json:"role"`
+	Command []string  `json:"command"`
 	// Needs has the resources of each command, as batch.Scheduler.Submit reads them: ports:2 means any two ports, and a volume is
 	// found by its id.
-	Needs resource.Resources
-	On    []offer.Constraint // all must hold for an agent
-	Env   []msg.EnvVar
-	Dir   string        // where the command runs; "": in its sandbox
-	Umask string        // for a command with Dir, in octal digits; "": the agent's
-	Time  time.Duration // the limit for each command; 0: none
-	Many  *List         // nil: one command
+	Needs resource.Resources `json:"needs"`
+	On    []Pair             `json:"on,omitempty"` // attributes that an agent must have
+	Env   []Pair             `json:"env,omitempty"`
+	Dir   string             `json:"dir,omitempty"`     // where the command runs; "": in its sandbox
+	Umask string             `json:"umask,omitempty"`   // for a command with Dir, in octal digits; "": the agent's
+	Time  time.Duration      `json:"time_ns,omitempty"` // the limit for each command; 0: none
+	Many  *List              `json:"-"`                 // nil: one command
 
-	AtOnce   int // the most commands that run at the same time; 0: no limit
-	MaxFails int // after so many failures no more commands start; 0: no limit
+	AtOnce   int `json:"at_once,omitempty"`   // the most commands that run at the same time; 0: no limit
+	MaxFails int `json:"max_fails,omitempty"` // after so many failures no more commands start; 0: no limit
+}
+
+// Pair is an attribute or a variable.
+type Pair struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
 }
 
 // Count returns the number of commands.
@@ -51,11 +57,19 @@ func (s *Spec) Count() int {
 	return s.Many.Count
 }
 
-func (s *Spec) constraints() []offer.ConstraintGroup {
-	if len(s.On) == 0 {
+// constraints returns the constraints of a command that avoids these agents.
+func (s *Spec) constraints(avoids ...offer.AgentID) []offer.ConstraintGroup {
+	var all []offer.Constraint
+	for _, p := range s.On {
+		all = append(all, offer.Constraint{By: offer.ByAttribute, Name: p.Name, Is: offer.Equals, Value: p.Value})
+	}
+	for _, id := range slices.Sorted(slices.Values(avoids)) {
+		all = append(all, offer.Constraint{By: offer.ByAttribute, Name: agentAttribute, Is: offer.NotEquals, Value: "id-" + string(id)})
+	}
+	if all == nil {
 		return nil
 	}
-	return []offer.ConstraintGroup{{Attributes: s.On}}
+	return []offer.ConstraintGroup{{Attributes: all}}
 }
 
 // Framework describes the framework of the run.
@@ -99,7 +113,10 @@ const scriptVariable = "PROFFER_HERE"
 
 // commandInfo returns the command at this position, for a task that has these resources.
 func (s *Spec) commandInfo(position int, has resource.Resources) *msg.CommandInfo {
-	args, env := slices.Clone(s.Command), slices.Clone(s.Env)
+	args, env := slices.Clone(s.Command), []msg.EnvVar(nil)
+	for _, p := range s.Env {
+		env = append(env, msg.EnvVar{Name: p.Name, Value: p.Value})
+	}
 	if s.Many != nil {
 		env = append(env, msg.EnvVar{Name: "PROFFER_INDEX", Value: strconv.Itoa(s.Many.Index(position))})
 	}

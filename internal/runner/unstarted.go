@@ -142,18 +142,6 @@ func (s *Spec) suitableAgents(all master.AgentsResult) (ids []offer.AgentID) {
 	return ids
 }
 
-// constraintsWithout returns the constraints of a command that avoids these agents.
-func (s *Spec) constraintsWithout(avoids []offer.AgentID) []offer.ConstraintGroup {
-	if len(avoids) == 0 {
-		return s.constraints()
-	}
-	all := slices.Clone(s.On)
-	for _, id := range slices.Sorted(slices.Values(avoids)) {
-		all = append(all, offer.Constraint{By: offer.ByAttribute, Name: agentAttribute, Is: offer.NotEquals, Value: "id-" + string(id)})
-	}
-	return []offer.ConstraintGroup{{Attributes: all}}
-}
-
 func withAgentAttribute(offers []msg.Offer) []msg.Offer {
 	offers = slices.Clone(offers)
 	for i, o := range offers {

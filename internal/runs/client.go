@@ -28,6 +28,7 @@ const (
 	slowBytes     = 100 << 10
 	maxAnswer     = 1 << 30
 	maxRedirects  = 5
+	longestPoll   = 500 * time.Millisecond
 )
 
 // Forever is the Client.Patience that also waits for a master that does not listen.
@@ -53,7 +54,7 @@ func (c *Client) Submit(ctx context.Context, user string, s *runner.Spec) (Recei
 	if len(list) > maxListBytes {
 		return Receipt{}, errListSize
 	}
-	return ask[Receipt](ctx, c, Path, append(append(encode(submission{Key: rand.Text(), User: user, Spec: specOf(s)}), '\n'), list...))
+	return ask[Receipt](ctx, c, Path, append(append(encode(submission{Key: rand.Text(), User: user, Spec: spec{*s}}), '\n'), list...))
 }
 
 // Retry stores a run with the commands of another one that did not succeed, at most once.
@@ -80,9 +81,23 @@ func (c *Client) Why(ctx context.Context, id string) (Report, error) {
 	return ask[Report](ctx, c, pathOf(id, "", url.Values{"why": {""}}), nil)
 }
 
-// Wait describes a run when it has ended, or after some seconds.
-func (c *Client) Wait(ctx context.Context, id string) (Report, error) {
-	return ask[Report](ctx, c, pathOf(id, "", url.Values{"wait": {""}}), nil)
+// Wait describes a run when it has ended.
+func (c *Client) Wait(ctx context.Context, id string) (r Report, err error) {
+	Poll(ctx, func() bool {
+		r, err = ask[Report](ctx, c, pathOf(id, "", nil), nil)
+		return err != nil || r.State.Ended()
+	})
+	return r, err
+}
+
+// Poll calls done until it returns true, which it must do after the end of ctx. The pauses add about 5 % to the whole time.
+func Poll(ctx context.Context, done func() bool) {
+	for began := time.Now(); !done(); {
+		select {
+		case <-time.After(min(5*time.Millisecond+time.Since(began)/10, longestPoll)):
+		case <-ctx.Done():
+		}
+	}
 }
 
 // Commands returns the command with an index, or else those from a position on. Without withWaiting it leaves out those that wait.
@@ -105,37 +120,27 @@ func withIndex(index *int) url.Values {
 	return url.Values{"index": {strconv.Itoa(*index)}}
 }
 
-func ask[R any](ctx context.Context, c *Client, path string, body []byte) (result R, err error) {
-	err = c.call(ctx, path, body, &result)
-	return result, err
-}
-
-// call makes a request until a master answers it. It gives up at once if no master listens and no change was sent, because the address is
+// ask makes a request until a master answers it. It gives up at once if no master listens and no change was sent, because the address is
 // probably wrong. A request with a body is a change: its error wraps ErrUnsure if the master may have it.
-func (c *Client) call(ctx context.Context, path string, body []byte, result any) error {
-	sent := false
-	for began, pause, told := time.Now(), 10*time.Millisecond, false; ; pause = min(2*pause, time.Second) {
-		master, err := c.leader(ctx)
-		if err == nil {
-			_, err = c.send(ctx, answerTimeout+time.Duration(len(body)/slowBytes)*time.Second, master, path, body, result)
+func ask[R any](ctx context.Context, c *Client, path string, body []byte) (result R, err error) {
+	began, sent, told := time.Now(), false, c.Retrying == nil
+	Poll(ctx, func() bool {
+		var master string
+		if master, err = c.leader(ctx); err == nil {
+			_, err = c.send(ctx, answerTimeout+time.Duration(len(body)/slowBytes)*time.Second, master+path, body, &result)
 			sent = sent || body != nil && !unreachable(err) && !final(err)
 		}
-		if err != nil && ctx.Err() == nil && !final(err) && time.Since(began) < c.Patience && (c.Patience == Forever || sent || !unreachable(err)) {
-			if !told && c.Retrying != nil && time.Since(began) > time.Second {
-				told = true
-				c.Retrying(err)
-			}
-			select {
-			case <-time.After(pause):
-				continue
-			case <-ctx.Done():
-			}
+		again := !final(err) && ctx.Err() == nil && time.Since(began) < c.Patience && (c.Patience == Forever || sent || !unreachable(err))
+		if again && !told && time.Since(began) > time.Second {
+			told = true
+			c.Retrying(err)
 		}
-		if code := codeOf(err); err != nil && sent && (!final(err) || code == http.StatusUnauthorized || code == http.StatusNotFound) {
-			return fmt.Errorf("%w: %v", ErrUnsure, err)
-		}
-		return err
+		return !again
+	})
+	if code := codeOf(err); sent && (!final(err) || code == http.StatusUnauthorized || code == http.StatusNotFound) {
+		err = fmt.Errorf("%w: %v", ErrUnsure, err)
 	}
+	return result, err
 }
 
 func codeOf(err error) int {
@@ -171,8 +176,8 @@ func (c *Client) leader(ctx context.Context) (string, error) {
 	answers := make(chan answer, len(c.Masters))
 	for _, master := range c.Masters {
 		go func() {
-			leader, err := c.send(ctx, probeTimeout, master, Path+"/leader", nil, new(bool))
-			answers <- answer{leader, err}
+			leader, err := c.send(ctx, probeTimeout, master+Path+"/leader", nil, new(bool))
+			answers <- answer{strings.TrimSuffix(leader, Path+"/leader"), err}
 		}()
 	}
 	var worst error // an answer says more than a refused connection
@@ -188,41 +193,37 @@ func (c *Client) leader(ctx context.Context) (string, error) {
 	return "", worst
 }
 
-// send makes one attempt, and returns the master that has answered. It follows redirects itself, with the same scheme and password.
-func (c *Client) send(ctx context.Context, timeout time.Duration, master, path string, body []byte, result any) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	client, method := *cmp.Or(c.HTTP, http.DefaultClient), http.MethodGet
-	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	if body != nil {
+// send makes one attempt, and returns the URL that has answered.
+func (c *Client) send(ctx context.Context, timeout time.Duration, to string, body []byte, result any) (string, error) {
+	client, method, redirected := *cmp.Or(c.HTTP, http.DefaultClient), http.MethodGet, false
+	if client.Timeout = timeout; body != nil {
 		method = http.MethodPost
 	}
-	for redirects := 0; ; redirects++ {
-		r, err := http.NewRequestWithContext(ctx, method, master+path, bytes.NewReader(body))
-		if err != nil {
-			return "", err
-		}
-		if c.User != "" {
-			r.SetBasicAuth(c.User, c.Password)
-		}
-		answer, err := client.Do(r)
-		if err != nil {
-			if redirects > 0 {
-				err = fmt.Errorf("the leader does not answer: %v", err) // a master listens, so this is no wrong address
-			}
-			return "", err
-		}
-		text, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
-		answer.Body.Close()
-		leader, noLeader := answer.Location()
-		switch {
-		case err != nil:
-			return "", err
-		case answer.StatusCode == http.StatusOK:
-			return master, json.Unmarshal(text, result)
-		case answer.StatusCode != http.StatusTemporaryRedirect || noLeader != nil || redirects == maxRedirects:
-			return "", &mesosv1.StatusError{Code: answer.StatusCode, Text: strings.TrimSpace(string(text[:min(len(text), 4<<10)]))}
-		}
-		master = strings.Replace(master, r.URL.Host, leader.Host, 1)
+	r, err := http.NewRequestWithContext(ctx, method, to, bytes.NewReader(body))
+	if err != nil {
+		return "", err
 	}
+	if c.User != "" {
+		r.SetBasicAuth(c.User, c.Password)
+	}
+	// A standby names only the host of the leader. The leader needs the password, so the scheme must stay, too.
+	client.CheckRedirect = func(next *http.Request, earlier []*http.Request) error {
+		if next.Response.StatusCode != http.StatusTemporaryRedirect || len(earlier) > maxRedirects {
+			return http.ErrUseLastResponse
+		}
+		next.URL.Scheme, next.Header, redirected = r.URL.Scheme, r.Header, true
+		return nil
+	}
+	answer, err := client.Do(r)
+	if err != nil && redirected {
+		return "", fmt.Errorf("the leader does not answer: %v", err) // a master listens, so this is no wrong address
+	} else if err != nil {
+		return "", err
+	}
+	defer answer.Body.Close()
+	if answer.StatusCode != http.StatusOK {
+		text, _ := io.ReadAll(io.LimitReader(answer.Body, 4<<10))
+		return "", &mesosv1.StatusError{Code: answer.StatusCode, Text: strings.TrimSpace(string(text))}
+	}
+	return answer.Request.URL.String(), json.NewDecoder(io.LimitReader(answer.Body, maxAnswer)).Decode(result)
 }

@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"errors"
 	"path/filepath"
 
 	"github.com/proffer-go/proffer/offer/registry"
@@ -23,10 +22,8 @@ func StoreOptions() []filestore.Option {
 func (h *Host) UseDir(registryDir string) {
 	dir := Dir(registryDir)
 	h.OpenStore = func() (registry.Store, error) { return filestore.Open(dir, StoreOptions()...) }
-	h.Room = func(bytes int) error {
-		if free, known := freeBytes(dir); known && free < uint64(bytes)+spareRoom {
-			return errors.New("the master's disk is full, so the run was not stored; accepted runs go on")
-		}
-		return nil
+	h.Full = func(bytes int) bool {
+		free, known := freeBytes(dir)
+		return known && free < uint64(bytes)+spareRoom
 	}
 }

@@ -70,7 +70,7 @@ func (n *night) check(allSucceed bool) error {
 	}
 	for _, name := range nightRuns {
 		r := s.runs[parseID(n.ids[name])]
-		if r == nil || r.spec.Name != name || !r.ended() {
+		if r == nil || r.Spec.Name != name || !r.ended() {
 			return fmt.Errorf("run %s is lost, or has not ended", name)
 		}
 		for position := range nightCommands {

@@ -22,6 +22,7 @@ import (
 const (
 	tickInterval = time.Second
 	storeTimeout = time.Minute
+	holdTime     = 5 * time.Second // how long a request waits while the store is read
 	closeTimeout = 2 * time.Second // for the last write
 )
 
@@ -36,51 +37,36 @@ type Host struct {
 	Node      msg.Node
 	Leader    func() string // returns the host:port of another master that leads, or ""
 
-	current atomic.Pointer[lead] // nil: there is no Service
+	current atomic.Pointer[Service] // nil: there is none
 	failing atomic.Bool
 }
 
-// lead is a Service with its lifetime.
-type lead struct {
-	*Service
-	over chan struct{}
-}
-
-// call returns the result of f, when all that it shows is stored.
-func (l *lead) call(ctx context.Context, f func(*Service) (any, error)) (any, error) {
-	type answer struct {
-		result any
-		err    error
+// call returns the result of f, when all that it shows is stored. It waits a little while a new leader reads the store.
+func (h *Host) call(ctx context.Context, f func(*Service) (any, error)) (any, error) {
+	s := h.current.Load()
+	for began := time.Now(); s == nil; s = h.current.Load() {
+		if h.failing.Load() || time.Since(began) > holdTime {
+			return nil, errNotReady
+		}
+		time.Sleep(5 * time.Millisecond)
 	}
-	answered := make(chan answer, 1)
-	l.serve(func() (any, error) { return f(l.Service) }, func(result any, err error) { answered <- answer{result, err} })
+	var result any
+	answered := make(chan error, 1)
+	s.serve(f, func(r any, err error) { result = r; answered <- err })
 	select {
-	case a := <-answered:
-		return a.result, a.err
-	case <-l.over:
+	case err := <-answered:
+		return result, err
+	case <-s.closed:
 	case <-ctx.Done():
 	}
 	return nil, errNotReady
-}
-
-// await returns the current Service, or nil. It waits a little while a new leader reads the store.
-func (h *Host) await() *lead {
-	for began := time.Now(); ; time.Sleep(5 * time.Millisecond) {
-		if l := h.current.Load(); l != nil || !h.Master.Leading() || h.failing.Load() || time.Since(began) > holdTime {
-			return l
-		}
-	}
 }
 
 // Ask makes an operator's call at the master. But it turns the teardown of a lane into a kill of its runs: after a teardown, agents forget
 // tasks whose ends are not stored, and the next leader would launch them again.
 func (h *Host) Ask(ctx context.Context, principal string, call msg.OperatorCall) (master.Result, error) {
 	if t, ok := call.(msg.TeardownFramework); ok && laneID.MatchString(string(t.Framework)) && h.Master.Leading() {
-		var known any
-		err := errNotReady
-		if l := h.await(); l != nil {
-			known, err = l.call(ctx, func(s *Service) (any, error) { return s.killLane(principal, t.Framework) })
-		}
+		known, err := h.call(ctx, func(s *Service) (any, error) { return s.killLane(principal, t.Framework) })
 		if err == errNotReady {
 			err = fmt.Errorf("%w: %v", master.ErrBusy, err)
 		}
@@ -136,10 +122,8 @@ func (h *Host) lead(ctx context.Context, started func()) error {
 		return err
 	}
 	s.Tick()
-	l := &lead{s, make(chan struct{})}
-	h.current.Store(l)
+	h.current.Store(s)
 	h.failing.Store(false)
-	defer close(l.over)
 	defer h.current.Store(nil)
 	started()
 

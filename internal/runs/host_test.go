@@ -43,14 +43,11 @@ func submit(t testing.TB, c *runs.Client, s *runner.Spec) string {
 }
 
 func wait(t testing.TB, c *runs.Client, id string) runs.Report {
-	for began := time.Now(); ; {
-		r, err := c.Wait(t.Context(), id)
-		require.NoError(t, err)
-		if r.State.Ended() {
-			return r
-		}
-		require.Less(t, time.Since(began), 3*time.Minute, "%+v", r)
-	}
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	r, err := c.Wait(ctx, id)
+	require.NoError(t, err)
+	return r
 }
 
 // troubled is a registry whose store of runs has trouble with some commits.

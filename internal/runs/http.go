@@ -1,10 +1,14 @@
 package runs
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
+	"math"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -23,27 +27,51 @@ const (
 	maxKeyBytes  = 64
 	maxUserBytes = 256
 	bodyTimeout  = 5 * time.Minute
-	// holdTime is how long a request waits for the store to be read, or for the end of a run.
-	holdTime = 5 * time.Second
 )
 
-// Handler serves the API, and passes other requests to next. Principals come from mesosv1.Access.Protect. Every request may be repeated.
+// submission is the request for a new run: a line of JSON, and then the list. For a retry it has no Spec and no list.
+type submission struct {
+	Key  string `json:"key"`
+	User string `json:"user"`
+	Spec spec   `json:"spec,omitzero"`
+}
+
+// request has the parts of a request. Each route uses some of them.
+type request struct {
+	submission
+	list          string
+	principal, id string
+	query         url.Values
+	index         *int // nil: all commands
+	from, last    int
+}
+
+// routes is the API. Every request may be repeated.
+var routes = map[string]func(*Service, request) (any, error){
+	"GET /runs/leader": func(*Service, request) (any, error) { return true, nil },
+	"GET /runs": func(s *Service, q request) (any, error) {
+		return s.list(q.principal, q.query.Get("name"), q.query.Has("all"), q.last), nil
+	},
+	"POST /runs": func(s *Service, q request) (any, error) {
+		return s.accept(owner{q.principal, q.User, q.Spec.Role}, q.Key, q.Spec, q.list)
+	},
+	"GET /runs/{id}": func(s *Service, q request) (any, error) { return s.report(q.principal, q.id, q.query.Has("why")) },
+	"GET /runs/{id}/commands": func(s *Service, q request) (any, error) {
+		return s.page(q.principal, q.id, q.index, q.from, q.query.Has("waiting"))
+	},
+	"POST /runs/{id}/kill":  func(s *Service, q request) (any, error) { return s.kill(q.principal, q.id, q.index) },
+	"POST /runs/{id}/retry": func(s *Service, q request) (any, error) { return s.retry(q.principal, q.id, q.User, q.Key) },
+}
+
+// Handler serves the API, and passes other requests to next. Principals come from mesosv1.Access.Protect.
 func (h *Host) Handler(next http.Handler) http.Handler {
-	routes := http.NewServeMux()
-	for pattern, f := range map[string]func(*request) (any, error){
-		"GET /runs/leader":        func(*request) (any, error) { return true, nil },
-		"GET /runs":               (*request).list,
-		"POST /runs":              (*request).submit,
-		"GET /runs/{id}":          (*request).report,
-		"GET /runs/{id}/commands": (*request).page,
-		"POST /runs/{id}/kill":    (*request).kill,
-		"POST /runs/{id}/retry":   (*request).retry,
-	} {
-		routes.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { h.serve(w, r, f) })
+	mux := http.NewServeMux()
+	for pattern, route := range routes {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { h.serve(w, r, route) })
 	}
-	protected := http.NewCrossOriginProtection().Handler(routes)
+	protected := http.NewCrossOriginProtection().Handler(mux)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if p := r.URL.Path; p == Path || len(p) > len(Path) && p[:len(Path)+1] == Path+"/" {
+		if strings.HasPrefix(r.URL.Path+"/", Path+"/") {
 			protected.ServeHTTP(w, r)
 		} else {
 			next.ServeHTTP(w, r)
@@ -51,26 +79,31 @@ func (h *Host) Handler(next http.Handler) http.Handler {
 	})
 }
 
-func (h *Host) serve(w http.ResponseWriter, r *http.Request, f func(*request) (any, error)) {
-	q := &request{Request: r, w: w, host: h, lead: h.await(), principal: mesosv1.Principal(r.Context()), id: r.PathValue("id")}
-	var result any
-	err := errNotReady
-	switch leader := h.Leader(); {
-	case h.Master.Leading() && q.lead != nil:
-		result, err = f(q)
-	case h.Master.Leading():
-	case leader != "":
-		w.Header().Set("Location", "//"+leader+r.URL.RequestURI())
-		w.WriteHeader(http.StatusTemporaryRedirect)
+func (h *Host) serve(w http.ResponseWriter, r *http.Request, route func(*Service, request) (any, error)) {
+	if !h.Master.Leading() {
+		if leader := h.Leader(); leader != "" {
+			http.Redirect(w, r, "//"+leader+r.URL.RequestURI(), http.StatusTemporaryRedirect)
+		} else {
+			http.Error(w, "this master does not lead yet, and knows no other leader", http.StatusServiceUnavailable)
+		}
 		return
-	default:
-		err = refuse(http.StatusServiceUnavailable, "this master does not lead yet, and knows no other leader")
 	}
+	q, err := readRequest(w, r)
 	if err != nil {
-		refused, _ := errors.AsType[*mesosv1.StatusError](err)
-		refused = cmp.Or(refused, &mesosv1.StatusError{Code: http.StatusBadRequest, Text: "the request is invalid: " + err.Error()})
+		http.Error(w, "the request is invalid: "+err.Error(), http.StatusBadRequest)
+		return
+	}
+	result, err := h.call(r.Context(), func(s *Service) (any, error) { return route(s, q) })
+	if refused, ok := errors.AsType[*mesosv1.StatusError](err); ok { // routes have no other errors
 		http.Error(w, refused.Text, refused.Code)
 		return
+	}
+	if report, ok := result.(Report); ok && report.spec != nil { // the Service must not wait for the master
+		ask := func(call msg.OperatorCall) (master.Result, error) {
+			return h.Master.Ask(r.Context(), q.principal, call)
+		}
+		report.Reason, report.Never = runner.WhyWaiting(ask, report.Framework, report.spec)
+		result = report
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
@@ -78,114 +111,33 @@ func (h *Host) serve(w http.ResponseWriter, r *http.Request, f func(*request) (a
 	_, _ = w.Write(encode(result)) // an error: the client has gone
 }
 
-// request is a request that a Service can answer.
-type request struct {
-	*http.Request
-	w         http.ResponseWriter
-	host      *Host
-	lead      *lead
-	principal string
-	id        string // of the run
-}
-
-func (q *request) call(f func(*Service) (any, error)) (any, error) {
-	return q.lead.call(q.Context(), f)
-}
-
-func (q *request) has(flag string) bool { return q.URL.Query().Has(flag) }
-
-// number returns a parameter, or nil if it is missing.
-func (q *request) number(name string) (*int, error) {
-	if !q.has(name) {
-		return nil, nil
+func readRequest(w http.ResponseWriter, r *http.Request) (q request, err error) {
+	q = request{principal: mesosv1.Principal(r.Context()), id: r.PathValue("id"), query: r.URL.Query(), last: math.MaxInt}
+	if q.query.Has("index") {
+		q.index = new(int)
 	}
-	n, err := strconv.Atoi(q.URL.Query().Get(name))
-	return &n, err
-}
-
-func (q *request) submission() (s submission, err error) {
-	_ = http.NewResponseController(q.w).SetReadDeadline(time.Now().Add(bodyTimeout)) // not every writer has deadlines
-	var body strings.Builder
-	_, err = io.Copy(&body, http.MaxBytesReader(q.w, q.Body, maxBody))
-	if errors.As(err, new(*http.MaxBytesError)) {
-		return s, errListSize
+	for name, n := range map[string]*int{"index": q.index, "from": &q.from, "last": &q.last} {
+		if q.query.Has(name) {
+			if *n, err = strconv.Atoi(q.query.Get(name)); err != nil || *n < 0 {
+				return q, fmt.Errorf("its %s must be a number from 0 on", name)
+			}
+		}
 	}
-	line, list, _ := strings.Cut(body.String(), "\n")
-	s.list = strings.Clone(list) // the run keeps it, so it must not have spare room
-	if err = cmp.Or(err, decode([]byte(line), &s)); err == nil && (s.Key == "" || len(s.Key) > maxKeyBytes || s.User == "" || len(s.User) > maxUserBytes) {
+	if r.Method != http.MethodPost || strings.HasSuffix(r.Pattern, "/kill") {
+		return q, nil
+	}
+	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout)) // not every writer has deadlines
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
+	line, list, _ := bytes.Cut(body, []byte("\n"))
+	q.list = string(list)
+	switch err = cmp.Or(err, decode(line, &q.submission)); {
+	case errors.As(err, new(*http.MaxBytesError)):
+		err = errListSize
+	case err != nil:
+	case q.Key == "" || len(q.Key) > maxKeyBytes || q.User == "" || len(q.User) > maxUserBytes:
 		err = errors.New("it needs a short key and a user")
+	case q.id == "":
+		err = q.Spec.check(q.list)
 	}
-	return s, err
-}
-
-func (q *request) submit() (any, error) {
-	in, err := q.submission()
-	if err != nil {
-		return nil, err
-	}
-	spec, err := in.Spec.check(in.list)
-	if err != nil {
-		return nil, err
-	}
-	return q.call(func(s *Service) (any, error) {
-		return s.accept(owner{q.principal, in.User, spec.Role}, in.Key, in.Spec, spec, in.list)
-	})
-}
-
-func (q *request) retry() (any, error) {
-	in, err := q.submission()
-	if err != nil {
-		return nil, err
-	}
-	return q.call(func(s *Service) (any, error) { return s.retry(q.principal, q.id, in) })
-}
-
-func (q *request) kill() (any, error) {
-	index, err := q.number("index")
-	if err != nil {
-		return nil, err
-	}
-	return q.call(func(s *Service) (any, error) { return s.kill(q.principal, q.id, index) })
-}
-
-func (q *request) list() (any, error) {
-	last, err := q.number("last")
-	if err != nil {
-		return nil, err
-	}
-	return q.call(func(s *Service) (any, error) {
-		rows := s.list(q.principal, q.URL.Query().Get("name"), q.has("all"))
-		if last != nil {
-			rows = rows[len(rows)-min(max(*last, 0), len(rows)):]
-		}
-		return rows, nil
-	})
-}
-
-func (q *request) page() (any, error) {
-	index, err := q.number("index")
-	from, other := q.number("from")
-	if err = cmp.Or(err, other); err != nil {
-		return nil, err
-	}
-	return q.call(func(s *Service) (any, error) {
-		return s.page(q.principal, q.id, index, *cmp.Or(from, new(0)), q.has("waiting"))
-	})
-}
-
-// report answers with "wait" only when the run has ended, or after holdTime. With "why" it adds the reason why commands wait.
-func (q *request) report() (any, error) {
-	for began, pause := time.Now(), 2*time.Millisecond; ; pause = min(pause+time.Millisecond, 100*time.Millisecond) {
-		result, err := q.call(func(s *Service) (any, error) { return s.report(q.principal, q.id, q.has("why")) })
-		r, _ := result.(Report)
-		if r.spec != nil {
-			r.Reason, r.Never = runner.WhyWaiting(func(call msg.OperatorCall) (master.Result, error) {
-				return q.host.Master.Ask(q.Context(), q.principal, call)
-			}, r.Framework, r.spec)
-		}
-		if err != nil || !q.has("wait") || r.State.Ended() || time.Since(began) > holdTime {
-			return r, err
-		}
-		time.Sleep(pause)
-	}
+	return q, err
 }

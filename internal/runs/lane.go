@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"maps"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -44,7 +42,7 @@ type lane struct {
 	owner
 	service *Service
 	id      offer.FrameworkID
-	runs    map[int]*run
+	runs    []*run   // in the order of their submission
 	session *session // nil: the next Tick opens one
 	removed bool     // the master has removed the framework; see Host.Ask
 
@@ -60,10 +58,6 @@ func (l *lane) roles() []role.Name {
 	return []role.Name{l.Role}
 }
 
-func (l *lane) sortedRuns() []*run {
-	return slices.SortedFunc(maps.Values(l.runs), func(a, b *run) int { return cmp.Compare(a.id, b.id) })
-}
-
 // open starts a session with the runs that have not ended.
 func (l *lane) open() {
 	s := l.service
@@ -75,7 +69,7 @@ func (l *lane) open() {
 		})
 	})
 	l.session, l.forbidden = x, s.mayRun(l.owner)
-	for _, r := range l.sortedRuns() {
+	for _, r := range l.runs {
 		if !r.ended() {
 			r.start(x.scheduler)
 		}
@@ -116,15 +110,12 @@ func (l *lane) fail(err error) {
 		return
 	}
 	const why = "the master has removed the framework of the run"
-	for _, r := range l.sortedRuns() {
-		if !r.ended() {
-			r.kill(why)
-		}
-		for position := 0; r.launched > 0; position++ {
-			if f := r.fate(position); f.State == Launched || f.State == Running {
-				f.State, f.Status, f.Text = Failed, 1, "it was killed because "+why
-				r.set(position, f)
-			}
+	for _, r := range l.runs {
+		r.kill(why)
+		for _, position := range r.positions(r.launched, Launched, Running) {
+			f := r.fate(position)
+			f.State, f.Status, f.Text = Failed, 1, "it was killed because "+why
+			r.set(position, f)
 		}
 	}
 }

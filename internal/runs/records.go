@@ -77,16 +77,21 @@ type Fate struct {
 	Suffix string `json:"suffix,omitempty"` // of the task's id, after runner.Spec.TaskPrefix
 	Killed bool   `json:"killed,omitempty"` // a user has asked for its end
 
-	Agent offer.AgentID `json:"agent,omitempty"` // "": it waits, or was killed while it waited
-	Host  string        `json:"host,omitempty"`
-	IP    string        `json:"ip,omitempty"`
-	Port  int           `json:"port,omitempty"`
-	TLS   bool          `json:"tls,omitempty"`
+	Place // zero: it waits, or was killed while it waited
 
 	Status   int    `json:"status,omitempty"` // the exit status of a failure
 	Text     string `json:"text,omitempty"`   // and its cause
 	NoStdout bool   `json:"no_stdout,omitempty"`
 	NoStderr bool   `json:"no_stderr,omitempty"`
+}
+
+// Place is an agent, with the address that it had at a launch.
+type Place struct {
+	Agent offer.AgentID `json:"agent,omitempty"`
+	Host  string        `json:"host,omitempty"`
+	IP    string        `json:"ip,omitempty"`
+	Port  int           `json:"port,omitempty"`
+	TLS   bool          `json:"tls,omitempty"`
 }
 
 // decode reads JSON, and refuses fields that it does not know: a newer release has written them.
@@ -138,12 +143,10 @@ func readRun(id int, data map[string][]byte) (*run, error) {
 	if list.Len() != h.ListBytes {
 		return nil, errors.New("a part of its list is missing")
 	}
-	spec, err := h.Spec.read(list.String())
-	if err != nil {
+	if err := h.Spec.complete(list.String()); err != nil {
 		return nil, err
 	}
-	r := newRun(h, spec)
-	r.id = id
+	r := newRun(id, h)
 	for text := data[partKey("fate", id, 1)]; text != nil; text = data[partKey("fate", id, len(r.fates))] {
 		var f Fate
 		if err := decode(text, &f); err != nil {

@@ -18,18 +18,9 @@ import (
 // This file has what users ask of a Service. Call these methods through serve.
 
 const (
-	maxDescribed    = 50   // failures in a Report
 	maxPage         = 1000 // commands in a Page
 	maxCommandBytes = 4 << 10
 )
-
-// submission is the request for a new run: a line of JSON, and then the list. For a retry it has no Spec and no list.
-type submission struct {
-	Key  string `json:"key"`
-	User string `json:"user"`
-	Spec spec   `json:"spec,omitzero"`
-	list string
-}
 
 // Receipt says that a run is stored.
 type Receipt struct {
@@ -87,45 +78,41 @@ type Page struct {
 }
 
 // serve calls request under the lock. It calls answer, which must not block, when all that the result shows is stored.
-func (s *Service) serve(request func() (any, error), answer func(any, error)) {
+func (s *Service) serve(request func(*Service) (any, error), answer func(any, error)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed {
+	select {
+	case <-s.closed:
 		answer(nil, errNotReady)
-		return
+	default:
+		result, err := request(s)
+		s.journal.after(func() { answer(result, err) })
 	}
-	result, err := request()
-	s.journal.after(func() { answer(result, err) })
 }
 
 var errNotReady = refuse(http.StatusServiceUnavailable, "the master cannot use its stored runs at the moment; its log says why")
 
-// The questions for Config.Authorize about a run.
-func (r *run) view() master.Request {
-	return master.Request{Action: master.View, Framework: r.Framework, User: r.Owner.User, Call: msg.GetFrameworks{}}
+// The questions for Config.Authorize about the runs of a lane.
+func (l *lane) view() master.Request {
+	return master.Request{Action: master.View, Framework: l.id, User: l.User, Call: msg.GetFrameworks{}}
 }
 
-func (r *run) read() master.Request {
-	return master.Request{Action: master.AccessSandbox, Framework: r.Framework, User: r.Owner.User}
+func (l *lane) read() master.Request {
+	return master.Request{Action: master.AccessSandbox, Framework: l.id, User: l.User}
 }
 
-func (r *run) teardown() master.Request {
-	return master.Request{Action: master.TeardownFramework, Framework: r.Framework, Owner: r.Owner.Principal, Call: msg.TeardownFramework{Framework: r.Framework}}
-}
-
-func (s *Service) may(principal string, q master.Request) error {
-	q.Principal = principal
-	return s.allow(q)
+func (l *lane) teardown() master.Request {
+	return master.Request{Action: master.TeardownFramework, Framework: l.id, Owner: l.Principal, Call: msg.TeardownFramework{Framework: l.id}}
 }
 
 // find returns a run, if a principal has a right for it. It does not tell a run that the principal may not see from one that does not exist.
-func (s *Service) find(principal, id string, right func(*run) master.Request) (*run, error) {
+func (s *Service) find(principal, id string, right func(*lane) master.Request) (*run, error) {
 	if r := s.runs[parseID(id)]; r != nil {
-		err := s.may(principal, right(r))
+		err := s.may(principal, right(r.lane))
 		if err == nil {
 			return r, nil
 		}
-		if s.may(principal, r.view()) == nil {
+		if s.may(principal, r.lane.view()) == nil {
 			return nil, refuse(http.StatusForbidden, "%v", err)
 		}
 	}
@@ -133,10 +120,10 @@ func (s *Service) find(principal, id string, right func(*run) master.Request) (*
 }
 
 // retry submits the commands of a run that did not succeed.
-func (s *Service) retry(principal, id string, q submission) (Receipt, error) {
+func (s *Service) retry(principal, id, user, key string) (Receipt, error) {
 	r := s.runs[parseID(id)]
-	if r == nil || r.Owner.account() != (owner{Principal: principal, User: q.User}).account() || r.Owner.Principal != principal {
-		_, err := s.find(principal, id, (*run).view)
+	if r == nil || r.Owner.account() != (owner{Principal: principal, User: user}).account() || r.Owner.Principal != principal {
+		_, err := s.find(principal, id, (*lane).view)
 		return Receipt{}, cmp.Or(err, refuse(http.StatusForbidden, "only the user who has submitted %s may retry it", id))
 	}
 	switch {
@@ -145,36 +132,22 @@ func (s *Service) retry(principal, id string, q submission) (Receipt, error) {
 	case r.succeeded == len(r.commands):
 		return Receipt{}, refuse(http.StatusConflict, "all commands of %s have succeeded, so there is nothing to retry", id)
 	}
-	list := listOf(r.spec.Many, func(position int) bool { return r.fate(position).State != Succeeded })
-	spec, err := r.Spec.read(list)
-	if err != nil {
-		return Receipt{}, err
-	}
-	return s.accept(r.Owner, q.Key, r.Spec, spec, list)
+	spec, list := r.Spec, listOf(r.Spec.Many, func(position int) bool { return r.fate(position).State != Succeeded })
+	_ = spec.complete(list) // it is a part of a valid list
+	return s.accept(r.Owner, key, spec, list)
 }
 
 // kill ends a run, or its command with an index. It reports whether there was something to end.
 func (s *Service) kill(principal, id string, index *int) (bool, error) {
-	r, err := s.find(principal, id, (*run).teardown)
+	r, err := s.find(principal, id, (*lane).teardown)
 	if err != nil {
 		return false, err
 	}
 	if index == nil {
-		if r.ended() {
-			return false, nil
-		}
-		r.kill(killedBy(principal))
-		return true, nil
+		return r.kill(killedBy(principal)), nil
 	}
 	position, err := r.position(*index)
-	if err != nil {
-		return false, err
-	}
-	if state := r.fate(position).State; state.Ended() || state == Waiting && r.halted() {
-		return false, nil
-	}
-	r.killOne(position)
-	return true, nil
+	return err == nil && r.killOne(position), err
 }
 
 func killedBy(principal string) string {
@@ -187,53 +160,46 @@ func (s *Service) killLane(principal string, id offer.FrameworkID) (known bool, 
 	if l == nil {
 		return false, nil
 	}
-	all := l.sortedRuns()
-	if err := s.may(principal, all[0].teardown()); err != nil {
+	if err := s.may(principal, l.teardown()); err != nil {
 		return true, fmt.Errorf("%w: %w", master.ErrUnauthorized, err)
 	}
-	for _, r := range slices.Backward(all) { // so that no later run takes the place of an earlier one in the queue
-		if !r.ended() {
-			r.kill(killedBy(principal))
-		}
+	for _, r := range slices.Backward(l.runs) { // so that no later run takes the place of an earlier one in the queue
+		r.kill(killedBy(principal))
 	}
 	return true, nil
 }
 
 func (r *run) position(index int) (int, error) {
-	position, exists := r.spec.Many.Position(index)
+	position, exists := r.Spec.Many.Position(index)
 	if !exists {
 		return 0, refuse(http.StatusBadRequest, "%s has no command with the index %d", r.name(), index)
 	}
 	return position, nil
 }
 
-// list returns the runs that a principal may see, oldest first. name may be "".
-func (s *Service) list(principal, name string, withEnded bool) []Row {
-	rows, rights := []Row{}, map[*lane][2]bool{}
-	for _, r := range s.sortedRuns() {
-		if r.ended() && !withEnded || name != "" && name != r.spec.Name && name != r.name() {
-			continue
-		}
-		may, known := rights[r.lane]
-		if !known {
-			may = [2]bool{s.may(principal, r.view()) == nil, s.may(principal, r.read()) == nil}
-			rights[r.lane] = may
-		}
-		if may[0] {
-			rows = append(rows, r.row(may[1]))
+// list returns the last runs that a principal may see, oldest first. name may be "".
+func (s *Service) list(principal, name string, withEnded bool, last int) []Row {
+	rows := []Row{}
+	for _, l := range s.lanes {
+		mayView, mayRead := s.may(principal, l.view()) == nil, s.may(principal, l.read()) == nil
+		for _, r := range l.runs {
+			if mayView && (withEnded || !r.ended()) && (name == "" || name == r.Spec.Name || name == r.name()) {
+				rows = append(rows, r.row(mayRead))
+			}
 		}
 	}
-	return rows
+	slices.SortFunc(rows, func(a, b Row) int { return cmp.Compare(parseID(a.ID), parseID(b.ID)) })
+	return rows[max(len(rows)-last, 0):]
 }
 
 func (r *run) row(mayRead bool) Row {
-	row := Row{ID: r.name(), Name: r.spec.Name, User: r.Owner.User, Role: r.Owner.Role, Framework: r.Framework, Needs: map[string]float64{},
+	row := Row{ID: r.name(), Name: r.Spec.Name, User: r.Owner.User, Role: r.Owner.Role, Framework: r.Framework, Needs: map[string]float64{},
 		Submitted: r.Submitted, Commands: Counts{Waiting: r.waiting, Running: r.launched, Succeeded: r.succeeded, Failed: r.failed}}
-	for name, amount := range r.spec.Needs.Quantities().All() {
+	for name, amount := range r.Spec.Needs.Quantities().All() {
 		row.Needs[name] = amount.Float()
 	}
 	if mayRead {
-		row.Command = msg.CutText(strings.Join(r.spec.Command, " "), maxCommandBytes)
+		row.Command = msg.CutText(strings.Join(r.Spec.Command, " "), maxCommandBytes)
 	}
 	if r.halted() {
 		row.Commands.Waiting, row.Commands.Skipped = 0, r.waiting
@@ -255,14 +221,14 @@ func (r *run) row(mayRead bool) Row {
 
 // report describes a run. Unless detailed is set, it has lines only after the end.
 func (s *Service) report(principal, id string, detailed bool) (Report, error) {
-	r, err := s.find(principal, id, (*run).view)
+	r, err := s.find(principal, id, (*lane).view)
 	if err != nil {
 		return Report{}, err
 	}
-	mayRead := s.may(principal, r.read()) == nil
+	mayRead := s.may(principal, r.lane.read()) == nil
 	out := Report{Row: r.row(mayRead)}
 	if out.State.Ended() && out.State != Succeeded {
-		if out.Status = 1; r.spec.Many == nil {
+		if out.Status = 1; r.Spec.Many == nil {
 			out.Status = cmp.Or(r.fate(0).Status, 1)
 		}
 	}
@@ -275,31 +241,25 @@ func (s *Service) report(principal, id string, detailed bool) (Report, error) {
 		out.Reason = l.forbidden.Error() + ". The run goes on if that changes"
 	case l.refusal != "":
 		out.Reason = "the master refuses its framework: " + l.refusal
-	case r.spec.AtOnce > 0 && r.launched >= r.spec.AtOnce:
-		out.Reason = fmt.Sprintf("it is at its limit of --at-once %d", r.spec.AtOnce)
+	case r.Spec.AtOnce > 0 && r.launched >= r.Spec.AtOnce:
+		out.Reason = fmt.Sprintf("it is at its limit of --at-once %d", r.Spec.AtOnce)
 	default:
-		out.spec = r.spec
+		out.spec = &r.Spec.Spec
 	}
 	return out, nil
 }
 
 // lines describes the failures of a run, and sums it up. Items and causes may show parts of a command line.
 func (r *run) lines(mayRead bool) (lines []string) {
-	var failed, open []int
-	for position, n := range r.commands {
-		f, index := &r.fates[n], r.spec.Many.Index(position)
-		if f.State == Launched || f.State == Running {
-			open = append(open, index)
-		}
-		if f.State != Failed {
-			continue
-		}
-		if failed = append(failed, index); len(failed) > maxDescribed {
-			continue
-		}
-		title, text := r.spec.Title(position), f.Text
-		if !mayRead && r.spec.Many != nil {
-			title = fmt.Sprint("Command ", index)
+	failed, open := r.positions(r.failed, Failed), r.positions(r.launched, Launched, Running)
+	if r.Killed != "" {
+		lines = append(lines, r.name()+": "+r.Killed)
+	}
+	for _, position := range failed[:min(len(failed), runner.MaxListed)] {
+		f := r.fate(position)
+		title, text := r.Spec.Title(position), f.Text
+		if !mayRead && r.Spec.Many != nil {
+			title = fmt.Sprint("Command ", r.Spec.Many.Index(position))
 		}
 		if !mayRead || text == "" {
 			text = fmt.Sprint("it failed with status ", f.Status)
@@ -310,15 +270,12 @@ func (r *run) lines(mayRead bool) (lines []string) {
 		lines = append(lines, title+": "+text)
 	}
 	switch f := r.fate(0); {
-	case r.spec.Many != nil:
-		lines = append(lines, r.spec.Summary(r.succeeded, failed, open))
+	case r.Spec.Many != nil:
+		lines = append(lines, r.Spec.Summary(r.succeeded, failed, open))
 	case f.State == Succeeded:
 		lines = append(lines, "The command succeeded on "+f.Host)
 	case len(open) > 0:
 		lines = append(lines, "The command runs on "+f.Host)
-	}
-	if r.Killed != "" {
-		lines = slices.Insert(lines, 0, r.name()+": "+r.Killed)
 	}
 	return lines
 }
@@ -326,11 +283,11 @@ func (r *run) lines(mayRead bool) (lines []string) {
 // page returns the command with an index, or else the commands from a position on. Those that wait are left out unless withWaiting is set.
 // Those that will never start are always left out.
 func (s *Service) page(principal, id string, index *int, from int, withWaiting bool) (Page, error) {
-	r, err := s.find(principal, id, (*run).read)
+	r, err := s.find(principal, id, (*lane).read)
 	if err != nil {
 		return Page{}, err
 	}
-	p, end := Page{Framework: r.Framework, Many: r.spec.Many != nil}, len(r.commands)
+	p, end := Page{Framework: r.Framework, Many: r.Spec.Many != nil}, len(r.commands)
 	if index != nil {
 		if from, err = r.position(*index); err != nil {
 			return Page{}, err
@@ -338,13 +295,13 @@ func (s *Service) page(principal, id string, index *int, from int, withWaiting b
 		end = from + 1
 	}
 	withWaiting = withWaiting && !r.halted()
-	for position := max(from, 0); position < end; position++ {
+	for position := from; position < end; position++ {
 		if len(p.Commands) == maxPage {
 			p.Next = position
 			break
 		}
 		if f := &r.fates[r.commands[position]]; f.State != Waiting || withWaiting {
-			c := Command{Fate: *f, Index: r.spec.Many.Index(position)}
+			c := Command{Fate: *f, Index: r.Spec.Many.Index(position)}
 			if f.Agent != "" {
 				c.Task = r.task(position)
 			}

@@ -2,6 +2,7 @@ package runs
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -20,7 +21,6 @@ const (
 type run struct {
 	header
 	id   int
-	spec *runner.Spec
 	lane *lane
 
 	fates    []Fate
@@ -29,12 +29,15 @@ type run struct {
 
 	waiting, launched, succeeded, failed int // commands; those that wait may never start
 
-	live    *runner.Run // in the lane's session; nil: there is none, or the run has ended
-	charged usage       // its part of the usage of its user
+	live  *runner.Run // in the lane's session; nil: there is none, or the run has ended
+	bytes int         // roughly what it takes in memory
 }
 
-func newRun(h header, spec *runner.Spec) *run {
-	return &run{header: h, spec: spec, fates: []Fate{{State: Waiting}}, commands: make([]int32, spec.Count()), waiting: spec.Count()}
+func newRun(id int, h header) *run {
+	const overhead = 2 << 10
+	count := h.Spec.Count()
+	return &run{header: h, id: id, fates: []Fate{{State: Waiting}}, commands: make([]int32, count), waiting: count,
+		bytes: overhead + len(encode(h.Spec)) + h.ListBytes + 4*count}
 }
 
 // name returns the id of a run for users.
@@ -52,8 +55,18 @@ func parseID(text string) int {
 
 func (r *run) fate(position int) Fate { return r.fates[r.commands[position]] }
 
+// positions returns the first n commands with one of these states. The run must have so many.
+func (r *run) positions(n int, states ...State) (found []int) {
+	for position := 0; len(found) < n; position++ {
+		if slices.Contains(states, r.fates[r.commands[position]].State) {
+			found = append(found, position)
+		}
+	}
+	return found
+}
+
 func (r *run) task(position int) msg.TaskID {
-	return msg.TaskID(r.spec.TaskPrefix(r.name(), position) + r.fate(position).Suffix)
+	return msg.TaskID(r.Spec.TaskPrefix(r.name(), position) + r.fate(position).Suffix)
 }
 
 func (r *run) chunk(n int) []int32 {
@@ -62,7 +75,7 @@ func (r *run) chunk(n int) []int32 {
 
 // halted reports whether no more commands start.
 func (r *run) halted() bool {
-	return r.Killed != "" || r.spec.MaxFails > 0 && r.failed >= r.spec.MaxFails
+	return r.Killed != "" || r.Spec.MaxFails > 0 && r.failed >= r.Spec.MaxFails
 }
 
 func (r *run) ended() bool { return r.launched == 0 && (r.waiting == 0 || r.halted()) }
@@ -107,7 +120,16 @@ func (r *run) set(position int, f Fate) {
 	if r.commands[position] != n {
 		r.move(position, n)
 		s.journal.put(partKey("state", r.id, position/chunkSize), func() []byte { return encode(r.chunk(position / chunkSize)) })
-		s.settle(r)
+		r.noteEnd()
+	}
+}
+
+// noteEnd stores the time at which a run has ended, if it has just done so.
+func (r *run) noteEnd() {
+	if s := r.lane.service; r.ended() && r.EndedAt.IsZero() {
+		r.EndedAt, r.live, r.numbers = s.now(), nil, nil
+		r.storeHeader()
+		s.cfg.Events.Info("run ended", "run", r.name(), "succeeded", r.succeeded, "failed", r.failed, "of", len(r.commands))
 	}
 }
 
@@ -117,20 +139,19 @@ func (r *run) storeHeader() {
 
 // start adds the run to a scheduler, with all that earlier ones have done.
 func (r *run) start(s *runner.Scheduler) {
-	live := &runner.Run{Spec: r.spec, Unique: r.name(), Listener: r, Failures: r.failed,
+	live := &runner.Run{Spec: &r.Spec.Spec, Unique: r.name(), Listener: r, Failures: r.failed,
 		Past: func(position int) (int, bool) {
 			f := &r.fates[r.commands[position]]
 			return f.Tries, f.State == Waiting
 		}}
-	for position := 0; len(live.Resumed) < r.launched; position++ {
-		if f := &r.fates[r.commands[position]]; f.State == Launched || f.State == Running {
-			c := &runner.Command{Position: position, Tries: f.Tries, Task: r.task(position), Killed: f.Killed, Status: msg.TaskStatus{State: msg.TaskStaging},
-				On: msg.Offer{Agent: f.Agent, Hostname: f.Host, IP: f.IP, Port: f.Port, TLS: f.TLS}}
-			if f.State == Running {
-				c.Status.State = msg.TaskRunning
-			}
-			live.Resumed = append(live.Resumed, c)
+	for _, position := range r.positions(r.launched, Launched, Running) {
+		f := r.fate(position)
+		c := &runner.Command{Position: position, Tries: f.Tries, Task: r.task(position), Killed: f.Killed, Status: msg.TaskStatus{State: msg.TaskStaging},
+			On: msg.Offer{Agent: f.Agent, Hostname: f.Host, IP: f.IP, Port: f.Port, TLS: f.TLS}}
+		if f.State == Running {
+			c.Status.State = msg.TaskRunning
 		}
+		live.Resumed = append(live.Resumed, c)
 	}
 	r.live = live
 	if s.Add(live); r.Killed != "" {
@@ -140,8 +161,8 @@ func (r *run) start(s *runner.Scheduler) {
 
 // placed returns a fate with the last launch of a command.
 func (r *run) placed(c *runner.Command, s State) Fate {
-	return Fate{State: s, Tries: c.Tries, Suffix: strings.TrimPrefix(string(c.Task), r.spec.TaskPrefix(r.name(), c.Position)),
-		Killed: r.fate(c.Position).Killed, Agent: c.On.Agent, Host: c.On.Hostname, IP: c.On.IP, Port: c.On.Port, TLS: c.On.TLS}
+	return Fate{State: s, Tries: c.Tries, Suffix: strings.TrimPrefix(string(c.Task), r.Spec.TaskPrefix(r.name(), c.Position)),
+		Killed: r.fate(c.Position).Killed, Place: Place{c.On.Agent, c.On.Hostname, c.On.IP, c.On.Port, c.On.TLS}}
 }
 
 // Launched implements [runner.Listener].
@@ -161,7 +182,7 @@ func (r *run) Returned(c *runner.Command) { r.set(c.Position, Fate{State: Waitin
 func (r *run) Ended(c *runner.Command) {
 	f, last, live := r.placed(c, Succeeded), c.Status, r.live
 	if last.State != msg.TaskFinished {
-		text, status := r.spec.Outcome(c)
+		text, status := r.Spec.Outcome(c)
 		f.State, f.Status, f.Text = Failed, cmp.Or(status, 1), msg.CutText(text, maxTextBytes)
 	}
 	noFiles := last.State == msg.TaskError || last.State == msg.TaskDropped || last.Reason == msg.ReasonContainerLaunchFailed ||
@@ -171,23 +192,31 @@ func (r *run) Ended(c *runner.Command) {
 	live.Release()
 }
 
-// kill ends the whole run. why says who has asked.
-func (r *run) kill(why string) {
+// kill ends the whole run, and reports whether there was something to end. why says who has asked.
+func (r *run) kill(why string) bool {
+	if r.ended() {
+		return false
+	}
 	live := r.live
 	r.Killed = cmp.Or(r.Killed, why)
 	r.storeHeader()
-	if r.lane.service.settle(r); live != nil {
+	if r.noteEnd(); live != nil {
 		live.Stop()
 	}
+	return true
 }
 
-// killOne ends a command that has not ended.
-func (r *run) killOne(position int) {
+// killOne is like kill, for one command.
+func (r *run) killOne(position int) bool {
 	f, live := r.fate(position), r.live
+	if f.State.Ended() || f.State == Waiting && r.halted() {
+		return false
+	}
 	if f.Killed = true; f.State == Waiting {
 		f.State, f.Status, f.Text = Failed, 1, "it was killed before its start"
 	}
 	if r.set(position, f); live != nil {
 		live.Kill(position)
 	}
+	return true
 }

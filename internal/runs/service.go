@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"log/slog"
-	"maps"
 	"net/http"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/runner"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
@@ -33,8 +31,13 @@ type usage struct {
 // defaultLimits are the limits of each user.
 var defaultLimits = usage{runs: 20_000, waiting: 2_000_000, bytes: 512 << 20, lanes: 100}
 
-func (u usage) plus(n int, v usage) usage {
-	return usage{u.runs + n*v.runs, u.waiting + n*v.waiting, u.bytes + n*v.bytes, u.lanes + n*v.lanes}
+func (u *usage) add(r *run) {
+	if u.bytes += r.bytes; !r.ended() {
+		u.runs++
+	}
+	if !r.halted() {
+		u.waiting += r.waiting
+	}
 }
 
 // account names whose limits a run counts for. Without credentials, the Unix user is all that is known.
@@ -52,8 +55,8 @@ type Config struct {
 	// Authorize is the master's, and Known reports whether a principal has a credential. nil: everybody may do everything.
 	Authorize func(master.Request) error
 	Known     func(principal string) bool
-	// Room returns an error if the store has no room for a new run of this size. It may be nil.
-	Room      func(bytes int) error
+	// Full reports whether the store has no room for a new run of this size. It may be nil.
+	Full      func(bytes int) bool
 	Temporary bool // the store ends with the process
 	// Log gets faults, and Events the beginning and the end of each run. They may be nil.
 	Log, Events *slog.Logger
@@ -69,10 +72,8 @@ type Service struct {
 	next    int
 	runs    map[int]*run
 	byKey   map[[2]string]*run // by account and key
-	ended   []*run             // in the order of their ends
 	lanes   []*lane
-	usage   map[string]usage // by account
-	closed  bool
+	closed  chan struct{}
 }
 
 // NewService reads the content of a store. Commit to the store once before you call Tick, so that no earlier leader can write any more.
@@ -84,14 +85,13 @@ func NewService(cfg Config, data map[string][]byte) (*Service, error) {
 	discard := slog.New(slog.DiscardHandler)
 	cfg.Log, cfg.Events = cmp.Or(cfg.Log, discard), cmp.Or(cfg.Events, discard)
 	s := &Service{cfg: cfg, limits: defaultLimits, journal: journal{changes: map[string]func() []byte{}, wake: cfg.Wake}, next: next,
-		runs: map[int]*run{}, byKey: map[[2]string]*run{}, usage: map[string]usage{}}
+		runs: map[int]*run{}, byKey: map[[2]string]*run{}, closed: make(chan struct{})}
 	for _, key := range orphans {
 		s.journal.put(key, nil)
 	}
 	for _, r := range all {
 		s.add(r)
 	}
-	slices.SortStableFunc(s.ended, func(a, b *run) int { return a.EndedAt.Compare(b.EndedAt) })
 	return s, nil
 }
 
@@ -118,39 +118,32 @@ func (s *Service) Write() (commits [][]registry.Op, done func()) {
 	}
 }
 
-// Tick opens sessions, follows changes of rights, and forgets old runs. Call it every second.
+// Tick opens sessions, follows changes of rights, and forgets old runs. Call it every second, until Close.
 func (s *Service) Tick() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed {
-		return
-	}
-	for len(s.ended) > 0 && s.now().Sub(s.ended[0].EndedAt) >= keepEnded {
-		s.forget(s.ended[0])
-		s.ended[0], s.ended = nil, s.ended[1:]
-	}
+	oldest := s.now().Add(-keepEnded)
 	for _, l := range s.lanes {
-		if l.session != nil {
+		l.runs = slices.DeleteFunc(l.runs, func(r *run) bool { return s.forgetIfOlder(r, oldest) })
+		switch {
+		case len(l.runs) == 0:
+			l.close(true)
+		case l.session != nil:
 			l.checkRights()
-		} else if !l.removed {
+		case !l.removed:
 			l.open()
 		}
 	}
+	s.lanes = slices.DeleteFunc(s.lanes, func(l *lane) bool { return len(l.runs) == 0 })
 }
 
 // Close ends all sessions. The commands go on.
 func (s *Service) Close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.closed = true
+	close(s.closed)
 	for _, l := range s.lanes {
 		l.close(false)
-	}
-}
-
-func (s *Service) charge(o owner, n int, u usage) {
-	if s.usage[o.account()] = s.usage[o.account()].plus(n, u); s.usage[o.account()] == (usage{}) {
-		delete(s.usage, o.account())
 	}
 }
 
@@ -165,45 +158,21 @@ func (s *Service) lane(id offer.FrameworkID) *lane {
 // add enters a run into the books.
 func (s *Service) add(r *run) {
 	if r.lane = s.lane(r.Framework); r.lane == nil {
-		r.lane = &lane{owner: r.Owner, service: s, id: r.Framework, runs: map[int]*run{}}
+		r.lane = &lane{owner: r.Owner, service: s, id: r.Framework}
 		s.lanes = append(s.lanes, r.lane)
-		s.charge(r.Owner, 1, usage{lanes: 1})
 	}
-	r.lane.runs[r.id], s.runs[r.id], s.byKey[[2]string{r.Owner.account(), r.Key}] = r, r, r
-	r.charged = r.cost()
-	s.charge(r.Owner, 1, r.charged)
+	r.lane.runs, s.runs[r.id], s.byKey[[2]string{r.Owner.account(), r.Key}] = append(r.lane.runs, r), r, r
 	if !r.ended() {
 		r.EndedAt = time.Time{} // the write of its last results was interrupted
 	}
-	s.settle(r)
+	r.noteEnd()
 }
 
-// cost returns the usage of a run that has just been submitted.
-func (r *run) cost() usage {
-	const overhead = 2 << 10
-	return usage{runs: 1, waiting: len(r.commands), bytes: overhead + len(encode(r.Spec)) + r.ListBytes + 4*len(r.commands)}
-}
-
-// settle updates the books after a change of a run.
-func (s *Service) settle(r *run) {
-	now := r.charged
-	if now.waiting = r.waiting; r.halted() {
-		now.waiting = 0
+// forgetIfOlder removes a run that has ended before a time, except from its lane. It reports whether it has.
+func (s *Service) forgetIfOlder(r *run, oldest time.Time) bool {
+	if !r.ended() || r.EndedAt.After(oldest) {
+		return false
 	}
-	if r.ended() && now.runs > 0 {
-		now.runs, r.live, r.numbers, s.ended = 0, nil, nil, append(s.ended, r)
-		if r.EndedAt.IsZero() {
-			r.EndedAt = s.now()
-			r.storeHeader()
-			s.cfg.Events.Info("run ended", "run", r.name(), "succeeded", r.succeeded, "failed", r.failed, "of", len(r.commands))
-		}
-	}
-	s.charge(r.Owner, 1, now.plus(-1, r.charged))
-	r.charged = now
-}
-
-// forget removes a run that has ended, and its lane with its last run.
-func (s *Service) forget(r *run) {
 	s.journal.put(headerKey(r.id), nil)
 	for n := 1; n < len(r.fates); n++ {
 		s.journal.put(partKey("fate", r.id, n), nil)
@@ -216,19 +185,14 @@ func (s *Service) forget(r *run) {
 	}
 	delete(s.runs, r.id)
 	delete(s.byKey, [2]string{r.Owner.account(), r.Key})
-	s.charge(r.Owner, -1, r.charged)
-	if delete(r.lane.runs, r.id); len(r.lane.runs) == 0 {
-		r.lane.close(true)
-		s.lanes = slices.DeleteFunc(s.lanes, func(l *lane) bool { return l == r.lane })
-		s.charge(r.Owner, -1, usage{lanes: 1})
-	}
+	return true
 }
 
-func (s *Service) allow(r master.Request) error {
-	if s.cfg.Authorize == nil {
+func (s *Service) may(principal string, q master.Request) error {
+	if q.Principal = principal; s.cfg.Authorize == nil {
 		return nil
 	}
-	return s.cfg.Authorize(r)
+	return s.cfg.Authorize(q)
 }
 
 // mayRun returns an error if an owner may start no commands now.
@@ -236,10 +200,10 @@ func (s *Service) mayRun(o owner) error {
 	if s.cfg.Known != nil && !s.cfg.Known(o.Principal) {
 		return fmt.Errorf("%q has no credential of this master", o.Principal)
 	}
-	if err := s.allow(master.Request{Action: master.RegisterFramework, Principal: o.Principal, Role: o.Role}); err != nil {
+	if err := s.may(o.Principal, master.Request{Action: master.RegisterFramework, Role: o.Role}); err != nil {
 		return fmt.Errorf("%q may not use role %q: %w", o.Principal, o.Role, err)
 	}
-	if err := s.allow(master.Request{Action: master.RunTask, Principal: o.Principal, Role: o.Role, User: o.User}); err != nil {
+	if err := s.may(o.Principal, master.Request{Action: master.RunTask, Role: o.Role, User: o.User}); err != nil {
 		return fmt.Errorf("%q may not run commands as user %q: %w", o.Principal, o.User, err)
 	}
 	return nil
@@ -250,27 +214,22 @@ func refuse(code int, format string, args ...any) error {
 }
 
 // accept stores a new run, unless the key shows that this was done before.
-func (s *Service) accept(o owner, key string, stored spec, spec *runner.Spec, list string) (Receipt, error) {
+func (s *Service) accept(o owner, key string, spec spec, list string) (Receipt, error) {
 	if r := s.byKey[[2]string{o.account(), key}]; r != nil {
 		return Receipt{r.name(), s.cfg.Temporary}, nil
 	}
 	if err := s.mayRun(o); err != nil {
 		return Receipt{}, refuse(http.StatusForbidden, "%v", err)
 	}
-	r := newRun(header{Owner: o, Key: key, Spec: stored, ListBytes: len(list), Submitted: s.now()}, spec)
-	for _, l := range s.lanes {
-		if l.owner == o && !l.removed {
-			r.Framework = l.id
-		}
+	r := newRun(s.next, header{Owner: o, Key: key, Spec: spec, ListBytes: len(list), Submitted: s.now()})
+	if i := slices.IndexFunc(s.lanes, func(l *lane) bool { return l.owner == o && !l.removed }); i >= 0 {
+		r.Framework = s.lanes[i].id
+	} else {
+		r.Framework = newLaneID(r.header)
 	}
-	cost := r.cost()
-	if r.Framework == "" {
-		r.Framework, cost.lanes = newLaneID(r.header), 1
-	}
-	if err := s.checkRoom(o, cost); err != nil {
+	if err := s.checkRoom(r); err != nil {
 		return Receipt{}, err
 	}
-	r.id = s.next
 	s.next++
 	s.journal.put(keyNext, func() []byte { return encode(s.next) })
 	for n := 0; n*partSize < len(list); n++ {
@@ -288,27 +247,27 @@ func (s *Service) accept(o owner, key string, stored spec, spec *runner.Spec, li
 }
 
 // checkRoom returns an error if a new run would exceed a limit.
-func (s *Service) checkRoom(o owner, cost usage) error {
-	const tooMany = http.StatusTooManyRequests
-	has := s.usage[o.account()]
-	switch u := has.plus(1, cost); {
-	case u.runs > s.limits.runs:
-		return refuse(tooMany, "you have %d runs that have not ended, which is the limit; wait, kill some, or use --array", has.runs)
-	case u.waiting > s.limits.waiting:
-		return refuse(tooMany, "%d of your commands wait, and the limit is %d; wait, or kill some runs", has.waiting, s.limits.waiting)
-	case u.bytes > s.limits.bytes:
-		return refuse(tooMany, "your runs of the last week take %d MiB, and the limit is %d MiB; wait until older ones are forgotten", has.bytes>>20, s.limits.bytes>>20)
-	case u.lanes > s.limits.lanes:
-		return refuse(tooMany, "your runs of the last week have %d pairs of role and user, which is the limit; use one of them", has.lanes)
-	}
-	if s.cfg.Room != nil {
-		if err := s.cfg.Room(cost.bytes); err != nil {
-			return refuse(http.StatusInsufficientStorage, "%v", err)
+func (s *Service) checkRoom(r *run) error {
+	var has usage
+	for _, l := range s.lanes {
+		if l.account() == r.Owner.account() {
+			has.lanes++
+			for _, earlier := range l.runs {
+				has.add(earlier)
+			}
 		}
 	}
+	switch tooMany := http.StatusTooManyRequests; {
+	case has.runs >= s.limits.runs:
+		return refuse(tooMany, "you have %d runs that have not ended, which is the limit; wait, kill some, or use --array", has.runs)
+	case has.waiting+r.waiting > s.limits.waiting:
+		return refuse(tooMany, "%d of your commands wait, and the limit is %d; wait, or kill some runs", has.waiting, s.limits.waiting)
+	case has.bytes+r.bytes > s.limits.bytes:
+		return refuse(tooMany, "your runs of the last week take %d MiB, and the limit is %d MiB; wait until older ones are forgotten", has.bytes>>20, s.limits.bytes>>20)
+	case has.lanes >= s.limits.lanes && s.lane(r.Framework) == nil:
+		return refuse(tooMany, "your runs of the last week have %d pairs of role and user, which is the limit; use one of them", has.lanes)
+	case s.cfg.Full != nil && s.cfg.Full(r.bytes):
+		return refuse(http.StatusInsufficientStorage, "the master's disk is full, so the run was not stored; accepted runs go on")
+	}
 	return nil
-}
-
-func (s *Service) sortedRuns() []*run {
-	return slices.SortedFunc(maps.Values(s.runs), func(a, b *run) int { return cmp.Compare(a.id, b.id) })
 }

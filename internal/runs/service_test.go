@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -20,6 +19,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
 	"github.com/proffer-go/proffer/offer/registry"
+	"github.com/proffer-go/proffer/resource"
 )
 
 // calmWorld has one agent with these cpus. Its commands run for ten seconds. started lists their names.
@@ -53,7 +53,7 @@ func TestALongRunIsNotOvertaken(t *testing.T) {
 	w, started := calmWorld(t, 100)
 	w.submit("ann", job("long", 1150, 1))
 	other := job("other", 1, 1)
-	other.On = []offer.Constraint{{Name: "rack", Is: offer.Equals, Value: "none"}}
+	other.On = []runner.Pair{{Name: "rack", Value: "none"}}
 	w.submit("ann", other)
 	w.submit("ann", job("later", 1, 1))
 	w.Advance(3 * time.Minute)
@@ -159,29 +159,28 @@ func TestLimits(t *testing.T) {
 	w.submit("bob", job("c", 100, 9))
 	_, err := w.ask(func(s *Service) (any, error) { return s.kill("ann", first, nil) })
 	require.NoError(t, err)
-	w.service.cfg.Room = func(int) error { return errors.New("full") }
+	w.service.cfg.Full = func(int) bool { return true }
 	refused(job("c", 60, 9), http.StatusInsufficientStorage, "full")
-	w.service.cfg.Room = nil
+	w.service.cfg.Full = nil
 	w.submit("ann", job("c", 60, 9))
 }
 
 func TestBadRunsAreRefused(t *testing.T) {
 	for want, change := range map[string]func(s *spec, list *string){
 		"no command":        func(s *spec, _ *string) { s.Command = nil },
-		"needs nothing":     func(s *spec, _ *string) { s.Needs = json.RawMessage("[]") },
+		"needs nothing":     func(s *spec, _ *string) { s.Needs = resource.Resources{} },
 		"umask":             func(s *spec, _ *string) { s.Umask = "0; reboot" },
 		"negative":          func(s *spec, _ *string) { s.AtOnce = -1 },
 		"role":              func(s *spec, _ *string) { s.Role = "a//b" },
-		"into a script":     func(s *spec, _ *string) { s.Env = []pair{{"A", strings.Repeat("x", maxSpecBytes)}} },
+		"into a script":     func(s *spec, _ *string) { s.Env = []runner.Pair{{Name: "A", Value: strings.Repeat("x", maxSpecBytes)}} },
 		"one item for each": func(_ *spec, list *string) { *list = "1-3\na\nb" },
 		"zero byte":         func(_ *spec, list *string) { *list = "1\na\x00" },
 		"1000000 commands":  func(_ *spec, list *string) { *list = "0-1000000" },
 		"32 MiB":            func(_ *spec, list *string) { *list = "1\n" + strings.Repeat("x", maxListBytes) },
 	} {
-		s, list := specOf(new(job("a", 1, 1))), ""
+		s, list := spec{job("a", 1, 1)}, ""
 		change(&s, &list)
-		_, err := s.check(list)
-		require.ErrorContains(t, err, want)
+		require.ErrorContains(t, s.check(list), want)
 	}
 }
 
@@ -199,7 +198,8 @@ func TestEndedRunsAreForgottenAfterAWeek(t *testing.T) {
 	require.Equal(t, Succeeded, w.report("ann", id).State)
 	later(keepEnded)
 	require.Equal(t, []string{keyNext}, slices.Collect(maps.Keys(w.data)))
-	require.Empty(t, w.service.usage)
+	require.Empty(t, w.service.lanes)
+	require.Empty(t, w.service.byKey)
 	frameworks, err := w.Ask(msg.GetFrameworks{})
 	require.NoError(t, err)
 	require.Empty(t, frameworks.(master.FrameworksResult).Frameworks)
@@ -245,7 +245,7 @@ func TestStoredRunsStayReadable(t *testing.T) {
 	var got []string
 	for _, r := range all {
 		got = append(got, fmt.Sprint(r.name(), " ", r.row(true).State, " ", r.row(true).Commands, " ", r.task(0), " ", r.lines(true)))
-		require.JSONEq(t, string(data[headerKey(r.id)]), string(encode(header{r.Owner, r.Key, r.Framework, specOf(r.spec), r.ListBytes, r.Submitted, r.Killed, r.EndedAt})))
+		require.JSONEq(t, string(data[headerKey(r.id)]), string(encode(r.header)))
 	}
 	require.Equal(t, []string{
 		`r1 failed {0 0 2 1 0} each-r1-1 [Command 2 ("b é") on lab1: TASK_FAILED: Command exited with status 3 2 of 3 commands succeeded; 1 failed: 2]`,

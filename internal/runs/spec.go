@@ -1,17 +1,15 @@
 package runs
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/proffer-go/proffer/internal/runner"
-	"github.com/proffer-go/proffer/offer"
-	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
@@ -22,36 +20,19 @@ const (
 	maxNameBytes = 200
 )
 
-// spec is a [runner.Spec] without its list, as it is sent and stored.
-type spec struct {
-	Name     string          `json:"name"`
-	Role     role.Name       `json:"role"`
-	Command  []string        `json:"command"`
-	Needs    json.RawMessage `json:"needs"`
-	On       []pair          `json:"on,omitempty"`
-	Env      []pair          `json:"env,omitempty"`
-	Dir      string          `json:"dir,omitempty"`
-	Umask    string          `json:"umask,omitempty"`
-	Time     time.Duration   `json:"time_ns,omitempty"`
-	AtOnce   int             `json:"at_once,omitempty"`
-	MaxFails int             `json:"max_fails,omitempty"`
-}
+// spec is a [runner.Spec] as it is sent and stored. Its list may be large, so that is a text of its own: see listOf.
+type spec struct{ runner.Spec }
 
-type pair struct {
-	Name  string `json:"name"`
-	Value string `json:"value"`
-}
-
-func specOf(s *runner.Spec) spec {
-	out := spec{Name: s.Name, Role: s.Role, Command: s.Command, Needs: encode(s.Needs), Dir: s.Dir, Umask: s.Umask, Time: s.Time,
-		AtOnce: s.AtOnce, MaxFails: s.MaxFails}
-	for _, c := range s.On {
-		out.On = append(out.On, pair{c.Name, c.Value})
+// UnmarshalJSON also accepts needs that no agent could have, such as ports:2.
+func (s *spec) UnmarshalJSON(text []byte) (err error) {
+	fields := struct {
+		*runner.Spec
+		Needs json.RawMessage `json:"needs"`
+	}{Spec: &s.Spec}
+	if err = decode(text, &fields); err == nil {
+		s.Needs, err = resource.DecodeJSON(fields.Needs, resource.ForeignNames(), resource.Stored())
 	}
-	for _, v := range s.Env {
-		out.Env = append(out.Env, pair{v.Name, v.Value})
-	}
-	return out
+	return err
 }
 
 // listOf returns the text of the commands at the chosen positions: a line with their indexes, and a line for each item. It is "" for a
@@ -60,74 +41,61 @@ func listOf(l *runner.List, chosen func(position int) bool) string {
 	if l == nil {
 		return ""
 	}
-	indexes, lines := make([]int, 0, l.Count), make([]string, 1, 1+len(l.Items))
+	positions, lines := make([]int, 0, l.Count), make([]string, 1, 1+len(l.Items))
 	for position := range l.Count {
 		if !chosen(position) {
 			continue
 		}
-		if indexes = append(indexes, l.Index(position)); l.Items != nil {
+		if positions = append(positions, position); l.Items != nil {
 			lines = append(lines, l.Items[position])
 		}
 	}
-	lines[0] = runner.FormatArray(indexes)
+	lines[0] = l.Format(positions)
 	return strings.Join(lines, "\n")
 }
 
-// read reverses specOf and listOf.
-func (s spec) read(list string) (out *runner.Spec, err error) {
-	out = &runner.Spec{Name: s.Name, Role: s.Role, Command: s.Command, Dir: s.Dir, Umask: s.Umask, Time: s.Time, AtOnce: s.AtOnce, MaxFails: s.MaxFails}
-	if out.Needs, err = resource.DecodeJSON(s.Needs, resource.ForeignNames(), resource.Stored()); err != nil {
-		return nil, err
-	}
-	for _, p := range s.On {
-		out.On = append(out.On, offer.Constraint{By: offer.ByAttribute, Name: p.Name, Is: offer.Equals, Value: p.Value})
-	}
-	for _, p := range s.Env {
-		out.Env = append(out.Env, msg.EnvVar{Name: p.Name, Value: p.Value})
-	}
+// complete adds the text of listOf to a spec that was decoded.
+func (s *spec) complete(list string) (err error) {
 	if len(s.Command) == 0 || s.Command[0] == "" {
-		return nil, errors.New("it has no command")
+		return errors.New("it has no command")
 	}
 	if list == "" {
-		return out, nil
+		return nil
 	}
 	indexes, items, hasItems := strings.Cut(list, "\n")
-	if out.Many, err = runner.ParseArray(indexes); err != nil || !hasItems {
-		return out, err
+	if s.Many, err = runner.ParseArray(indexes); err != nil || !hasItems {
+		return err
 	}
-	if strings.Count(items, "\n")+1 != out.Many.Count {
-		return nil, errors.New("its list needs one item for each index")
+	if strings.Count(items, "\n")+1 != s.Many.Count {
+		return errors.New("its list needs one item for each index")
 	}
-	out.Many.Items = strings.Split(items, "\n")
-	return out, nil
+	s.Many.Items = strings.Split(items, "\n")
+	return nil
 }
 
-// check is like read, for a run that a client sends.
-func (s spec) check(list string) (*runner.Spec, error) {
+// check is like complete, for a run that a client sends.
+func (s *spec) check(list string) error {
 	switch size := len(encode(s)); {
 	case len(list) > maxListBytes:
-		return nil, errListSize
+		return errListSize
 	case !utf8.ValidString(list) || strings.ContainsRune(list, 0):
-		return nil, errors.New("the list must be UTF-8, without a zero byte")
+		return errors.New("the list must be UTF-8, without a zero byte")
 	case size > maxSpecBytes:
-		return nil, fmt.Errorf("the command and its variables have %d bytes, and %d are allowed; put them into a script", size, maxSpecBytes)
+		return fmt.Errorf("the command and its variables have %d bytes, and %d are allowed; put them into a script", size, maxSpecBytes)
 	case s.Name == "" || len(s.Name) > maxNameBytes:
-		return nil, fmt.Errorf("the name must have 1 to %d bytes; set it with --name", maxNameBytes)
+		return fmt.Errorf("the name must have 1 to %d bytes; set it with --name", maxNameBytes)
 	case s.Umask != "" && !runner.IsUmask(s.Umask):
-		return nil, errors.New("the umask must be in octal digits")
+		return errors.New("the umask must be in octal digits")
 	case s.Time < 0 || s.AtOnce < 0 || s.MaxFails < 0:
-		return nil, errors.New("its limits must not be negative")
-	case slices.ContainsFunc(s.Env, func(p pair) bool { return p.Name == "" || strings.Contains(p.Name, "=") }):
-		return nil, errors.New("each variable needs a name without =")
+		return errors.New("its limits must not be negative")
+	case slices.ContainsFunc(s.Env, func(p runner.Pair) bool { return p.Name == "" || strings.Contains(p.Name, "=") }):
+		return errors.New("each variable needs a name without =")
 	}
-	if _, err := role.Parse(string(s.Role)); err != nil {
-		return nil, err
+	_, err := role.Parse(string(s.Role))
+	if err = cmp.Or(err, s.complete(list)); err != nil {
+		return err
 	}
-	out, err := s.read(list)
-	if err != nil {
-		return nil, err
-	}
-	return out, out.Check()
+	return s.Check()
 }
 
 var errListSize = fmt.Errorf("the list of a submitted run can have %d MiB; split it", maxListBytes>>20)

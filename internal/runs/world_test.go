@@ -112,7 +112,7 @@ func (w *world) request(f func(*Service) (any, error), answer func(any, error)) 
 			return
 		}
 		if s := w.service; s != nil {
-			s.serve(func() (any, error) { return f(s) }, func(result any, err error) {
+			s.serve(f, func(result any, err error) {
 				if lost := w.disk > time.Second/10 && w.random.IntN(3) == 0; !answered && !lost {
 					answered = true
 					answer(result, err)
@@ -139,9 +139,10 @@ func (w *world) submitting(principal string, s runner.Spec) func(*Service) (any,
 	w.keys++
 	key, list := strconv.Itoa(w.keys), listOf(s.Many, func(int) bool { return true })
 	return func(service *Service) (any, error) {
-		checked, err := specOf(&s).check(list)
-		require.NoError(w.t, err)
-		return service.accept(owner{principal, principal, s.Role}, key, specOf(&s), checked, list)
+		var sent spec
+		require.NoError(w.t, decode(encode(spec{s}), &sent))
+		require.NoError(w.t, sent.check(list))
+		return service.accept(owner{principal, principal, s.Role}, key, sent, list)
 	}
 }
 

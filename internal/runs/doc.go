@@ -5,7 +5,8 @@
 //
 // The runs are in a [registry.Store] of their own. Nothing leaves the [Service] before the changes that led to it are stored: no launch,
 // no acknowledgement, and no answer to a user. An agent keeps a task until its end is acknowledged. So if the store has a launch without
-// an end, and the agent does not know the task, then it never arrived, and it is safe to launch the command again.
+// an end, and the agent does not know the task, then it never arrived, and it is safe to launch the command again. That proof fails
+// when another scheduler takes the framework over, so then the lane stores that its launches may have arrived.
 //
 // A Service has no goroutine, clock or file, so tests can simulate it. [Host] runs it, and serves the HTTP API that [Client] uses.
 package runs

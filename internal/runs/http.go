@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/internal/runner"
+	"github.com/proffer-go/proffer/internal/strictjson"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/mesosv1"
@@ -130,7 +131,7 @@ func readRequest(w http.ResponseWriter, r *http.Request) (q request, err error) 
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 	line, list, _ := bytes.Cut(body, []byte("\n"))
 	q.list = string(list)
-	switch err = cmp.Or(err, decode(line, &q.submission)); {
+	switch err = cmp.Or(err, strictjson.Unmarshal(line, &q.submission)); {
 	case errors.As(err, new(*http.MaxBytesError)):
 		err = errListSize
 	case err != nil:

@@ -23,9 +23,14 @@ const Label = "proffer/submitted"
 // A lane's framework must outlast every outage, and a rollback to a release without runs: agents forget the tasks of a removed framework,
 // also those whose end was not acknowledged.
 const (
-	failoverTimeout     = 10 * 365 * 24 * time.Hour
-	temporaryFailover   = time.Minute // no later master can continue the runs
-	removedFrameworkErr = "Framework has been removed"
+	failoverTimeout   = 10 * 365 * 24 * time.Hour
+	temporaryFailover = time.Minute // no later master can continue the runs
+)
+
+// The master's errors for a scheduler have no code, only these texts.
+const (
+	removedText   = "Framework has been removed"
+	takenOverText = "Framework failed over"
 )
 
 var laneID = regexp.MustCompile(`^runs-[0-9a-f]{12}$`)
@@ -99,24 +104,25 @@ func (l *lane) close(over bool) {
 	}
 }
 
-// fail handles the end of a session. The framework is removed only if its owner has taken it over with a scheduler, and torn it down.
+// fail handles the end of a session. The owner can cause that, by subscribing with the framework's id.
 func (l *lane) fail(err error) {
 	l.close(false)
-	if l.removed = strings.Contains(err.Error(), removedFrameworkErr); !l.removed {
-		if l.refusal != err.Error() {
-			l.service.cfg.Log.Warn("the master refuses the framework of submitted runs; trying again", "framework", l.id, "cause", err)
+	switch text := err.Error(); {
+	case strings.Contains(text, removedText):
+		const why = "the master has removed the framework of the run"
+		l.removed = true
+		for _, r := range l.runs {
+			r.kill(why)
+			r.changeLaunched(func(f *Fate) { f.State, f.Status, f.Text = Failed, 1, "it was killed because "+why })
 		}
-		l.refusal = err.Error()
-		return
-	}
-	const why = "the master has removed the framework of the run"
-	for _, r := range l.runs {
-		r.kill(why)
-		for _, position := range r.positions(r.launched, Launched, Running) {
-			f := r.fate(position)
-			f.State, f.Status, f.Text = Failed, 1, "it was killed because "+why
-			r.set(position, f)
+	case strings.Contains(text, takenOverText):
+		// That scheduler can make agents forget tasks. So an unknown task no longer proves that its launch never arrived.
+		for _, r := range l.runs {
+			r.changeLaunched(func(f *Fate) { f.State = Running })
 		}
+	case text != l.refusal:
+		l.refusal = text
+		l.service.cfg.Log.Warn("the master refuses the framework of submitted runs; trying again", "framework", l.id, "cause", err)
 	}
 }
 

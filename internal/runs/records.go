@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -12,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/strictjson"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/registry"
 	"github.com/proffer-go/proffer/role"
@@ -94,14 +94,8 @@ type Place struct {
 	TLS   bool          `json:"tls,omitempty"`
 }
 
-// decode reads JSON, and refuses fields that it does not know: a newer release has written them.
-func decode(text []byte, v any) error {
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.DisallowUnknownFields()
-	return d.Decode(v)
-}
-
-// readRuns returns the stored runs in the order of their submission, and the keys that an interrupted write has left behind.
+// readRuns returns the stored runs in the order of their submission, and the keys that an interrupted write has left behind. It refuses
+// fields that it does not know: a newer release has written them.
 func readRuns(data map[string][]byte) (all []*run, next int, orphans []string, err error) {
 	next = 1
 	for key, value := range data {
@@ -110,7 +104,7 @@ func readRuns(data map[string][]byte) (all []*run, next int, orphans []string, e
 		id, noID := strconv.Atoi(text)
 		switch {
 		case key == keyNext:
-			err = decode(value, &next)
+			err = strictjson.Unmarshal(value, &next)
 		case noID == nil && key == headerKey(id):
 			var r *run
 			r, err = readRun(id, data)
@@ -133,7 +127,7 @@ func readRuns(data map[string][]byte) (all []*run, next int, orphans []string, e
 
 func readRun(id int, data map[string][]byte) (*run, error) {
 	var h header
-	if err := decode(data[headerKey(id)], &h); err != nil {
+	if err := strictjson.Unmarshal(data[headerKey(id)], &h); err != nil {
 		return nil, err
 	}
 	var list strings.Builder
@@ -149,7 +143,7 @@ func readRun(id int, data map[string][]byte) (*run, error) {
 	r := newRun(id, h)
 	for text := data[partKey("fate", id, 1)]; text != nil; text = data[partKey("fate", id, len(r.fates))] {
 		var f Fate
-		if err := decode(text, &f); err != nil {
+		if err := strictjson.Unmarshal(text, &f); err != nil {
 			return nil, err
 		}
 		if !slices.Contains([]State{Waiting, Launched, Running, Succeeded, Failed}, f.State) {

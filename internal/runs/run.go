@@ -124,6 +124,15 @@ func (r *run) set(position int, f Fate) {
 	}
 }
 
+// changeLaunched changes the fates of all commands that were launched, and have not ended.
+func (r *run) changeLaunched(change func(*Fate)) {
+	for _, position := range r.positions(r.launched, Launched, Running) {
+		f := r.fate(position)
+		change(&f)
+		r.set(position, f)
+	}
+}
+
 // noteEnd stores the time at which a run has ended, if it has just done so.
 func (r *run) noteEnd() {
 	if s := r.lane.service; r.ended() && r.EndedAt.IsZero() {

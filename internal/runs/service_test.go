@@ -15,6 +15,7 @@ import (
 
 	"github.com/proffer-go/proffer/internal/runner"
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -258,5 +259,36 @@ func TestStoredRunsStayReadable(t *testing.T) {
 		changed[key] = []byte(value)
 		_, _, _, err := readRuns(changed)
 		require.ErrorIs(t, err, registry.ErrCorrupt, key)
+	}
+}
+
+// The owner subscribes with the id of the framework. That scheduler acknowledges the ends of commands or tears the framework down, so the
+// agent forgets commands that have run. They were never confirmed, and yet they do not run again.
+func TestTheOwnerTakesTheFrameworkOver(t *testing.T) {
+	for _, tearsDown := range []bool{false, true} {
+		var started []string
+		c := offertest.New(t, offertest.WithAgents(1, "cpus:2;mem:1024"), offertest.WithTasks(func(task *offertest.Task) {
+			started = append(started, task.Info.Name)
+			task.After(1200*time.Millisecond, task.Finish) // a short command does not report that it runs
+		}))
+		w := newWorld(t, c, 1)
+		w.start()
+		id := w.submit("ann", job("a", 2, 1))
+		w.Advance(time.Second + 50*time.Millisecond) // the next Tick is far
+		require.Len(t, started, 2)
+		info := w.service.lanes[0].session.driver.Framework()
+		info.Name = "intruder"
+		intruder := w.SchedulerOf(framework.SchedulerConfig{Framework: info}, framework.NopScheduler{})
+		if w.Advance(100 * time.Millisecond); tearsDown {
+			intruder.Stop(false)
+			w.Advance(500 * time.Millisecond)
+			w.crash()
+			w.KillLeader()
+			w.StartMaster()
+			w.start()
+		}
+		w.Advance(5 * time.Minute)
+		require.Equal(t, []string{"a.1", "a.2"}, started, "tears down: %v", tearsDown)
+		require.Equal(t, Counts{Failed: 2}, w.report("ann", id).Commands)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/proffer-go/proffer/internal/runner"
+	"github.com/proffer-go/proffer/internal/strictjson"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
@@ -25,11 +26,12 @@ type spec struct{ runner.Spec }
 
 // UnmarshalJSON also accepts needs that no agent could have, such as ports:2.
 func (s *spec) UnmarshalJSON(text []byte) (err error) {
-	fields := struct {
-		*runner.Spec
+	var fields struct {
+		runner.Spec
 		Needs json.RawMessage `json:"needs"`
-	}{Spec: &s.Spec}
-	if err = decode(text, &fields); err == nil {
+	}
+	if err = strictjson.Unmarshal(text, &fields); err == nil {
+		s.Spec = fields.Spec
 		s.Needs, err = resource.DecodeJSON(fields.Needs, resource.ForeignNames(), resource.Stored())
 	}
 	return err

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/runner"
+	"github.com/proffer-go/proffer/internal/strictjson"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -140,7 +141,7 @@ func (w *world) submitting(principal string, s runner.Spec) func(*Service) (any,
 	key, list := strconv.Itoa(w.keys), listOf(s.Many, func(int) bool { return true })
 	return func(service *Service) (any, error) {
 		var sent spec
-		require.NoError(w.t, decode(encode(spec{s}), &sent))
+		require.NoError(w.t, strictjson.Unmarshal(encode(spec{s}), &sent))
 		require.NoError(w.t, sent.check(list))
 		return service.accept(owner{principal, principal, s.Role}, key, sent, list)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Options has the resources that the operator states, and the settings for the detection. The zero value detects
+// Options has the resources that the operator states, and the settings for [Host]. The zero value detects
 // everything on this host.
 type Options struct {
 	Resources   string    // stated resources: text, JSON or file:///path (docs/resources.md §1)
@@ -30,7 +30,7 @@ type Options struct {
 	VisibleGPUs string
 }
 
-// Result has the resources and attributes of an agent on this host.
+// Result has the resources and attributes of an agent on this host. [Host] returns it.
 type Result struct {
 	Resources  resource.Resources  // stated and detected
 	Attributes resource.Attributes // stated in their order, then detected

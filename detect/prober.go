@@ -42,12 +42,12 @@ type Prober interface {
 	GPUs(ctx context.Context) (int, error)
 }
 
-// CgroupProber is an optional interface of a Prober. Options.ClampToCgroup needs it.
+// CgroupProber is an optional interface of a [Prober]. [Options.ClampToCgroup] needs it.
 type CgroupProber interface {
 	CgroupLimits(ctx context.Context) (CgroupLimits, error)
 }
 
-// FactProber is an optional interface of a Prober for detected attributes.
+// FactProber is an optional interface of a [Prober] for detected attributes.
 type FactProber interface {
 	// Facts returns the known facts, in the order for the attributes.
 	Facts(ctx context.Context) []Fact
@@ -66,7 +66,7 @@ type Fact struct {
 	Err  error  // if it is set, Text is ignored
 }
 
-// Fixed is a Prober that returns its fields. Use it for tests, and for hosts whose values are known.
+// Fixed is a [Prober] that returns its fields. Use it for tests, and for hosts whose values are known.
 type Fixed struct {
 	Processors int
 	Memory     uint64 // bytes

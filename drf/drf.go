@@ -35,7 +35,7 @@ type Orderer interface {
 	Grant(c Client, d *Vec) error
 	// Release takes d back. The place among clients of equal share stays.
 	Release(c Client, d *Vec) error
-	// Update replaces the quantities of from by those of to. It does not count as being served.
+	// Update subtracts from and adds to in the client's holdings. It does not count as being served.
 	Update(c Client, from, to *Vec) error
 
 	// SetTotals sets the resources of the whole cluster. A new vector must have a new version: a known version is ignored, so it is

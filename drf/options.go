@@ -1,6 +1,8 @@
 package drf
 
-// A TieBreak decides between siblings of equal share (docs/roles.md §2).
+// A TieBreak decides between siblings of equal share ([docs/roles.md §2]).
+//
+// [docs/roles.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#2-shares-and-weights
 type TieBreak uint8
 
 const (
@@ -10,7 +12,7 @@ const (
 	Count
 )
 
-// Bounds limits how large an Orderer can become.
+// Bounds limits how large an [Orderer] can become.
 type Bounds struct {
 	Clients int // clients at a time
 	Weights int // paths with a weight other than 1
@@ -20,7 +22,7 @@ type Bounds struct {
 // DefaultBounds applies unless WithBounds changes it.
 var DefaultBounds = Bounds{Clients: 1 << 20, Weights: 1 << 20, Depth: 64}
 
-// An Option changes one rule of an Orderer.
+// An Option changes one rule of an [Orderer].
 type Option func(*config)
 
 type config struct {

@@ -1,8 +1,10 @@
 package drf
 
-// A Pool has the totals that shares are fractions of: those of the whole cluster, without the excluded names.
-// The framework sorter of a role divides by the whole cluster too, not by the role's part (docs/roles.md §2).
+// A Pool has the totals of the whole cluster, without the excluded names. Shares are fractions of these totals.
+// The framework sorter of a role divides by the whole cluster too, not by the role's part ([docs/roles.md §2]).
 // The zero value is an empty cluster: every share is 0.
+//
+// [docs/roles.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#2-shares-and-weights
 type Pool struct {
 	totals  Vec
 	by      []float64 // by index of the name: the divisor, 0 where the name does not count

@@ -5,9 +5,9 @@ import "math"
 // slim is the number of quantities a Slim holds without a Vec of its own.
 const slim = 4
 
-// A Slim is a Vec that needs less than half the memory, for records that are many. It has the names 0 to 3 in place, because every
-// cluster has them. The others are in a Vec that is made when one of them is first set.
-// The zero value holds nothing. A plain copy shares that Vec: use Clone if you change one of the copies.
+// A Slim is like a [Vec], but needs less than half the memory. Use it if you keep very many. It stores the names 0 to 3 directly, because
+// every cluster has them. The other names are in a Vec, which is allocated on first use. The zero value holds nothing. A plain copy shares
+// that Vec: use Clone if you change one of the copies.
 type Slim struct {
 	n    [slim]int64
 	rest *Vec // names from 4 on, each at its own index; nil: never held any

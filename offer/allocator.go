@@ -13,7 +13,12 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// Config configures an Allocator. The zero value is ready to use.
+// Config configures an [Allocator]; pass it to [New]. The zero value is ready to use.
+//
+// [Config.Rules] sets how offers are made. To change who is served next, set [Config.Share], [Config.NewOrderer] or [Config.Policy]; see
+// [Test a policy].
+//
+// [Test a policy]: https://github.com/proffer-go/proffer/blob/main/docs/policies.md
 type Config struct {
 	Seed   uint64 // for every random order
 	Rules  Rules  // the zero value stands for DefaultRules(V1)
@@ -23,9 +28,9 @@ type Config struct {
 	AgentOrder Order // in which agents are visited
 	// Policy replaces weighted dominant-resource fairness in runs; nil keeps it. It needs QuotaTree.
 	Policy Policy
-	// Share replaces the dominant share; nil keeps it. held has the scalars of a framework, or of a role with the roles below it, and
-	// total those of the cluster. Both lack Rules.Excluded, and held has only names of total. The allocator divides the result by the
-	// weight, and serves the lowest first. Share must depend on its arguments only. NaN counts as 0.
+	// Share replaces the dominant share; nil keeps it. held has the amounts that a framework holds, or a role with the roles below it. total
+	// has the amounts of the cluster. Neither has the names in Rules.Excluded, and every name in held is also in total. The allocator divides
+	// the result by the weight, and serves the lowest first. Share must depend on its arguments only. NaN counts as 0.
 	Share func(held, total resource.Quantities) float64
 	// NewOrderer returns the order of roles or, if flat is set, the order of the frameworks of a role, whose ids are single names. nil
 	// stands for weighted dominant-resource fairness. Equal arguments must give equal orders. An order follows Share if it has the
@@ -39,7 +44,11 @@ type Config struct {
 	Revision int
 }
 
-// Allocator decides which framework is offered which resources. The package comment says how to use it.
+// Allocator decides which framework is offered which resources. Make one with [New], and call [Allocator.AddAgent] and
+// [Allocator.AddFramework]. [Allocator.Poll] returns the offers. Answer each with [Allocator.Answer], and call [Allocator.Release] when a
+// task ends. [Allocator.Explain] says why a framework gets no offer. See [Embed the allocator].
+//
+// [Embed the allocator]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md
 type Allocator struct {
 	cfg    Config
 	rules  Rules
@@ -95,7 +104,7 @@ type Stats struct {
 	Outstanding int // outstanding offers
 }
 
-// New returns an allocator without agents and frameworks. It returns ErrRules if the rules contradict each other.
+// New returns an allocator without agents and frameworks. It returns [ErrRules] if the rules contradict each other.
 func New(cfg Config) (*Allocator, error) {
 	if cfg.Rules.isZero() {
 		cfg.Rules = DefaultRules(V1)

@@ -2,9 +2,9 @@ package offer
 
 import "github.com/proffer-go/proffer/offer/internal/amount"
 
-// ByUnits returns a Policy that offers one hinted unit at a time: the first client in the order gets room for one unit of its Hint,
-// until no unit fits. So shares are exact to one unit instead of one agent. The order follows Config.Share and Config.NewOrderer. A
-// client without a hint gets the rest of an agent if it comes first, or if no unit fits. It needs Rules.Hints.
+// ByUnits returns a [Policy] that offers one hinted unit at a time: the first client in the order gets room for one unit of its [Hint],
+// until no unit fits. So shares are exact to one unit instead of one agent. The order follows [Config.Share] and [Config.NewOrderer]. A
+// client without a hint gets the rest of an agent if it comes first, or if no unit fits. It needs [Rules.Hints].
 //
 // It has no state: several allocators may use one value.
 func ByUnits() Policy { return byUnits{} }

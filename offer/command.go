@@ -12,9 +12,9 @@ import (
 // ErrCommand is wrapped by every error about an invalid command.
 var ErrCommand = errors.New("offer: bad command: it must be one of those that MarshalCommand writes")
 
-// A Command is a call that changes an Allocator, as data: it can be recorded, sent, replayed or fuzzed. Each such method has a command
-// of the same name, whose fields are the arguments. The allocator keeps the arguments as the method does. MarshalCommand and
-// UnmarshalCommand convert commands to and from JSON. Poll has no command: it does the work that is due.
+// A Command is a call that changes an [Allocator], as data: it can be recorded, sent, replayed or fuzzed. Each such method has a command
+// of the same name, whose fields are the arguments. The allocator keeps the arguments as the method does. [MarshalCommand] and
+// [UnmarshalCommand] convert commands to and from JSON. Poll has no command: it does the work that is due.
 type Command interface {
 	do(a *Allocator, now Time) error
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/proffer-go/proffer/reservation"
 )
 
-// Operations are applied in order. In JSON they are a list; reservation.MarshalOp describes its elements.
+// Operations are applied in order. In JSON they are a list; [reservation.MarshalOp] describes its elements.
 type Operations []reservation.Op
 
 // MarshalJSON writes the operations in order. It returns the errors of reservation.MarshalOp.
@@ -82,7 +82,7 @@ var opNames = func() map[reflect.Type]string {
 }()
 
 // MarshalCommand writes {"op":"decline","offers":[1],"filter":{"refuse_ns":5000000000}}: the name of the method in lower case and the
-// fields of the command. Times are nanoseconds. Invalid UTF-8 is replaced, because JSON cannot hold it. It returns ErrCommand if c is
+// fields of the command. Times are nanoseconds. Invalid UTF-8 is replaced, because JSON cannot hold it. It returns [ErrCommand] if c is
 // nil, or has a number or an operation that JSON cannot hold.
 func MarshalCommand(c Command) ([]byte, error) {
 	if c == nil {
@@ -101,7 +101,7 @@ func MarshalCommand(c Command) ([]byte, error) {
 	return append(text, fields[1:]...), nil
 }
 
-// UnmarshalCommand reads the output of MarshalCommand. Absent fields are zero. It returns ErrCommand if the op or a field is not
+// UnmarshalCommand reads the output of [MarshalCommand]. Absent fields are zero. It returns [ErrCommand] if the op or a field is not
 // known, a field is there twice, or a value has the wrong type. Only Do checks the arguments.
 func UnmarshalCommand(text []byte) (Command, error) {
 	d, op := strictjson.New(text), ""

@@ -18,7 +18,9 @@ import (
 // ErrConstraint is wrapped by every error about invalid constraints.
 var ErrConstraint = errors.New("offer: bad constraint: correct it, or leave the role out to be offered every agent")
 
-// Selector selects the property of an agent that a Constraint checks (docs/allocator.md §5).
+// Selector selects the property of an agent that a [Constraint] checks ([docs/allocator.md §5]).
+//
+// [docs/allocator.md §5]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md#5-constraints
 type Selector uint8
 
 // The selectors. An agent may have no region or zone, but always has a hostname: without AgentSpec.Hostname, that is its id.
@@ -29,12 +31,14 @@ const (
 	ByZone
 )
 
-// Predicate is the condition of a Constraint on the selected property (docs/allocator.md §5).
+// Predicate is the condition of a [Constraint] on the selected property ([docs/allocator.md §5]).
+//
+// [docs/allocator.md §5]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md#5-constraints
 type Predicate uint8
 
 // The predicates. If the property is missing, only the three negative ones hold. Numbers and ranges are compared as text. If several
 // attributes have the name, Exists, Equals and Matches need one that fits, and a negative predicate must hold for all. Without
-// Rules.EveryAttribute only the first attribute counts; if it is not text, all but the first two predicates hold.
+// Rules.EveryAttribute only the first attribute counts; if it is not text, every predicate except NotExists holds.
 const (
 	Exists     Predicate = iota + 1
 	NotExists            //
@@ -44,7 +48,7 @@ const (
 	NotMatches           //
 )
 
-// Constraint is one condition on one property of an agent.
+// Constraint is one condition on one property of an agent. A [ConstraintGroup] combines several.
 type Constraint struct {
 	By    Selector
 	Name  string // of the attribute, with ByAttribute only
@@ -52,8 +56,8 @@ type Constraint struct {
 	Value string // empty with Exists and NotExists
 }
 
-// ConstraintGroup holds for an agent if all of Attributes hold. The other fields, which Mesos does not have, limit what is offered.
-// They are checked against the resources that are free and within quota at the time.
+// ConstraintGroup matches an agent if the agent meets each [Constraint] in Attributes. The other fields, which Mesos does not have, limit
+// what is offered. They are checked against the resources that are free and within quota at the time.
 type ConstraintGroup struct {
 	Attributes   []Constraint
 	AtLeast      resource.Quantities // the least that an offer contains: scalars by amount, ranges and sets by count

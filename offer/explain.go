@@ -10,7 +10,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Verdict says what one client would be offered of one agent now, or why it gets nothing.
+// Verdict says what one client would be offered of one agent now, or which [Gate] blocks the offer. [Allocator.Explain] returns it.
 type Verdict struct {
 	Gate   Gate               // the first gate that refuses; 0 if all gates pass
 	Reason string             // one sentence for people

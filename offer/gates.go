@@ -8,7 +8,10 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// Gate is a reason why an agent is not offered to a client; 0 means that it is offered. The constants below list all reasons.
+// Gate is a reason why an agent is not offered to a client; 0 means that it is offered. The constants below list all reasons, and
+// [docs/allocator.md §1] says what helps.
+//
+// [docs/allocator.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md#1-the-gates
 type Gate uint8
 
 // The gates.

@@ -30,8 +30,10 @@ func (w Window) check() error {
 	return nil
 }
 
-// InverseOffer asks a framework to free all that it holds on an agent before the agent's window begins (docs/allocator.md §7). The
+// InverseOffer asks a framework to free all that it holds on an agent before the agent's window begins ([docs/allocator.md §7]). The
 // allocator enforces nothing.
+//
+// [docs/allocator.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md#7-what-a-change-does-to-offers
 type InverseOffer struct {
 	ID        OfferID     `json:"id"` // counted together with offers
 	Framework FrameworkID `json:"framework"`

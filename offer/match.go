@@ -8,7 +8,7 @@ import (
 // A Match tells which agents constraints allow, for programs that choose agents themselves. Several goroutines may use it at once.
 type Match struct{ groups []*group }
 
-// NewMatch checks and compiles groups. It uses only their Attributes. It returns ErrConstraint if a group also limits what is offered.
+// NewMatch checks and compiles groups. It uses only their Attributes. It returns [ErrConstraint] if a group also limits what is offered.
 func NewMatch(groups []ConstraintGroup) (Match, error) {
 	for i := range groups {
 		if groups[i].narrows() {

@@ -7,7 +7,9 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Metrics are the metrics of the whole allocator (docs/allocator.md §9). Counters start with the allocator and continue in a Fork.
+// Metrics are the metrics of the whole allocator ([docs/allocator.md §9]). Counters start with the allocator and continue in a Fork.
+//
+// [docs/allocator.md §9]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md#9-speed-and-metrics
 type Metrics struct {
 	Stats
 	Skips     uint64            // agents that a run did not visit: unchanged, full or not offerable
@@ -30,7 +32,7 @@ type Metrics struct {
 	Hold     Hold    // after a failover
 }
 
-// Hold is the wait for the agents of a predecessor (Allocator.Recover). The zero value means that there is no wait.
+// Hold is the wait for the agents of a predecessor ([Allocator.Recover]). The zero value means that there is no wait.
 type Hold struct {
 	Until   Time // when it ends at the latest
 	Missing int  // the wait ends when so many more agents are back

@@ -11,9 +11,11 @@ import (
 // This file has the policies of this library (docs/policies.md §1). Weighted dominant-resource fairness with agents in random order is
 // not among them: it is the default of a Config without a Policy.
 
-// Lottery is a Config.NewOrderer that draws lots. A role's chance among its siblings depends on its weight; all frameworks of a role
-// have the same chance. Shares do not matter, so it helps tenants that have too large a share to be served soon (docs/roles.md §3).
+// Lottery is a [Config.NewOrderer] that draws lots. A role's chance among its siblings depends on its weight; all frameworks of a role
+// have the same chance. Shares do not matter, so it helps tenants that have too large a share to be served soon ([docs/roles.md §3]).
 // Equal seeds draw equal lots. Guarantees, limits, refusals and turns stay as they are.
+//
+// [docs/roles.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#3-sub-roles
 func Lottery(seed uint64, flat bool) drf.Orderer {
 	if flat { // not the lots of the roles: else a framework's chance would depend on how its role won
 		return drf.NewRandom(mix64(seed+1), drf.WithFlat())
@@ -21,14 +23,14 @@ func Lottery(seed uint64, flat bool) drf.Orderer {
 	return drf.NewRandom(seed)
 }
 
-// Pack returns a Policy that offers the fullest agents first, so that small tasks fill few agents and large tasks find room on the
+// Pack returns a [Policy] that offers the fullest agents first, so that small tasks fill few agents and large tasks find room on the
 // others. An agent is as full as its fullest scalar; equally full agents keep the order of the run. Fair share still decides which
 // client gets an agent, and how much of it.
 //
 // It has no state: several allocators may use one value.
 func Pack() Policy { return byFill{1} }
 
-// Spread is the opposite of Pack: it offers the emptiest agents first. This spreads the load, and the loss of an agent costs little.
+// Spread is the opposite of [Pack]: it offers the emptiest agents first. This spreads the load, and the loss of an agent costs little.
 func Spread() Policy { return byFill{-1} }
 
 type byFill struct{ sign int }

@@ -11,16 +11,18 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// A Policy decides a whole run in place of weighted dominant-resource fairness ([docs/policies.md §1]). The allocator checks each of its
-// grants against gates 1 to 13, reservations, limits, guarantees and the headroom. So a faulty policy can be unfair, but not unsafe.
+// A Policy decides a whole run in place of weighted dominant-resource fairness ([docs/policies.md §1]). Set it in [Config.Policy]. The
+// allocator checks each of its grants against the gates from [GateNotListed] to [GateKept], reservations, limits, guarantees and the
+// headroom. So a faulty policy can be unfair, but not unsafe.
 //
-// Poll calls [Policy.Plan] on its goroutine, once for each run that has an agent to visit. Plan may call only the methods of c, and must
-// not keep c or their results.
+// [Allocator.Poll] calls [Policy.Plan] on its goroutine, once for each run that has an agent to visit. Plan may call only the methods of
+// its [Cycle], and must not keep the Cycle or their results.
 //
 // [docs/policies.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/policies.md#1-what-is-checked
 type Policy interface{ Plan(c *Cycle) }
 
-// A Cycle is one run as a [Policy] sees it.
+// A Cycle is one run as a [Policy] sees it. The policy goes through [Cycle.Agents] and [Cycle.Clients], and makes offers with
+// [Cycle.Grant].
 type Cycle struct{ r *run }
 
 // An Agent has free resources and may have changed since the last run; it is valid during Plan.
@@ -84,7 +86,7 @@ type View struct {
 	HadTurn    bool                // when the run began, the client had had its turn on the agent (Rules.TurnRule)
 }
 
-// Want selects the resources to offer from those of a View.
+// Want selects the resources to offer from those of a [View].
 type Want struct {
 	// Scalars is the largest amount of each unreserved, non-revocable scalar. Absent names are not offered. Integral names are rounded
 	// down to whole units, unless all of the name is offered.

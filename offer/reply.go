@@ -10,7 +10,8 @@ import (
 // NoRefusal is a value of Reply.RefuseFor: the unused resources may be offered again at once.
 const NoRefusal time.Duration = -1
 
-// Reply is a framework's answer to offers. The zero value declines them. Schedulers of a master use framework.Reply.
+// Reply is a framework's answer to offers, for [Allocator.Answer]. The zero value declines them. Schedulers of a master use
+// [github.com/proffer-go/proffer/offer/framework.Reply].
 type Reply struct {
 	Operations []reservation.Op   // applied in order, before Used is taken
 	Used       resource.Resources // charged to the framework until Release

@@ -45,8 +45,10 @@ const (
 	OrderByName
 )
 
-// Rules selects how offers are decided. Each field is one choice (docs/allocator.md §8). Start from DefaultRules or StrictDRF and
-// change fields. The zero value stands for DefaultRules(V1).
+// Rules selects how offers are decided. Each field is one choice ([docs/allocator.md §8]). Start from [DefaultRules] or [StrictDRF] and
+// change fields. The zero value stands for DefaultRules([V1]). Set them in [Config.Rules].
+//
+// [docs/allocator.md §8]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md#8-mesoss-rules
 type Rules struct {
 	made bool // by DefaultRules or StrictDRF
 
@@ -140,7 +142,7 @@ type Rules struct {
 	RescindOnWeights bool
 }
 
-// DefaultRules returns the default rules of this library. V1 is the only version so far; other numbers also return V1.
+// DefaultRules returns the default rules of this library. [V1] is the only version so far; other numbers also return V1.
 func DefaultRules(Version) Rules {
 	return Rules{
 		made:           true,

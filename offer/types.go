@@ -37,7 +37,9 @@ type (
 )
 
 // Capability is a kind of resources or agents that a framework can handle. Without it they are not offered to the framework
-// (docs/allocator.md §1). Combine several with |.
+// ([docs/allocator.md §1]). Combine several with |.
+//
+// [docs/allocator.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md#1-the-gates
 type Capability uint32
 
 // The capabilities that change offers.
@@ -54,7 +56,7 @@ const (
 	RegionAware
 )
 
-// Offer offers resources of one agent to one framework for one role.
+// Offer offers resources of one agent to one framework for one role. [Allocator.Poll] returns it, and [Allocator.Answer] ends it.
 type Offer struct {
 	ID        OfferID
 	Framework FrameworkID
@@ -98,7 +100,7 @@ type Rescind struct {
 	Reason    RescindReason
 }
 
-// Batch receives the results of Poll. The caller owns it and may use it again.
+// Batch receives the results of [Allocator.Poll]. The caller owns it and may use it again.
 type Batch struct {
 	Offers    []Offer
 	Rescinded []Rescind // report these before Offers, which may have the same resources
@@ -115,8 +117,10 @@ func (b *Batch) Reset() {
 	b.Asks, b.Unasked = b.Asks[:0], b.Unasked[:0]
 }
 
-// Filter is how long unused resources are refused (docs/allocator.md §4). The zero value refuses nothing. The zero values of Reply and
+// Filter is how long unused resources are refused ([docs/allocator.md §4]). The zero value refuses nothing. The zero values of [Reply] and
 // of msg.Filters refuse for 5 seconds.
+//
+// [docs/allocator.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md#4-refusals
 type Filter struct {
 	Refuse time.Duration `json:"refuse_ns"` // 0: no filter; negative: the default of 5 s; at most 365 days
 }
@@ -124,7 +128,7 @@ type Filter struct {
 // DefaultFilter refuses for 5 seconds.
 var DefaultFilter = Filter{Refuse: 5 * time.Second}
 
-// AgentSpec describes a new agent.
+// AgentSpec describes a new agent. Pass it to [Allocator.AddAgent].
 type AgentSpec struct {
 	ID         AgentID             `json:"id"`
 	Hostname   string              `json:"hostname,omitempty"`
@@ -144,7 +148,7 @@ type Use struct {
 	Resources resource.Resources `json:"resources"`
 }
 
-// FrameworkSpec describes a framework.
+// FrameworkSpec describes a framework. Pass it to [Allocator.AddFramework] or [Allocator.UpdateFramework].
 type FrameworkSpec struct {
 	ID           FrameworkID `json:"id"`
 	Roles        []role.Name `json:"roles"`
@@ -159,7 +163,7 @@ type FrameworkSpec struct {
 	Inactive    bool        `json:"inactive,omitempty"` // only AddFramework reads it
 }
 
-// Allocation names the framework, role and agent of accepted resources.
+// Allocation names the framework, role and agent of accepted resources, for [Allocator.Charge] and [Allocator.Release].
 type Allocation struct {
 	Framework FrameworkID `json:"framework"`
 	Role      role.Name   `json:"role"`

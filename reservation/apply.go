@@ -21,7 +21,7 @@ func Apply(total resource.Resources, op Op, c Context) (resource.Resources, erro
 	return Convert(total, ready)
 }
 
-// Mode says what ApplyAll does after an invalid operation.
+// Mode says what [ApplyAll] does after an invalid operation.
 type Mode uint8
 
 const (

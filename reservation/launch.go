@@ -7,7 +7,9 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// A Claim has the resources and limits that one task or executor requests (docs/reservations.md §5).
+// A Claim has the resources and limits that one task or executor requests ([docs/reservations.md §5]).
+//
+// [docs/reservations.md §5]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#5-what-a-task-may-use
 type Claim struct {
 	Tag       string // names the claim in errors; of no other meaning
 	Resources resource.Resources

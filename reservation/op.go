@@ -5,7 +5,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// An Op is a Reserve, Unreserve, Create, Destroy or Resize. Pass it as a value: a pointer is ErrUnknownOp.
+// An Op is a [Reserve], [Unreserve], [Create], [Destroy] or [Resize]. Pass it as a value: a pointer is [ErrUnknownOp].
 type Op interface{ isOp() }
 
 var (
@@ -16,20 +16,30 @@ var (
 	_ Op = Resize{}
 )
 
-// Reserve changes Source into Resources, with other reservations (docs/reservations.md §2). If Source is empty, the operation adds
+// Reserve changes Source into Resources, with other reservations ([docs/reservations.md §2]). If Source is empty, the operation adds
 // the last reservation of Resources.
+//
+// [docs/reservations.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#2-reserve-and-unreserve
 type Reserve struct{ Resources, Source resource.Resources }
 
-// Unreserve removes the last reservation of Resources (docs/reservations.md §2).
+// Unreserve removes the last reservation of Resources ([docs/reservations.md §2]).
+//
+// [docs/reservations.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#2-reserve-and-unreserve
 type Unreserve struct{ Resources resource.Resources }
 
-// Create makes Volumes, which are persistent volumes, from reserved disk (docs/reservations.md §3).
+// Create makes Volumes, which are persistent volumes, from reserved disk ([docs/reservations.md §3]).
+//
+// [docs/reservations.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#3-volumes
 type Create struct{ Volumes resource.Resources }
 
-// Destroy makes persistent volumes plain reserved disk again (docs/reservations.md §3).
+// Destroy makes persistent volumes plain reserved disk again ([docs/reservations.md §3]).
+//
+// [docs/reservations.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#3-volumes
 type Destroy struct{ Volumes resource.Resources }
 
-// Resize grows a volume by Grow or shrinks it by Shrink; exactly one is set (docs/reservations.md §3).
+// Resize grows a volume by Grow or shrinks it by Shrink; exactly one is set ([docs/reservations.md §3]).
+//
+// [docs/reservations.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#3-volumes
 type Resize struct {
 	Volume resource.Resource  // as it is before
 	Grow   resource.Resources // the disk to add: one entry, reserved as the volume is
@@ -81,8 +91,10 @@ func Unallocated(op Op) Op {
 	return op
 }
 
-// Context has the facts by which an operation is checked: who applies it, and the volumes of the agent
-// (docs/reservations.md §2).
+// Context has the facts that [Apply] needs to check an operation: who applies it, and the volumes of the agent
+// ([docs/reservations.md §2]).
+//
+// [docs/reservations.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#2-reserve-and-unreserve
 type Context struct {
 	Operator      bool        // not a framework: resources carry no allocation role
 	Principal     *string     // of the caller; nil: unknown, so that any is right

@@ -29,16 +29,17 @@ func (a Action) String() string {
 	return actionNames[0]
 }
 
-// A Permission is one thing that an operation does and that an authoriser may want to judge: Action on what Role owns.
-// Principal is who made the reservation that is taken back, or the volume that is destroyed or resized; nil: not known, or of no meaning.
+// A Permission is one action of an operation, which an authoriser can allow or refuse; see [Permissions]. Role owns the resources.
+// Principal made the reservation that is removed, or the volume that is destroyed or resized. It is nil if it is unknown or does not apply.
 type Permission struct {
 	Action    Action
 	Role      role.Name
 	Principal *string
 }
 
-// Permissions lists what op does, for an authoriser; this package itself permits everything that is valid (docs/reservations.md §2). A RESERVE with a source takes back, top first, down to what both stacks have in common, and then reserves level by level.
-// Each permission is listed where it first occurs. The error is the one that Apply would give for such an op.
+// Permissions lists the actions of op, for an authoriser. This package itself permits every valid operation (docs/reservations.md §2). A
+// RESERVE with a source first unreserves, from the top, the levels that source and result do not have in common. Then it reserves the new
+// levels one by one. Each permission is listed where it first occurs. The error is the one that Apply would give for such an op.
 func Permissions(op Op) ([]Permission, error) {
 	if err := checkParts(op); err != nil {
 		return nil, fmt.Errorf("%s: %w", Name(op), err)

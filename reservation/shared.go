@@ -16,7 +16,7 @@ func Available(total, allocated resource.Resources) resource.Resources {
 	return free.Add(total.Shared())
 }
 
-// Extra returns the copies of shared volumes by which consumed exceeds remaining. A launch that uses more copies than were offered
+// Extra returns the copies of shared volumes that are in consumed, but not in remaining. A launch that uses more copies than were offered
 // adds them to the allocation, but never to the agent's total (docs/reservations.md §4). Other resources are ignored.
 func Extra(consumed, remaining resource.Resources) resource.Resources {
 	return consumed.Shared().SubSaturating(remaining.Shared())
@@ -42,10 +42,12 @@ func once(r resource.Resources) resource.Resources {
 	return single
 }
 
-// A UseTracker counts the uses of one agent's volumes (docs/reservations.md §4). Its owner role and its id identify a volume. A user
+// A UseTracker counts the uses of one agent's volumes ([docs/reservations.md §4]). Its owner role and its id identify a volume. A user
 // U can be any comparable value, such as a framework or task id, and may use a volume several times. The zero value is ready to use.
 //
 // A UseTracker is not safe for concurrent use. Its size follows the number of uses.
+//
+// [docs/reservations.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#4-shared-volumes
 type UseTracker[U comparable] struct {
 	total map[volumeKey]int
 	uses  map[use[U]]int

@@ -9,8 +9,10 @@ import (
 	"github.com/proffer-go/proffer/internal/usertext"
 )
 
-// Attribute is one fact about an agent (docs/resources.md §5). Kind says whether the value is in Scalar, Ranges or
+// Attribute is one fact about an agent ([docs/resources.md §5]). Kind says whether the value is in Scalar, Ranges or
 // Text.
+//
+// [docs/resources.md §5]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#5-attributes
 type Attribute struct {
 	Name   string
 	Kind   Kind // KindScalar, KindRanges, KindText
@@ -74,7 +76,8 @@ func (a *Attribute) check(o *options) error {
 	return visible("attribute name", a.Name)
 }
 
-// Attributes is an immutable list. It keeps the order, and names may repeat. The zero value is empty.
+// Attributes is an immutable list of [Attribute] values; [ParseAttributes] reads it from text. It keeps the order, and names may repeat.
+// The zero value is empty.
 type Attributes struct {
 	_ [0]func()
 	a []Attribute // nil iff empty

@@ -79,7 +79,10 @@ const (
 	MaxLabels = 1024
 )
 
-// A ParseError says which item of a text is wrong, where and why (docs/resources.md §1, §7).
+// A ParseError says which item of a text is wrong, where and why ([docs/resources.md §1], [docs/resources.md §7]).
+//
+// [docs/resources.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#1-text
+// [docs/resources.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#7-arithmetic
 type ParseError struct {
 	Item   int   // from 0, blank items included; -1: the whole text
 	Offset int   // in bytes, from the start of the text to the error

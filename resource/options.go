@@ -5,7 +5,7 @@ import "github.com/proffer-go/proffer/role"
 // Option changes what a constructor or parser accepts.
 type Option func(*options)
 
-// ParseOption is another name for Option.
+// ParseOption is another name for [Option].
 type ParseOption = Option
 
 type options struct {

@@ -11,8 +11,10 @@ import (
 // Range is a closed interval of integers: it includes both ends.
 type Range struct{ Begin, End uint64 }
 
-// Ranges is an immutable set of uint64, stored as sorted intervals that are not adjacent (docs/resources.md §2). The
+// Ranges is an immutable set of uint64, stored as sorted intervals that are not adjacent ([docs/resources.md §2]). The
 // zero value is empty. Any number of goroutines may read it.
+//
+// [docs/resources.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#2-amounts-ranges-and-sets
 type Ranges struct {
 	_ [0]func()
 	// Only one of these is used: p if every integer fits into 16 bits, as ports do, and otherwise w.

@@ -35,7 +35,9 @@ type Label struct {
 	Value *string // nil: none, which differs from ""
 }
 
-// A Reservation is one level of a reservation stack (docs/reservations.md §1).
+// A Reservation is one level of a reservation stack ([docs/reservations.md §1]).
+//
+// [docs/reservations.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#1-who-gets-reserved-resources
 type Reservation struct {
 	Type      ReservationType
 	Role      role.Name

@@ -8,10 +8,10 @@ import (
 // Resources is an immutable collection of valid, non-empty resources. Equal resources are merged if possible, and shared ones
 // have a count ([docs/resources.md §7]).
 //
-// The zero value is empty. Equal collections are iterated, printed and encoded alike, however they were built. Compare
-// them with Equal: == does not compile, and reflect.DeepEqual also compares fields that Equal ignores (a disk's volume,
-// a persistence's principal). Any number of goroutines may read a collection. Every operation returns a new value,
-// which may share memory with its operands.
+// Make one with [Parse], [MustParse] or [New]. The zero value is empty. Equal collections are iterated, printed and encoded alike, however
+// they were built. Compare them with [Resources.Equal]: == does not compile, and reflect.DeepEqual also compares fields that Equal ignores
+// (a disk's volume, a persistence's principal). Any number of goroutines may read a collection. Every operation returns a new value, which
+// may share memory with its operands.
 //
 // [docs/resources.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#7-arithmetic
 type Resources struct {

@@ -5,7 +5,9 @@ import (
 	"strconv"
 )
 
-// Kind is the kind of a value (docs/resources.md §2).
+// Kind is the kind of a value ([docs/resources.md §2]).
+//
+// [docs/resources.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#2-amounts-ranges-and-sets
 type Kind uint8
 
 // The kinds. Resources use the first three. Attributes use scalars, ranges and text.

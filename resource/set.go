@@ -5,8 +5,10 @@ import (
 	"slices"
 )
 
-// Set is an immutable, sorted set of strings (docs/resources.md §2). The zero value is empty. Any number of goroutines
+// Set is an immutable, sorted set of strings ([docs/resources.md §2]). The zero value is empty. Any number of goroutines
 // may read it.
+//
+// [docs/resources.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#2-amounts-ranges-and-sets
 type Set struct {
 	_ [0]func()
 	s []string // nil iff empty

@@ -2,7 +2,7 @@ package resource
 
 import "github.com/proffer-go/proffer/role"
 
-// Wire is one resource in any of the three wire forms (see Form), exactly as its JSON says. The forms
+// Wire is one resource in any of the three wire forms (see [Form]), exactly as its JSON says. The forms
 // differ in how they express reservations. The library itself only uses the post-refinement form, where Role and
 // Reservation are nil. The other forms are for the HTTP layer.
 type Wire struct {
@@ -20,7 +20,9 @@ type OldReservation struct {
 	Labels    []Label
 }
 
-// Form selects the JSON fields that express the reservations of a resource (docs/resources.md §4).
+// Form selects the JSON fields that express the reservations of a resource ([docs/resources.md §4]).
+//
+// [docs/resources.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#4-json
 type Form uint8
 
 // The forms.

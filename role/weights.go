@@ -12,7 +12,7 @@ import (
 	"github.com/proffer-go/proffer/internal/usertext"
 )
 
-// DefaultWeight is the weight of a role for which none was set.
+// DefaultWeight is the weight of a role if no weight was set.
 const DefaultWeight = 1.0
 
 // A Weight is the weight of a role among its siblings.

@@ -1,5 +1,5 @@
-// Command proffer runs commands on clusters that speak the HTTP API of Mesos, and such a cluster on this machine. It also shows
-// what the library does: it detects this host, checks texts of resources, and plays whole clusters in virtual time.
+// Command proffer runs masters and agents, and runs commands on a cluster that speaks the HTTP API of Mesos. It also has tools that need no
+// cluster: it detects the resources of this host, checks resources that are written as text, and simulates clusters in virtual time.
 //
 //	proffer run -- echo hello
 //	proffer help

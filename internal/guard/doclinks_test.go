@@ -205,6 +205,17 @@ func TestDocLinks(t *testing.T) {
 	}
 }
 
+// TestPackageCommentsLeadOn holds that the comment of each public library links to a name or to the manual.
+func TestPackageCommentsLeadOn(t *testing.T) {
+	isLink := func(part comment.Text) bool { _, plain := part.(comment.Plain); return !plain }
+	for importPath, p := range readPublicDocs(t) {
+		isLibrary := p.Name != "main" && len(p.Funcs)+len(p.Types) > 0
+		if isLibrary && !slices.ContainsFunc(prose(p.Parser().Parse(p.Doc).Content), isLink) {
+			t.Errorf("%s: the package comment has no link; add one to the name to start from, such as [New]", importPath)
+		}
+	}
+}
+
 // TestLinksOfAllPages holds that the links of the pages at the top, and the links from the manual to pkg.go.dev, lead somewhere.
 func TestLinksOfAllPages(t *testing.T) {
 	all := readPublicDocs(t)

@@ -10,7 +10,7 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// Config configures an agent.
+// Config configures a [Machine]; pass it to [New].
 type Config struct {
 	// Entropy must be new random bytes for every run of an agent; zero is refused. Container ids, update uuids and random delays
 	// are derived from it.
@@ -39,7 +39,9 @@ type Config struct {
 	Revision int
 }
 
-// Timeouts configures how long an agent waits (docs/design.md §4). A zero field means its default, named here.
+// Timeouts configures how long an agent waits ([docs/design.md §4]). A zero field means its default, named here.
+//
+// [docs/design.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#4-rules-for-all-code
 type Timeouts struct {
 	RegistrationBackoff    time.Duration // limit of the first random delay between attempts: 1 s; doubles up to the cap
 	RegistrationBackoffCap time.Duration // 1 min
@@ -72,7 +74,9 @@ func DefaultTimeouts() Timeouts {
 	}
 }
 
-// Bounds limit the memory that other parties can use (docs/design.md §4). A zero field means its default, named here.
+// Bounds limit the memory that other parties can use ([docs/design.md §4]). A zero field means its default, named here.
+//
+// [docs/design.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#4-rules-for-all-code
 type Bounds struct {
 	Links          int // links from executors and unknown peers: 100,000; the next one is closed
 	Frameworks     int // 10,000; tasks of further frameworks are dropped

@@ -9,7 +9,9 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// State is an agent's state in relation to its master (docs/failures.md §6).
+// State is an agent's state in relation to its master ([docs/failures.md §6]).
+//
+// [docs/failures.md §6]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#6-restarted-agents
 type State uint8
 
 const (
@@ -30,7 +32,10 @@ func (s State) String() string {
 	return [...]string{"recovering", "disconnected", "running", "terminating", "stopped"}[min(s, Stopped)]
 }
 
-// Machine is an agent's state machine. It is not safe for concurrent use.
+// Machine is an agent's state machine. Make one with [New] and a [Config]. A host passes each input to [Machine.Step], takes the effects
+// from [Machine.Ready], and sleeps until [Machine.NextDeadline]. It is not safe for concurrent use. See [How it is built].
+//
+// [How it is built]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#9-what-an-agent-asks-of-its-host
 type Machine struct {
 	cfg        Config
 	now        offer.Time

@@ -8,7 +8,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Ready has the effects that a Machine asks for. The host owns it and passes the same one again: its slices are emptied and reused.
+// Ready has the effects that a [Machine] asks for. The host owns it and passes the same one again: its slices are emptied and reused.
 //
 // The host may carry out the fields in any order and at the same time, with two exceptions: Closes come after the Sends on their
 // link, and Stops after the Starts. An effect that must wait for an answer is not returned before that answer was stepped in.
@@ -99,7 +99,9 @@ func (k VolumeKind) String() string {
 	return "none"
 }
 
-// Volume is work on a persistent volume (docs/reservations.md §3). There is never more than one pending for the same path.
+// Volume is work on a persistent volume ([docs/reservations.md §3]). There is never more than one pending for the same path.
+//
+// [docs/reservations.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#3-volumes
 type Volume struct {
 	Seq      uint64
 	Kind     VolumeKind
@@ -110,8 +112,11 @@ type Volume struct {
 	Mount    bool   // VolumeCreate, VolumeRemove: Path is a mount point, which stays
 }
 
-// Start asks the host to start an executor (docs/frameworks.md §4, docs/design.md §9). The executor dials Agent and subscribes with
+// Start asks the host to start an executor ([docs/frameworks.md §4], [docs/design.md §9]). The executor dials Agent and subscribes with
 // Framework.ID, Executor.ID and Container.
+//
+// [docs/frameworks.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#4-executors
+// [docs/design.md §9]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#9-what-an-agent-asks-of-its-host
 type Start struct {
 	Container msg.ContainerID
 	Framework msg.FrameworkInfo
@@ -155,10 +160,10 @@ type Resize struct {
 	Allowance Allowance
 }
 
-// Stop ends a container at once, because its grace period has passed. It may come before the answer to the container's Start.
+// Stop ends a container at once, because its grace period has passed. It may come before the answer to the container's [Start].
 type Stop struct{ Container msg.ContainerID }
 
 // Adopt asks for the executors that former runs of the agent started. Watch those in Containers as if they had been started now.
-// For each one that still runs answer with msg.Started, and later one msg.Exited; for any other with msg.Exited. End all executors
+// If one still runs, answer with [msg.Started], and later with one [msg.Exited]. Otherwise answer only with msg.Exited. End all executors
 // that are not in Containers, without an answer.
 type Adopt struct{ Containers []msg.ContainerID }

@@ -32,7 +32,10 @@ var (
 	ErrStoreRecord = errors.New("agent: invalid record")
 )
 
-// Store stores an agent's checkpoint (docs/failures.md §6, §3). It has one caller at a time.
+// Store stores an agent's checkpoint ([docs/failures.md §6], [docs/failures.md §3]). It has one caller at a time.
+//
+// [docs/failures.md §6]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#6-restarted-agents
+// [docs/failures.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#3-updates
 type Store interface {
 	// Load calls each for every key, sorted by bytes. If each returns an error, Load stops and returns it. The values must not be
 	// changed afterwards.
@@ -60,7 +63,7 @@ func CheckRecords(records []Record) error {
 	return nil
 }
 
-// Memory is a Store in memory, for tests and simulations: to restart an agent, pass it the Memory of its former run. The zero value
+// Memory is a [Store] in memory, for tests and simulations: to restart an agent, pass it the Memory of its former run. The zero value
 // is empty.
 type Memory struct{ data map[string][]byte }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// Reply says how a scheduler uses offers. The zero value declines them.
+// Reply says how a scheduler uses offers; pass it to [Answer]. The zero value declines them.
 type Reply struct {
 	Operations []msg.Operation // executed in order, before the tasks are launched
 	Tasks      []msg.TaskInfo  // a task without Agent runs on the agent of the offers

@@ -7,7 +7,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// A Callback is one call on a Scheduler, as a value: one of the On… structs. A host invokes callbacks one at a time and
+// A Callback is one call on a [Scheduler], as a value: one of the On… structs. A host invokes callbacks one at a time and
 // in order, but never from within Step. After StopDriver or AbortDriver was queued, it invokes no more.
 type Callback interface {
 	// Invoke makes the call.
@@ -137,7 +137,7 @@ func (OnOperation) isCallback()        {}
 func (OnInverseOffers) isCallback()    {}
 func (OnInverseRescinded) isCallback() {}
 
-// An ExecutorCallback is one call on an Executor, as a value. The rules are the same as for Callback.
+// An ExecutorCallback is one call on an [Executor], as a value. The rules are the same as for [Callback].
 type ExecutorCallback interface {
 	// Invoke makes the call.
 	Invoke(e Executor, d ExecutorDriver)

@@ -8,7 +8,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// SchedulerConfig has the settings of a SchedulerSession.
+// SchedulerConfig has the settings of a [SchedulerSession].
 type SchedulerConfig struct {
 	// Entropy must be new random bytes for every session. Zero is an error.
 	Entropy [16]byte
@@ -31,7 +31,7 @@ type SchedulerConfig struct {
 	Revision int
 }
 
-// ExecutorConfig has the settings of an ExecutorSession. Copy Agent, Framework, Executor, Container and Checkpoint from
+// ExecutorConfig has the settings of an [ExecutorSession]. Copy Agent, Framework, Executor, Container and Checkpoint from
 // the agent's start effect.
 type ExecutorConfig struct {
 	// Entropy must be new random bytes for every session. Zero is an error.

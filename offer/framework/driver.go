@@ -88,7 +88,7 @@ type ExecutorDriver interface {
 }
 
 // A Queue adds an input for a session after all earlier ones. If the session has ended, it drops the input and returns
-// a *StatusError. Drivers call it from the goroutine of their caller, also within callbacks. So it must not step the
+// a [*StatusError]. Drivers call it from the goroutine of their caller, also within callbacks. So it must not step the
 // session itself.
 type Queue func(msg.Input) error
 

@@ -9,10 +9,12 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// ExecutorSession is the machine under an ExecutorDriver (docs/frameworks.md §3). It is not safe for concurrent use.
+// ExecutorSession is the machine under an [ExecutorDriver] ([docs/frameworks.md §3]). It is not safe for concurrent use.
 //
-// The first input must be msg.Tick: it starts the session and makes it dial. Other inputs are links, envelopes, and the
-// driver's msg.Call, msg.StopDriver and msg.AbortDriver.
+// The first input must be [msg.Tick]: it starts the session and makes it dial. Other inputs are links, envelopes, and the
+// driver's [msg.Call], [msg.StopDriver] and [msg.AbortDriver].
+//
+// [docs/frameworks.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#3-callbacks
 type ExecutorSession struct {
 	cfg    ExecutorConfig
 	now    offer.Time
@@ -29,7 +31,7 @@ type ExecutorSession struct {
 	out        ExecutorReady
 }
 
-// NewExecutor returns a session that has not started. The error wraps ErrConfig if the entropy is zero, the address is
+// NewExecutor returns a session that has not started. The error wraps [ErrConfig] if the entropy is zero, the address is
 // missing or an id is invalid.
 func NewExecutor(cfg ExecutorConfig) (*ExecutorSession, error) {
 	switch {

@@ -33,7 +33,7 @@ type Executor interface {
 	Error(d ExecutorDriver, err error)
 }
 
-// NopExecutor is an Executor whose callbacks do nothing. Embed it.
+// NopExecutor is an [Executor] whose callbacks do nothing. Embed it.
 type NopExecutor struct{}
 
 var _ Executor = NopExecutor{}

@@ -2,7 +2,7 @@ package framework
 
 import "github.com/proffer-go/proffer/offer/msg"
 
-// SchedulerReady has the effects that a SchedulerSession wants. The host carries them out. It passes the same value to
+// SchedulerReady has the effects that a [SchedulerSession] wants. The host carries them out. It passes the same value to
 // each Ready, which empties and reuses the slices.
 type SchedulerReady struct {
 	Dials     []msg.Node     // answer each: msg.LinkUp, or msg.LinkDown with Link 0
@@ -22,7 +22,7 @@ func (r *SchedulerReady) any() bool {
 	return len(r.Dials)+len(r.Sends)+len(r.Closes)+len(r.Callbacks) > 0 || r.Done
 }
 
-// ExecutorReady has the effects that an ExecutorSession wants. The rules are the same as for SchedulerReady.
+// ExecutorReady has the effects that an [ExecutorSession] wants. The rules are the same as for [SchedulerReady].
 type ExecutorReady struct {
 	Dials     []msg.Node
 	Sends     []msg.Envelope

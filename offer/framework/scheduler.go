@@ -42,7 +42,7 @@ type Scheduler interface {
 	Error(d Driver, err error)
 }
 
-// NopScheduler is a Scheduler whose callbacks do nothing. Embed it. If you do not write your own ResourceOffers, your
+// NopScheduler is a [Scheduler] whose callbacks do nothing. Embed it. If you do not write your own ResourceOffers, your
 // scheduler keeps its offers until the master rescinds them.
 type NopScheduler struct{}
 

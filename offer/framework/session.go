@@ -21,10 +21,12 @@ const (
 	defaultMaxUpdates = 100_000
 )
 
-// SchedulerSession is the machine under a Driver (docs/frameworks.md §3). It is not safe for concurrent use.
+// SchedulerSession is the machine under a [Driver] ([docs/frameworks.md §3]). It is not safe for concurrent use.
 //
-// The first input must be msg.Leader: it starts the session. Other inputs are links, envelopes, msg.Tick, and the
-// driver's msg.Call, msg.StopDriver and msg.AbortDriver.
+// The first input must be [msg.Leader]: it starts the session. Other inputs are links, envelopes, [msg.Tick], and the
+// driver's [msg.Call], [msg.StopDriver] and [msg.AbortDriver].
+//
+// [docs/frameworks.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#3-callbacks
 type SchedulerSession struct {
 	cfg    SchedulerConfig
 	now    offer.Time
@@ -40,7 +42,7 @@ type SchedulerSession struct {
 	out        SchedulerReady
 }
 
-// NewScheduler returns a session that has not started. The error wraps ErrConfig if the entropy is zero or a time is
+// NewScheduler returns a session that has not started. The error wraps [ErrConfig] if the entropy is zero or a time is
 // negative. The master checks the framework's description, not this function.
 func NewScheduler(cfg SchedulerConfig) (*SchedulerSession, error) {
 	switch {

@@ -61,8 +61,10 @@ type Config struct {
 	Bounds Bounds
 }
 
-// Bounds limit how much memory agents, frameworks and operators can use (docs/design.md §4). A zero field means its default, named
+// Bounds limit how much memory agents, frameworks and operators can use ([docs/design.md §4]). A zero field means its default, named
 // here.
+//
+// [docs/design.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#4-rules-for-all-code
 type Bounds struct {
 	Links               int         // open links of any kind; 1,100,000
 	Agents              int         // registered agents; 1,000,000

@@ -5,7 +5,7 @@ import (
 	"github.com/proffer-go/proffer/offer/registry"
 )
 
-// Ready holds the effects of a Machine, for the host to carry out. The caller owns the slices and passes the same Ready again, so
+// Ready holds the effects of a [Machine], for the host to carry out. The caller owns the slices and passes the same Ready again, so
 // that their memory is reused. The fields can be handled in any order: effects that depend on a commit appear only after its
 // answer.
 type Ready struct {
@@ -51,8 +51,10 @@ func handOver[T any](to []T, from *[]T) []T {
 	return to
 }
 
-// Answer is the result of an operator's call (docs/design.md §8). If Err is nil, a write has taken effect and is durable, and a
+// Answer is the result of an operator's call ([docs/design.md §8]). If Err is nil, a write has taken effect and is durable, and a
 // read has a Result.
+//
+// [docs/design.md §8]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#8-operators
 type Answer struct {
 	Seq    uint64 // of the msg.Operate
 	Err    error

@@ -12,7 +12,7 @@ import (
 )
 
 // An Event is one change of the books, for operators. All types are in this package. Together the events describe all changes of a
-// Snapshot. They have complete rows, so that a reader only replaces or removes rows (Snapshot.Apply). String returns one line of
+// [Snapshot]. They have complete rows, so that a reader only replaces or removes rows ([Snapshot.Apply]). String returns one line of
 // text.
 type Event interface {
 	fmt.Stringer

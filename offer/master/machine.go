@@ -12,7 +12,11 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Machine is the state of a master that leads or is about to lead. Use New; the zero value is not usable.
+// Machine is the state of a master that leads or is about to lead. Make one with [New] and a [Config]; the zero value is not usable. A host
+// passes each input to [Machine.Step], takes the effects from [Machine.Ready], and sleeps until [Machine.NextDeadline]. See
+// [How it is built].
+//
+// [How it is built]: https://github.com/proffer-go/proffer/blob/main/docs/design.md
 type Machine struct {
 	cfg   Config
 	id    msg.MasterID

@@ -8,7 +8,7 @@ import (
 	"github.com/proffer-go/proffer/offer/registry"
 )
 
-// Metric is one metric of a master. The names are those of Mesos, for existing tools (docs/http.md §1); "slave" means agent:
+// Metric is one metric of a master. The names are those of Mesos, for existing tools ([docs/http.md §1]); "slave" means agent:
 //
 //   - master/elected (0 or 1), master/uptime_secs;
 //   - master/slaves_{active,inactive,connected,disconnected,unreachable,recovered,gone,draining};
@@ -32,6 +32,8 @@ import (
 //   - allocator/{runs,visits,skips,grants,offers,rescinds,expired,accepted,declined,filters,unmet_guarantees,roles};
 //   - allocator/hold_{agents,secs}: the hold after a failover ends when so many more agents have returned, or after this time; 0:
 //     there is no hold.
+//
+// [docs/http.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/http.md#1-what-is-served
 type Metric struct {
 	Name  string
 	Value float64

@@ -13,7 +13,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// AgentReport is the row of a registered agent. Machine.Books returns its free, offered and allocated resources.
+// AgentReport is the row of a registered agent. [Machine.Books] returns its free, offered and allocated resources.
 type AgentReport struct {
 	Info        msg.AgentInfo
 	Node        msg.Node
@@ -47,7 +47,9 @@ type MachineReport struct {
 func (x MachineReport) String() string { return fmt.Sprintf("%s %s", x.ID, x.Mode) }
 
 // OperationReport is the row of an operation at a registered agent. The agent has not answered it, or its answer is not
-// acknowledged (docs/failures.md §3).
+// acknowledged ([docs/failures.md §3]).
+//
+// [docs/failures.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#3-updates
 type OperationReport struct {
 	UUID      msg.UUID // identifies it between master and agent
 	Agent     offer.AgentID
@@ -77,7 +79,9 @@ func (o OperationReport) String() string {
 	return b.String() + notes(note{o.Unacknowledged, "to be acknowledged"})
 }
 
-// FrameworkState is the master's view of a framework (docs/frameworks.md §1).
+// FrameworkState is the master's view of a framework ([docs/frameworks.md §1]).
+//
+// [docs/frameworks.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#1-subscribe
 type FrameworkState uint8
 
 // The states of a framework.

@@ -7,9 +7,11 @@ import (
 	"time"
 )
 
-// CheckInfo tells a task's executor what to check while the task runs, and when. The result goes into TaskStatus.Check and has no
+// CheckInfo tells a task's executor what to check while the task runs, and when. The result goes into [TaskStatus.Check] and has no
 // other effect. Exactly one of Command, HTTP and TCP is set. The master only validates a check and passes it on: executors run it
-// (docs/frameworks.md §2).
+// ([docs/frameworks.md §2]).
+//
+// [docs/frameworks.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#2-answer-offers
 type CheckInfo struct {
 	Command  *CommandInfo  // result: its exit status
 	HTTP     *HTTPCheck    // result: the status of the response to a GET
@@ -32,7 +34,7 @@ type HTTPCheck struct {
 // TCPCheck connects to the task's own address.
 type TCPCheck struct{ Port int } // 1 to 65535
 
-// HealthCheckInfo tells a task's executor how to check whether the task works. The result goes into TaskStatus.Healthy. The
+// HealthCheckInfo tells a task's executor how to check whether the task works. The result goes into [TaskStatus.Healthy]. The
 // executor kills a task after too many failures. The master only validates a health check and passes it on.
 type HealthCheckInfo struct {
 	CheckInfo

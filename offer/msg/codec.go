@@ -24,8 +24,10 @@ var (
 	ErrMessageBound = errors.New("message over its bound")
 )
 
-// CodecBounds limit one message that is written or read (docs/design.md §4). A field that is 0 or negative means its default.
+// CodecBounds limit one message that is written or read ([docs/design.md §4]). A field that is 0 or negative means its default.
 // A message may also take at most 96 MiB of memory when it is read, or six times Bytes if that is more.
+//
+// [docs/design.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#4-rules-for-all-code
 type CodecBounds struct {
 	Bytes   int // length of its text; 16 MiB by default
 	Members int // elements of all its lists and maps together; 524,288 by default. Short elements need much more memory than text.

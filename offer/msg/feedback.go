@@ -8,7 +8,9 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// OperationState is the state of an operation with an id (docs/failures.md §3).
+// OperationState is the state of an operation with an id ([docs/failures.md §3]).
+//
+// [docs/failures.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#3-updates
 type OperationState uint8
 
 // The states, with the numbers used on the wire.
@@ -46,7 +48,9 @@ func (s OperationState) Terminal() bool {
 }
 
 // OperationStatus reports an operation's state. A scheduler must acknowledge it if UUID is not zero, and only then
-// (docs/failures.md §3).
+// ([docs/failures.md §3]).
+//
+// [docs/failures.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#3-updates
 type OperationStatus struct {
 	Operation OperationID
 	State     OperationState
@@ -69,8 +73,11 @@ type OperationReport struct {
 	Status    OperationStatus
 }
 
-// AgentCapabilities are an agent's capabilities. Operations may have ids if the first two are set (docs/failures.md §3). Tasks may
-// have limits if the third is set (docs/frameworks.md §2).
+// AgentCapabilities are an agent's capabilities. Operations may have ids if the first two are set ([docs/failures.md §3]). Tasks may
+// have limits if the third is set ([docs/frameworks.md §2]).
+//
+// [docs/failures.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#3-updates
+// [docs/frameworks.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#2-answer-offers
 type AgentCapabilities struct {
 	ResourceProvider   bool // RESOURCE_PROVIDER
 	OperationFeedback  bool // AGENT_OPERATION_FEEDBACK

@@ -38,7 +38,9 @@ type FrameworkInfo struct {
 	Constraints offer.Constraints
 }
 
-// Capabilities are the features that a framework supports (docs/frameworks.md §1).
+// Capabilities are the features that a framework supports ([docs/frameworks.md §1]).
+//
+// [docs/frameworks.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#1-subscribe
 type Capabilities struct {
 	PartitionAware        bool // gets the states UNREACHABLE, DROPPED, GONE, GONE_BY_OPERATOR and UNKNOWN instead of LOST
 	TaskKillingState      bool // built-in executors may send KILLING
@@ -72,8 +74,10 @@ func (c Capabilities) Offer() offer.Capability {
 	return o
 }
 
-// AgentInfo describes an agent (docs/failures.md §5). ID is "" until a master has assigned one. Resources is the whole machine as
-// configured or detected, including static reservations. Hostname and IP identify its machine (MachineID).
+// AgentInfo describes an agent ([docs/failures.md §5]). ID is "" until a master has assigned one. Resources is the whole machine as
+// configured or detected, including static reservations. Hostname and IP identify its machine ([MachineID]).
+//
+// [docs/failures.md §5]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#5-lost-agents
 type AgentInfo struct {
 	ID         offer.AgentID
 	Hostname   string
@@ -86,10 +90,14 @@ type AgentInfo struct {
 }
 
 // Domain is a location whose machines may fail together: a region, and a zone within it. Frameworks that are not RegionAware only
-// get agents of the master's region (docs/allocator.md §2).
+// get agents of the master's region ([docs/allocator.md §2]).
+//
+// [docs/allocator.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md#2-when-offers-are-made
 type Domain struct{ Region, Zone string }
 
-// CommandInfo says what to run. The host program decides how (docs/frameworks.md §4).
+// CommandInfo says what to run. The host program decides how ([docs/frameworks.md §4]).
+//
+// [docs/frameworks.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#4-executors
 type CommandInfo struct {
 	Value     string // the program; with Shell, a command line for /bin/sh -c
 	Shell     bool
@@ -191,8 +199,10 @@ type Offer struct {
 	Window     offer.Window // time in which the agent will be unavailable; zero: none is planned
 }
 
-// InverseOffer asks a framework to leave an agent, with all its tasks and resources, before Window begins (docs/failures.md §9).
+// InverseOffer asks a framework to leave an agent, with all its tasks and resources, before Window begins ([docs/failures.md §9]).
 // The master does not enforce it. Its id has the same form as an offer's.
+//
+// [docs/failures.md §9]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#9-empty-a-machine
 type InverseOffer struct {
 	ID        OfferID
 	Framework offer.FrameworkID

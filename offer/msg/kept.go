@@ -6,8 +6,11 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// A Kept is one value of an agent's checkpoint. The agent needs them after a restart of its process (docs/failures.md §6, §3). All
-// types are in this package.
+// A Kept is one value of an agent's checkpoint. The agent needs them after a restart of its process ([docs/failures.md §6],
+// [docs/failures.md §3]). All types are in this package.
+//
+// [docs/failures.md §6]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#6-restarted-agents
+// [docs/failures.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#3-updates
 type Kept interface{ isKept() }
 
 type (

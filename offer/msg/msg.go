@@ -23,7 +23,7 @@ import (
 // A Node is the address of a party on a transport, for example "master" or "agent-1". The zero value is no node.
 type Node string
 
-// A Link is a connection to another party, numbered by the transport. A number is not used again after its LinkDown. The zero value
+// A Link is a connection to another party, numbered by the transport. A number is not used again after its [LinkDown]. The zero value
 // is no link.
 type Link uint64
 
@@ -70,7 +70,9 @@ func (Tick) isInput()     {}
 func (Leader) isInput()   {}
 
 // Filters says how long the unused part of an answered offer is refused. The zero value means the default of 5 seconds
-// (docs/frameworks.md §2). This differs from offer.Filter, whose zero value refuses nothing.
+// ([docs/frameworks.md §2]). This differs from [offer.Filter], whose zero value refuses nothing.
+//
+// [docs/frameworks.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#2-answer-offers
 type Filters struct {
 	// Refuse is the time. 0 and negative values mean the default.
 	Refuse time.Duration

@@ -6,7 +6,9 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Operation is one step of an Accept (docs/frameworks.md §2). An ID asks for feedback on a resource operation. Launches have no ID.
+// Operation is one step of an [Accept] ([docs/frameworks.md §2]). An ID asks for feedback on a resource operation. Launches have no ID.
+//
+// [docs/frameworks.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#2-answer-offers
 type Operation struct {
 	ID OperationID
 	Do Action
@@ -23,7 +25,7 @@ func (o Operation) Tasks() []TaskInfo {
 	return nil
 }
 
-// An Action is LaunchTasks, LaunchGroup, Change or Unsupported.
+// An Action is [LaunchTasks], [LaunchGroup], [Change] or [Unsupported].
 type Action interface{ isAction() }
 
 // LaunchTasks launches tasks independently: an invalid one does not affect the others.
@@ -39,7 +41,9 @@ type LaunchGroup struct {
 type Change struct{ Op reservation.Op }
 
 // Unsupported is an operation of Mesos that this master does not support, for example CREATE_DISK. The framework gets an error
-// (docs/frameworks.md §2).
+// ([docs/frameworks.md §2]).
+//
+// [docs/frameworks.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#2-answer-offers
 type Unsupported struct{ Name string }
 
 func (Unsupported) isAction() {}

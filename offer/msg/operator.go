@@ -11,7 +11,9 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// Operate passes an operator's call to a master (docs/design.md §8). The master's answer has the same Seq.
+// Operate passes an operator's call to a master ([docs/design.md §8]). The master's answer has the same Seq.
+//
+// [docs/design.md §8]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#8-operators
 type Operate struct {
 	Seq       uint64
 	Principal string // "": not authenticated

@@ -7,7 +7,9 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// TaskState is a task's state (docs/failures.md §2), with the number used on the wire.
+// TaskState is a task's state ([docs/failures.md §2]), with the number used on the wire.
+//
+// [docs/failures.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#2-states-of-a-task
 type TaskState uint8
 
 // The states.
@@ -90,7 +92,9 @@ func (s Source) String() string {
 	return fmt.Sprintf("Source(%d)", uint8(s))
 }
 
-// Reason is the cause of a status: the wire name without REASON_ (docs/failures.md §2); "" means none.
+// Reason is the cause of a status: the wire name without REASON_ ([docs/failures.md §2]); "" means none.
+//
+// [docs/failures.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#2-states-of-a-task
 type Reason string
 
 // The reasons that masters, agents and drivers of Proffer give for a task's state (docs/failures.md §2).
@@ -135,7 +139,10 @@ const (
 	ReasonMaxCompletionTimeReached     Reason = "MAX_COMPLETION_TIME_REACHED"      // TaskInfo.MaxCompletion has passed: FAILED
 )
 
-// TaskStatus reports a task's state. A scheduler must acknowledge it if UUID is not zero, and only then (docs/failures.md §3).
+// TaskStatus reports the [TaskState] of a task, with its [Reason]. A scheduler must acknowledge it if UUID is not zero, and only then
+// ([docs/failures.md §3]).
+//
+// [docs/failures.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#3-updates
 type TaskStatus struct {
 	Task      TaskID
 	State     TaskState

@@ -23,7 +23,9 @@ type (
 	}
 )
 
-// Deposed tells a master that it no longer leads, or cannot be sure of it (docs/failures.md §7). It sends nothing more.
+// Deposed tells a master that it no longer leads, or cannot be sure of it ([docs/failures.md §7]). It sends nothing more.
+//
+// [docs/failures.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#7-masters
 type Deposed struct{ Cause string }
 
 func (Deposed) isInput() {}

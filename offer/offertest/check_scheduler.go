@@ -26,14 +26,14 @@ var defaultRuns = 200
 // fewFaults is the number of faults that ends the search. After a failure with more, another seed may give a simpler one.
 const fewFaults = 2
 
-// CheckScheduler tests schedulers under random faults. Each run has a new cluster as from New, by default with three
-// agents. start adds a new scheduler to it with Cluster.Scheduler, or several with different names. It returns want,
-// which says what must be true in the end, or nil. Use Cluster.Now and Cluster.After as the scheduler's clock, and for
-// work that arrives later.
+// CheckScheduler tests schedulers under random faults. Each run has a new cluster as from [New], by default with three
+// agents. Your function start adds a new scheduler to it with [Cluster.Scheduler], or several with different names. It returns a function
+// want, which checks the cluster at the end; want may be nil. Use [Cluster.Now] and [Cluster.After] as the scheduler's clock, and for work
+// that arrives later.
 //
 // Faults begin in the next five minutes of cluster time. Agents crash, lose power, lose their disk and are cut off.
 // Masters change, processes pause, links break and stall, offers are taken back, and tasks fail. The scheduler only
-// crashes after Cluster.AllowRestart. Then everything heals, 15 minutes pass, and want is called. If it returns an error
+// crashes after [Cluster.AllowRestart]. Then everything heals, 15 minutes pass, and want is called. If it returns an error
 // or a check of the cluster fails, it is called again for up to an hour, because work may be unfinished. A run that
 // passes is repeated with one more fault, which hits a launch, a kill or an update on its way. So a scheduler should
 // behave equally in equal runs.
@@ -41,8 +41,8 @@ const fewFaults = 2
 // A run also fails at every [Mistake], when a function of [Cluster.Always] fails, and at a panic. The test then shows the
 // fewest faults that cause the same failure, as options that repeat the run.
 //
-// Odd seeds use Mesos's rules and even seeds Proffer's own, unless WithRules is given. The first seed is that of
-// WithSeed. Messages take a few milliseconds, unless WithLatency sets a delay. For a scheduler that sleeps or has
+// Odd seeds use Mesos's rules and even seeds Proffer's own, unless [WithRules] is given. The first seed is that of
+// [WithSeed]. Messages take a few milliseconds, unless [WithLatency] sets a delay. For a scheduler that sleeps or has
 // goroutines, use mesosv1test.CheckScheduler.
 func CheckScheduler(t TB, start func(c *Cluster) (want func() error), opts ...Option) {
 	t.Helper()
@@ -137,7 +137,7 @@ func (c *Cluster) AllowRestart(frameworkName string, next func() framework.Sched
 	}
 }
 
-// WithRuns sets the number of runs of CheckScheduler. Each has the next seed. The default is 200, or fewer if they have
+// WithRuns sets the number of runs of [CheckScheduler]. Each has the next seed. The default is 200, or fewer if they have
 // much work.
 func WithRuns(n int) Option {
 	return func(c *config) {
@@ -147,7 +147,7 @@ func WithRuns(n int) Option {
 	}
 }
 
-// WithFaults makes CheckScheduler play these faults instead of random ones, once for each set of rules. It takes the
+// WithFaults makes [CheckScheduler] play these faults instead of random ones, once for each set of rules. It takes the
 // lines that a failed test prints (see [inproc.ParseSchedule]), such as "10s crash-agent agent-1 for 5s". The words are those of
 // the methods of [Cluster]. Lines may also use the words of [inproc.Kind]:
 //
@@ -169,7 +169,7 @@ func WithFaults(lines string) Option {
 	}
 }
 
-// WithoutChecks makes CheckScheduler accept these mistakes.
+// WithoutChecks makes [CheckScheduler] accept these mistakes.
 func WithoutChecks(accepted ...Mistake) Option {
 	return func(c *config) {
 		for _, m := range accepted {

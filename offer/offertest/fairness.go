@@ -50,7 +50,7 @@ func CheckFairness(t TB, newConfig func() offer.Config, except ...Property) {
 	}
 }
 
-// Verdict says whether a policy has a property of CheckFairness.
+// Verdict says whether a policy has a property of [CheckFairness].
 type Verdict struct {
 	Policy   string
 	Property Property
@@ -61,7 +61,7 @@ type Verdict struct {
 // Verdicts is a list of verdicts. Append the lists of several policies to compare them.
 type Verdicts []Verdict
 
-// Fairness returns the verdicts of CheckFairness, under the name policy. It fails if the configuration gives no allocator.
+// Fairness returns the verdicts of [CheckFairness], under the name policy. It fails if the configuration gives no allocator.
 func Fairness(policy string, newConfig func() offer.Config) (Verdicts, error) {
 	return judgeFairness(policy, newConfig, nil)
 }

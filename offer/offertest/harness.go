@@ -17,9 +17,9 @@ import (
 	"github.com/proffer-go/proffer/transport/host"
 )
 
-// Cluster is a master, agents and schedulers for one test. Call its methods only from the test's goroutine, and not
-// from callbacks. The methods of a [Task] may be called from any goroutine. The cluster ends with the test. If the test
-// failed, it logs its state.
+// Cluster is a master, agents and schedulers for one test. [New] and [Live] make one, [Cluster.Scheduler] adds your scheduler, and
+// [Cluster.Advance] moves the time. Call its methods only from the test's goroutine, and not from callbacks. The methods of a [Task] may be
+// called from any goroutine. The cluster ends with the test. If the test failed, it logs its state.
 //
 // Frameworks are named by FrameworkInfo.Name, or by their id if the name is not unique. Agents are named by their node, and resources are
 // written like "cpus:4;mem:1024" (see [resource.Parse]).
@@ -49,7 +49,7 @@ type client struct {
 }
 
 // New returns a cluster that runs on the test's goroutine, in virtual time. It only runs inside of Settle and Advance,
-// and equal runs give identical results, byte for byte. By default it has one agent with DefaultAgent, and makes offers
+// and equal runs give identical results, byte for byte. By default it has one agent with [DefaultAgent], and makes offers
 // like Mesos. All agents are registered when New returns. After every step it checks the books of all machines.
 func New(t TB, opts ...Option) *Cluster {
 	t.Helper()

@@ -15,7 +15,7 @@ import (
 	"github.com/proffer-go/proffer/transport/host"
 )
 
-// Mistake is a common mistake of schedulers that CheckScheduler finds by itself. WithoutChecks accepts one.
+// Mistake is a common mistake of schedulers that [CheckScheduler] finds by itself. [WithoutChecks] accepts one.
 type Mistake string
 
 // The mistakes.

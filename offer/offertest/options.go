@@ -16,7 +16,7 @@ import (
 // DefaultAgent has the resources of the single agent of a cluster without WithAgents and WithAgent.
 const DefaultAgent = "cpus:4;mem:4096;disk:10240;ports:[31000-32000]"
 
-// An Option changes how New, Live and CheckScheduler make a cluster.
+// An Option changes how [New], [Live] and [CheckScheduler] make a cluster.
 type Option func(*config)
 
 type config struct {
@@ -60,11 +60,11 @@ func collect(opts []Option, agents int) config {
 	return c
 }
 
-// WithSeed sets the seed of all random choices. The default is 1. With New, equal seeds and equal calls give identical
+// WithSeed sets the seed of all random choices. The default is 1. With [New], equal seeds and equal calls give identical
 // runs, byte for byte.
 func WithSeed(seed uint64) Option { return func(c *config) { c.seed = seed } }
 
-// WithAgents adds n agents with these resources, such as "cpus:4;mem:1024" (see resource.Parse). They are named agent-1, agent-2, and so
+// WithAgents adds n agents with these resources, such as "cpus:4;mem:1024" (see [resource.Parse]). They are named agent-1, agent-2, and so
 // on. The numbering continues from earlier options.
 func WithAgents(n int, resources string) Option {
 	return func(c *config) {
@@ -88,8 +88,8 @@ func WithAgent(name msg.Node, info msg.AgentInfo) Option {
 	return func(c *config) { c.agents = append(c.agents, agentSpec{name, info}) }
 }
 
-// WithRules sets the rules for offers. The default is offer.StrictDRF, which follows Mesos. Masters of Proffer use
-// offer.DefaultRules(offer.V1) by default: the package documentation lists the differences.
+// WithRules sets the rules for offers. The default is [offer.StrictDRF], which follows Mesos. Masters of Proffer use
+// [offer.DefaultRules] by default: the package documentation lists the differences.
 func WithRules(r offer.Rules) Option { return func(c *config) { c.rules, c.ownRules = r, true } }
 
 // WithPolicy sets your own allocation policy. newPolicy is called for every master that is started. The quota rules
@@ -122,14 +122,14 @@ func WithLatency(latency, jitter time.Duration) Option {
 	}
 }
 
-// WithExecutor sets your own executor for tasks whose executor has this key (see host.Executors). All other executors
-// are simulated (see WithTasks).
+// WithExecutor sets your own executor for tasks whose executor has this key (see [host.Executors]). All other executors
+// are simulated (see [WithTasks]).
 func WithExecutor(key string, newExecutor func(host.StartInfo) framework.Executor) Option {
 	return func(c *config) { c.executors[key] = newExecutor }
 }
 
-// WithTasks sets the behaviour of a task after its launch: RunUntilEnded (the default), RunFor(d), or your own
-// function. The task's executor calls the function, which must not wait: use Task.After. It is called for command tasks
+// WithTasks sets the behaviour of a task after its launch: [RunUntilEnded] (the default), [RunFor], or your own
+// function. The task's executor calls the function, which must not wait: use [Task.After]. It is called for command tasks
 // and for tasks of executors, but not for a task that has already ended with its group.
 func WithTasks(play func(*Task)) Option { return func(c *config) { c.play = play } }
 

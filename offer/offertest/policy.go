@@ -10,13 +10,13 @@ import (
 	"github.com/proffer-go/proffer/offer"
 )
 
-// CheckPolicy tests a policy against every Property that is not listed in except. It runs random and
-// fixed scripts, first with the rules DefaultRules(V1) without delay, then with StrictDRF and quota over the tree of
-// roles, which policies need. It reports every broken property once, with the shortest script that it found. The script
-// ends at the failing call.
+// CheckPolicy tests a policy against every [Property] that is not listed in except. It runs random and
+// fixed scripts, first with [offer.DefaultRules] without delay, then with [offer.StrictDRF]. In both, quota applies to the tree of roles,
+// because policies need that. It reports every broken property once, with the shortest script that it found. The script ends at the failing
+// call.
 //
 // Under the default rules it also lets frameworks with different habits compete for some minutes. If one of them starves,
-// it reports Fair.
+// it reports [Fair].
 //
 // newPolicy is called for every allocator, and must return policies with the same behaviour. If it returns nil,
 // CheckPolicy tests the allocator's own policy, and then StrictDRF is used without changes.
@@ -27,8 +27,8 @@ func CheckPolicy(t TB, newPolicy func() offer.Policy, except ...Property) {
 	CheckConfig(t, func() offer.Config { return offer.Config{Policy: newPolicy()} }, except...)
 }
 
-// CheckConfig is like CheckPolicy for a whole configuration. So it can also test your own order
-// (offer.Config.NewOrderer). It ignores the Rules of the configuration. ReplayConfig runs its scripts.
+// CheckConfig is like [CheckPolicy] for a whole configuration. So it can also test your own order
+// ([offer.Config.NewOrderer]). It ignores the Rules of the configuration. [ReplayConfig] runs its scripts.
 func CheckConfig(t TB, newConfig func() offer.Config, except ...Property) {
 	t.Helper()
 	for _, s := range suites(newConfig, except) {
@@ -36,13 +36,13 @@ func CheckConfig(t TB, newConfig func() offer.Config, except ...Property) {
 	}
 }
 
-// ReplayPolicy runs a script that CheckPolicy has printed. It fails in the same way.
+// ReplayPolicy runs a script that [CheckPolicy] has printed. It fails in the same way.
 func ReplayPolicy(t TB, newPolicy func() offer.Policy, script string, except ...Property) {
 	t.Helper()
 	ReplayConfig(t, func() offer.Config { return offer.Config{Policy: newPolicy()} }, script, except...)
 }
 
-// ReplayConfig runs a script that CheckConfig has printed. It fails in the same way.
+// ReplayConfig runs a script that [CheckConfig] has printed. It fails in the same way.
 func ReplayConfig(t TB, newConfig func() offer.Config, script string, except ...Property) {
 	t.Helper()
 	parsed, err := ParseScript(script)

@@ -10,7 +10,9 @@ import (
 	"github.com/proffer-go/proffer/offer"
 )
 
-// Property is one of the properties that a policy should have (docs/policies.md §1).
+// Property is one of the properties that a policy should have ([docs/policies.md §1]).
+//
+// [docs/policies.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/policies.md#1-what-is-checked
 type Property string
 
 // The properties. The allocator itself ensures P1 to P6 and P13 for every policy. The other properties depend on the
@@ -31,7 +33,7 @@ const (
 	Settled       Property = "rest"                 // the allocator does not run for ever at the same moment
 )
 
-// Properties returns the properties of CheckPolicy, in the order of the specification.
+// Properties returns the properties of [CheckPolicy], in the order of the manual.
 func Properties() []Property {
 	return []Property{
 		Conservation, Limits, Reservations, Shape, Headroom, Hierarchy, Guarantees, Conserving, Turns, Deterministic, Inverse,

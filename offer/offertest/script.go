@@ -237,7 +237,7 @@ func (s Script) String() string {
 	return b.String()
 }
 
-// ParseScript reads the text of Script.String. It skips empty lines and lines that begin with #.
+// ParseScript reads the text of [Script.String]. It skips empty lines and lines that begin with #.
 func ParseScript(s string) (Script, error) {
 	var script Script
 	for i, line := range strings.Split(s, "\n") {

@@ -37,10 +37,10 @@ type taskKey struct {
 
 func (t *Task) key() taskKey { return taskKey{t.Framework, t.Info.ID, t.Agent} }
 
-// RunUntilEnded lets a task run until Cluster.Finish, Cluster.Fail, or a kill.
+// RunUntilEnded lets a task run until [Cluster.Finish], [Cluster.Fail], or a kill.
 func RunUntilEnded(t *Task) { t.Running() }
 
-// UntilTold is the old name of RunUntilEnded.
+// UntilTold is the old name of [RunUntilEnded].
 //
 // Deprecated: use RunUntilEnded.
 func UntilTold(t *Task) { RunUntilEnded(t) }

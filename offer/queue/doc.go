@@ -1,20 +1,22 @@
 // Package queue is a job queue. Use it in programs that place jobs on machines: a batch system, a pool of CI runners, a
-// service that trains models. You give a [Queue] jobs, agents and the time. [Queue.Poll] returns the jobs to start, and
-// their agents. [The manual] begins with the loop, and [a page of recipes] maps the needs of schedulers to calls.
+// service that trains models. Start from [New], and give the [Queue] jobs, agents and the time. [Queue.Poll] returns
+// the jobs to start, and their agents. [The manual] begins with the loop, and [a page of recipes] maps the needs of
+// schedulers to calls.
 //
 // Roles share the agents by weighted dominant-resource fairness: the role with the smallest share for its weight gets
 // room for its next [Job], until no waiting job fits. Guarantees, limits and reservations work on a tree of roles. Within
 // a role, jobs start by priority, then in the order of their submission. [Queue.Why] says why a job waits.
 //
 // If a job does not fit yet, [Behind] says whether later jobs may start before it. Four settings of [Config] are off by
-// default: [Reclaim] stops running jobs for others, HalfLife remembers past use, [LeastWaste] packs GPUs, and Pull lets
-// workers ask for their jobs.
+// default: [Reclaim] stops running jobs for others, [Config.HalfLife] remembers past use, [LeastWaste] packs GPUs, and
+// [Config.Pull] lets workers ask for their jobs. [Share costly machines] explains the first three.
 //
-// A Queue is a plain value machine like [offer.Allocator]: it has no goroutine, clock or lock, and equal calls give equal
+// Like an [offer.Allocator], a Queue has no goroutine, clock or lock, and equal calls give equal
 // results. Only one goroutine may use it at a time; give each reader a [Queue.Fork].
 // [github.com/proffer-go/proffer/offer/queue/pool] is for programs with goroutines.
 // [github.com/proffer-go/proffer/offer/queue/batch] runs the same queue as a scheduler of a master.
 //
 // [The manual]: https://github.com/proffer-go/proffer/blob/main/docs/queue.md
 // [a page of recipes]: https://github.com/proffer-go/proffer/blob/main/docs/embedding.md
+// [Share costly machines]: https://github.com/proffer-go/proffer/blob/main/docs/sharing.md
 package queue

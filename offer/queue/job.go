@@ -41,7 +41,7 @@ type Job struct {
 	Prefer []offer.ConstraintGroup
 	// Key names something that only a few jobs may use at a time, such as a branch or a deployment. The job starts only
 	// while fewer than KeyLimit jobs with this key run, in all roles. Jobs with one key start in the order of their
-	// submission, without those that are on hold or can never start. Nothing is stopped for a key.
+	// submission; jobs that are on hold or can never start are skipped. No job is stopped to free a key.
 	Key      string
 	KeyLimit int // 0 means 1
 	// Hold keeps the job from starting, until [Queue.Update] releases it. It then holds up no other job.

@@ -11,7 +11,7 @@ import (
 // This file has fairness over time. Every product is converted to float64 before it is added to anything. That
 // conversion forbids fused operations, so all processors compute the same bits.
 
-// PastUse is the mean share that a role has had, without its weight. See Config.HalfLife.
+// PastUse is the mean share that a role has had, without its weight. See [Config.HalfLife].
 type PastUse struct {
 	Role  role.Name `json:"role"`
 	Share float64   `json:"share"` // 1: the role always had the whole cluster

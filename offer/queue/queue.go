@@ -23,7 +23,7 @@ var (
 	ErrTooMany    = errors.New("queue: limit reached: raise it in Config, or wait until jobs end")
 )
 
-// Behind says what happens to jobs behind one that does not fit.
+// Behind says whether later jobs may start while an earlier job does not fit. Set it in [Config.Behind].
 type Behind uint8
 
 const (
@@ -52,7 +52,7 @@ const (
 	LeastWaste
 )
 
-// Config has the settings of a [Queue]. The zero value is useful.
+// Config has the settings of a [Queue]. Pass it to [New]. The zero value is ready to use.
 type Config struct {
 	Weights  []role.Weight  // the default is 1
 	Quota    []quota.Config // guarantees and limits of roles
@@ -65,12 +65,12 @@ type Config struct {
 	// The queue divides the result by the role's weight. Equal arguments must give equal results, and holding more must
 	// not give less.
 	Share func(held, total resource.Quantities) float64
-	// Reclaim says for what running jobs may be stopped. The zero value stops nothing.
+	// Reclaim lists the reasons for which running jobs may be stopped. The zero value stops nothing.
 	Reclaim Reclaim
 	// MinRun is how long a job runs before it can be stopped.
 	MinRun time.Duration
-	// HalfLife turns on fairness over time: a role's share is its share now plus its mean share of the past. That mean
-	// forgets half in each HalfLife. It decides who starts next, and never stops a job.
+	// HalfLife turns on fairness over time: a role's mean share of the past is added to its present share. In that mean,
+	// the weight of past use halves with each HalfLife. It decides who starts next, and never stops a job.
 	HalfLife time.Duration
 	// Pull is for workers that ask for their next job: an agent takes a member only while it asks. See [Queue.Ask].
 	Pull bool
@@ -103,7 +103,7 @@ type Queue struct {
 	ids     []offer.AgentID // memory for Start.On
 }
 
-// Start names a job that starts now.
+// Start names a job that starts now. [Queue.Poll] returns it in [Batch.Start].
 type Start struct {
 	Job JobID
 	On  []offer.AgentID // the agent of each member

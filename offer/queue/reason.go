@@ -17,7 +17,7 @@ type Reason struct {
 	NoStop   NoStop
 }
 
-// Cause is the main part of a Reason.
+// Cause is the main part of a [Reason].
 type Cause uint8
 
 // The causes. Later versions may add more.
@@ -42,8 +42,8 @@ const (
 	NotAsked                  // it fits, but not on agents that ask; see Config.Pull
 )
 
-// NoStop says why a waiting job stops no running job. It is 0 without Config.Reclaim, and if the job does not wait for
-// running jobs.
+// NoStop says why a waiting job stops no running job. It is 0 without [Config.Reclaim], and if the job does not wait
+// for running jobs.
 type NoStop uint8
 
 // The reasons why a job stops nobody.

@@ -6,11 +6,15 @@ import (
 	"github.com/proffer-go/proffer/offer"
 )
 
-// Reclaim says for what running jobs may be stopped. Combine the values with |.
+// Reclaim is a set of reasons for which the queue may stop running jobs. Combine the values with |, and set them in
+// [Config.Reclaim]. [Queue.Poll] then returns a [Stop] for each job to stop.
 //
-// Jobs are stopped only if a waiting job can then start, and none that it does not need. The role with the largest
-// share gives first; within a role, the lowest priority and then the latest start. A job is never stopped if it is
-// Protected, or before [Config.MinRun] has passed. Stops do not go in circles.
+// Jobs are stopped only if a waiting job can then start, and only if it needs their room. The role with the largest
+// share loses jobs first. Within a role, the job with the lowest priority is stopped first, then the job that started
+// last. A job is never stopped if [Job.Protected] is set, or before [Config.MinRun] has passed. Jobs do not stop each
+// other forever. See [Share costly machines].
+//
+// [Share costly machines]: https://github.com/proffer-go/proffer/blob/main/docs/sharing.md#1-take-resources-back
 type Reclaim uint8
 
 const (

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Memory is a Store in memory: for tests, simulations, and clusters that need no durable registry. Only one goroutine
+// Memory is a [Store] in memory: for tests, simulations, and clusters that need no durable registry. Only one goroutine
 // may use it at a time. The zero value is empty and ready to use.
 type Memory struct {
 	at   Revision

@@ -11,8 +11,10 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// A Record is one kind of data that a master must not forget (docs/failures.md §7). Only the types of this file
+// A Record is one kind of data that a master must not forget ([docs/failures.md §7]). Only the types of this file
 // implement it.
+//
+// [docs/failures.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#7-masters
 type Record interface {
 	// Key returns the record's key. A record replaces an earlier one with the same key.
 	Key() string

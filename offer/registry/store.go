@@ -52,7 +52,7 @@ func (o Op) String() string {
 	return fmt.Sprintf("put %s (%d bytes)", o.Key, len(o.Value))
 }
 
-// Commit has the operations that a master needs to store before it announces the change. Answer it with a msg.Committed
+// Commit has the operations that a master needs to store before it announces the change. Answer it with a [msg.Committed]
 // that has the same Seq.
 type Commit struct {
 	Seq uint64
@@ -76,10 +76,10 @@ func Load(ctx context.Context, s Store) msg.Loaded {
 	return in
 }
 
-// Store is a key-value store with one revision. Only one goroutine uses it at a time.
+// Store is a key-value store with one [Revision]. [Memory] implements it. Only one goroutine uses it at a time.
 type Store interface {
 	// Load calls each with a put for every key, in the order of the bytes of the keys. It returns the current revision.
-	// If each returns an error, Load stops and returns it. Nobody may change the yielded values later.
+	// If each returns an error, Load stops and returns it. Neither the store nor the caller may change these values later.
 	Load(ctx context.Context, each func(Op) error) (Revision, error)
 	// Commit applies all of ops if the store is at revision at. It returns the new revision when the data are durable.
 	// If the error is ErrStale, ErrOps or ErrBound, nothing was written. After any other error the result is unknown,

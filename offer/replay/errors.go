@@ -29,7 +29,7 @@ var (
 	ErrDiffers = errors.New("replay: the machine's effects differ from the record")
 )
 
-// Difference is the first step whose effects differ from the record. It wraps ErrDiffers.
+// Difference is the first step whose effects differ from the record. It wraps [ErrDiffers].
 type Difference struct {
 	Step           uint64 // counted from 1
 	Input          msg.Input

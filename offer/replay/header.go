@@ -16,8 +16,8 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// Header describes the machine of a tape. Exactly one of the four configurations is set. It is the one that was passed
-// to the machine's New, with its entropy.
+// Header describes the machine of a tape. Exactly one of the four configurations is set. It is the configuration that made the machine,
+// including its entropy.
 type Header struct {
 	Node      msg.Node // name of the node, for people
 	Master    *master.Config

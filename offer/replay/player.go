@@ -10,7 +10,7 @@ import (
 // End stands for the number of the last step.
 const End uint64 = math.MaxUint64
 
-// Player replays a tape on a machine.
+// Player replays a tape on a [Machine]. If a step differs from the tape, it returns a [*Difference].
 type Player struct {
 	r *Reader
 	m *Machine

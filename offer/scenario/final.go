@@ -21,7 +21,7 @@ type Final struct {
 	RoleTree      *Node                             `json:"role_tree,omitempty"`
 }
 
-// Books has the resources of an agent, in the diagnostic form of Text.
+// Books has the resources of an agent, in the diagnostic form of [Text].
 type Books struct {
 	Total     string                                     `json:"total"`
 	Available string                                     `json:"available"`

@@ -12,7 +12,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Config has the rules for a replay. Start from Strict or Default.
+// Config has the rules for a replay. Start from [Strict] or [Default].
 type Config struct {
 	Rules offer.Rules
 	Seed  uint64      // seed for the orders below
@@ -37,7 +37,7 @@ func Default(seed uint64) Config {
 	return Config{Rules: rules, Seed: seed}
 }
 
-// Replay replays one case, one step at a time.
+// Replay replays one [Case]. Make one with [New], and call [Replay.Next] for each step.
 type Replay struct {
 	c     *Case
 	cfg   Config

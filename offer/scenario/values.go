@@ -34,7 +34,7 @@ func (b Bounds) withDefaults() Bounds {
 // MaxBytes returns how much of a file a reader must read at most. If there is one more byte, Parse fails.
 func (b Bounds) MaxBytes() int { return b.withDefaults().Bytes }
 
-// File is a parsed scenario file.
+// File is a scenario file, as [Parse] returns it.
 type File struct {
 	Cases []Case
 }

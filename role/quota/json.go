@@ -96,8 +96,8 @@ func readAmounts(b []byte, to ...json.Unmarshaler) error {
 	return nil
 }
 
-// ParseUpdate reads an operator's list, [{"role":"eng","guarantees":{…},"limits":{…}},…], each item like Config.UnmarshalJSON. A name
-// with an invisible character is ErrInvisible, unless the item removes the quota of that role.
+// ParseUpdate reads an operator's list, [{"role":"eng","guarantees":{…},"limits":{…}},…], each item like [Config.UnmarshalJSON]. A name
+// with an invisible character is [ErrInvisible], unless the item removes the quota of that role.
 func ParseUpdate(b []byte) ([]Config, error) {
 	b, err := usertext.Decode(b)
 	if err != nil {

@@ -54,14 +54,16 @@ const (
 // portsName is the predefined resource that is not a scalar (docs/resources.md §1).
 const portsName = "ports"
 
-// A Config is the quota of one role. If both maps are empty, the role has no quota.
+// A Config is the quota of one role; [Parse] makes one from text. If both maps are empty, the role has no quota.
 type Config struct {
 	Role       role.Name
 	Guarantees resource.Quantities // absent: 0
 	Limits     resource.Limits     // absent: no limit
 }
 
-// Parse builds a Config from text, each map as "cpus:1;mem:1024", and validates it (docs/roles.md §4).
+// Parse builds a [Config] from text, each map as "cpus:1;mem:1024", and validates it ([docs/roles.md §4]).
+//
+// [docs/roles.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#4-checks-on-a-new-quota
 func Parse(name, guarantees, limits string) (Config, error) {
 	g, err := resource.ParseQuantities(guarantees)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// A Tree has the quota of all roles. It is an immutable value; the zero value has none.
+// A Tree has the [Config] of every role with a quota. It is an immutable value; the zero value is empty.
 type Tree struct {
 	_   [0]func()
 	cs  chunks // none default
@@ -20,7 +20,7 @@ type Tree struct {
 	top resource.Quantities // what the roles of the top level are guaranteed together
 }
 
-// Facts has the present state of the cluster, by which an update is checked.
+// Facts has the present state of the cluster. A [Tree] needs it to check an update.
 type Facts struct {
 	// Consumed returns the present consumption of a role and all roles below it, on all agents: reservations, also unused ones, and
 	// allocated scalars that are unreserved and not revocable. Offered resources do not count. nil: nothing is consumed. Consumption
@@ -264,9 +264,12 @@ func byRole(a, b Config) int { return compareNames(a.Role, b.Role) }
 func compareNames(a, b role.Name) int { return strings.Compare(string(a), string(b)) }
 
 // Consumption returns the consumption of one agent by n and all roles below it: reservations, also unused ones, and allocated scalars
-// that are unreserved and not revocable (docs/roles.md §4, docs/roles.md §5). total has the agent's resources,
+// that are unreserved and not revocable ([docs/roles.md §4], [docs/roles.md §5]). total has the agent's resources,
 // allocated those in use, each entry with its allocation role. It reads both collections completely, so it is for checks and small
 // programs.
+//
+// [docs/roles.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#4-checks-on-a-new-quota
+// [docs/roles.md §5]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#5-what-quota-does-to-offers
 func Consumption(n role.Name, total, allocated resource.Resources) resource.Quantities {
 	reserved := total.ReservedToSubtree(n).ScalarQuantities()
 	used := allocated.Unreserved().NonRevocable().AllocatedToSubtree(n).ScalarQuantities()

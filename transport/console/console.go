@@ -22,7 +22,7 @@ var files embed.FS
 
 var errClosed = errors.New("console: closed")
 
-// Options configures a Console. The zero value is valid.
+// Options configures a [Console]. The zero value is valid.
 type Options struct {
 	// Authorize returns an error if a principal may not read the output of a task, or see its command. It is asked about
 	// master.AccessSandbox for the user that the task runs as, so master.Config.Authorize fits. It must be safe for concurrent use.
@@ -32,7 +32,7 @@ type Options struct {
 	MayRead func(ctx context.Context, principal string, f offer.FrameworkID) error
 }
 
-// Console serves the web page of one master. Call Close at the end.
+// Console serves the web page of one master. Make one with [New], and call [Console.Close] at the end.
 type Console struct {
 	node  *host.MasterNode
 	api   *mesosv1.Server

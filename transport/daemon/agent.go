@@ -24,7 +24,7 @@ import (
 
 // StartAgent starts an agent, and returns when it serves. It looks for the leading master until one answers; Notify tells when it has
 // joined. Tasks run as this program's user. If that is root, a command can name another user; see also
-// Worker.SwitchUser.
+// [Worker.SwitchUser].
 func StartAgent(ctx context.Context, cfg AgentConfig) (*Daemon, error) {
 	switch {
 	case len(cfg.Masters) == 0:

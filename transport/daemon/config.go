@@ -49,7 +49,7 @@ type Detect struct {
 	Cgroup     bool // offer no more cpus and mem than this process's control groups allow
 }
 
-// MasterConfig configures a master. It needs either [MasterConfig.RegistryDir] or [MasterConfig.Registry].
+// MasterConfig configures a master, for [StartMaster]. It needs either [MasterConfig.RegistryDir] or [MasterConfig.Registry].
 type MasterConfig struct {
 	Server
 	Allocator        offer.Config // rules and policy
@@ -62,7 +62,7 @@ type MasterConfig struct {
 	Registry registry.Store
 }
 
-// AgentConfig configures an agent. It needs [AgentConfig.Masters] and [Worker.WorkDir].
+// AgentConfig configures an agent, for [StartAgent]. It needs [AgentConfig.Masters] and [Worker.WorkDir].
 type AgentConfig struct {
 	Server
 	Worker
@@ -78,7 +78,8 @@ type AgentConfig struct {
 	ExecutorArguments []string
 }
 
-// LocalConfig configures a master and agents in one process. Without a WorkDir they use a temporary directory and remember nothing.
+// LocalConfig configures a master and agents in one process, for [StartLocal]. Without [Worker.WorkDir] they use a temporary directory and
+// remember nothing.
 type LocalConfig struct {
 	Server           // of the master. Agents take the ports after it, or free ones. Only warnings are logged
 	Worker           // of each agent. Detected resources and all ports are divided among the agents

@@ -34,7 +34,8 @@ type AgentStatus struct {
 	URL string
 }
 
-// A Daemon is a running master, agent or local cluster. Its methods may be called from any goroutine, and more than once.
+// A Daemon is a running master, agent or local cluster: see [StartMaster], [StartAgent] and [StartLocal]. Its methods may be called from
+// any goroutine, and more than once.
 type Daemon struct {
 	server        *server
 	asked, atOnce context.Context // they end when the daemon must end, and when its tasks must be killed

@@ -14,7 +14,7 @@ import (
 	"github.com/proffer-go/proffer/transport"
 )
 
-// AgentNode runs an agent's machine.
+// AgentNode runs an [agent.Machine]. [OpenAgent] makes one.
 type AgentNode struct {
 	*node
 	machine   *agent.Machine
@@ -29,12 +29,12 @@ type AgentNode struct {
 	sandboxes *sandboxes // nil: the node removes none
 }
 
-// OpenAgent makes an agent, reads its checkpoint (WithCheckpoint) and opens its node. The node's name is cfg.Node, or the one of
-// the option As, or the host name. cfg.Entropy may be zero. So may cfg.BootID, which a live node reads from the system. executors
-// has the functions that can run here; WithLauncher replaces them.
+// OpenAgent makes an agent, reads its checkpoint ([WithCheckpoint]) and opens its node. The node's name comes from cfg.Node, the option
+// [As], or the host name. cfg.Entropy and cfg.BootID may be zero; a live node reads the boot id from the system. executors has the
+// functions that can run here; [WithLauncher] replaces them.
 //
 // If the agent cannot continue from its checkpoint, or can no longer write it, the node ends with an error that wraps
-// agent.ErrCheckpoint or agent.ErrIncompatible.
+// [agent.ErrCheckpoint] or [agent.ErrIncompatible].
 func OpenAgent(ctx context.Context, tr transport.Transport, cfg agent.Config, executors Executors, opts ...Option) (*AgentNode, error) {
 	o := collect(opts)
 	if cfg.Node == "" {

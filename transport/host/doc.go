@@ -83,7 +83,7 @@ type options struct {
 // their entropy.
 func As(self msg.Node) Option { return func(o *options) { o.self = self } }
 
-// Leader names the leading master. The default is DefaultMaster.
+// Leader names the leading master. The default is [DefaultMaster].
 func Leader(master msg.Node) Option { return func(o *options) { o.leader = master } }
 
 // Entropy sets the node's entropy. The default is 16 bytes from crypto/rand. The entropy in a machine's own configuration has
@@ -94,7 +94,7 @@ func Entropy(e [16]byte) Option { return func(o *options) { o.entropy = e } }
 // must return soon.
 func Observe(f Observer) Option { return func(o *options) { o.observe = f } }
 
-// ObserveWhile is like Observe while listens returns true. While it returns false, observations cost nothing.
+// ObserveWhile is like [Observe] while listens returns true. While it returns false, observations cost nothing.
 func ObserveWhile(listens func() bool, f Observer) Option {
 	return func(o *options) { o.observe, o.observed = f, listens }
 }
@@ -109,27 +109,29 @@ func ByHand(spawn func(*ExecutorNode), draw func() [16]byte) Option {
 // those that were woken or whose NextDeadline has come. f may be called from any goroutine and must not poll.
 func Woken(f func(self msg.Node)) Option { return func(o *options) { o.woken = f } }
 
-// WithVolumes sets how an agent's volumes and sandboxes are made, removed and linked. The default is Directories, or NoVolumes for
+// WithVolumes sets how an agent's volumes and sandboxes are made, removed and linked. The default is [Directories], or [NoVolumes] for
 // an agent without a WorkDir.
 func WithVolumes(v Volumes) Option { return func(o *options) { o.volumes = v } }
 
 // WithSandboxAge sets how long the directory of an executor's run is kept after its end. The default is 7 days; negative means
-// forever. It works for live agents that have a WorkDir and use Directories. They check every hour; for a short time more often, up to
+// forever. It works for live agents that have a WorkDir and use [Directories]. They check every hour; for a short time more often, up to
 // once a minute.
 func WithSandboxAge(d time.Duration) Option { return func(o *options) { o.sandboxAge = d } }
 
 // WithLauncher sets the launcher of an agent's executors, in place of registered functions. The node closes it when it has ended,
-// except an AdoptingLauncher: the caller uses that one again and closes it.
+// except an [AdoptingLauncher]: the caller uses that one again and closes it.
 func WithLauncher(l Launcher) Option { return func(o *options) { o.launcher = l } }
 
 // Inbound limits the messages of one link that wait for the node's machine. One message more ends the link, but the HTTP
-// transports stop reading before that (transport.Pacer). The limit also holds
-// for an agent's in-process executors. 0 means DefaultInbound. A host counts messages and not bytes, because they are not encoded
-// here; transports know their size (docs/design.md §4).
+// transports stop reading before that ([transport.Pacer]). The limit also holds
+// for an agent's in-process executors. 0 means [DefaultInbound]. A host counts messages and not bytes, because they are not encoded
+// here; transports know their size ([docs/design.md §4]).
+//
+// [docs/design.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#4-rules-for-all-code
 func Inbound(messages int) Option { return func(o *options) { o.inbound = messages } }
 
-// WithStore sets the store of a master's registry. The default is a registry.Memory, which ends with the node. Only the node may
-// use the store, from OpenMaster until it has ended. The caller closes the store.
+// WithStore sets the store of a master's registry. The default is a [registry.Memory], which ends with the node. Only the node may
+// use the store, from [OpenMaster] until it has ended. The caller closes the store.
 func WithStore(s registry.Store) Option { return func(o *options) { o.store = s } }
 
 // WithStoreFaults makes commits of a master fail: f returns the fault for each commit, counted from 1. It is for tests.
@@ -137,13 +139,15 @@ func WithStoreFaults(f func(commit int) StoreFault) Option {
 	return func(o *options) { o.faults = f }
 }
 
-// WithCheckpoint sets the store of an agent's checkpoint, so that its state survives its process (agent.Config.Checkpoint). Only
-// the node may use the store, from OpenAgent until Close or Run has returned. The caller closes the store.
+// WithCheckpoint sets the store of an agent's checkpoint, so that its state survives its process ([agent.Config.Checkpoint]). Only
+// the node may use the store, from [OpenAgent] until Close or Run has returned. The caller closes the store.
 //
 // If the node is closed or its process dies, executors of checkpointing frameworks keep running, unless they are functions of that
-// process. The next OpenAgent with the same store continues with the same agent id, and takes over the executors that its Launcher
-// can adopt (docs/failures.md §6). Stop, and the end of Run's context, end the agent permanently: the next OpenAgent starts a new
+// process. The next OpenAgent with the same store continues with the same agent id, and takes over the executors that its [Launcher]
+// can adopt ([docs/failures.md §6]). Stop, and the end of Run's context, end the agent permanently: the next OpenAgent starts a new
 // agent with the reservations and volumes of the old one.
+//
+// [docs/failures.md §6]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#6-restarted-agents
 func WithCheckpoint(s agent.Store) Option { return func(o *options) { o.checkpoint = s } }
 
 // WithRecordFaults makes writes of an agent's checkpoint fail: f returns the fault for each Save, counted from 1. It is for tests.
@@ -152,14 +156,16 @@ func WithRecordFaults(f func(save int) StoreFault) Option {
 }
 
 // Recording records every input of the node's machine, so that package replay can repeat the run to the same bytes
-// (docs/design.md §7).
+// ([docs/design.md §7]).
 //
 // open returns where to write the tape, or nil to record nothing. It may set the names of the policy, the order and the authorizer
 // in h, because functions cannot be recorded. The writer is closed when the node has ended; until then a part of the tape is in
 // memory. If open fails, or the configuration cannot be recorded, the node does not open. A later error ends only the recording:
-// the observer gets Unrecorded, and Recorded returns the error.
+// the observer gets [Unrecorded], and Recorded returns the error.
 //
 // An agent uses the option for its in-process executors too. open may be called from several goroutines at the same time.
+//
+// [docs/design.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#7-record-replay-simulate
 func Recording(open func(h *replay.Header) (io.WriteCloser, error)) Option {
 	return func(o *options) { o.tape = open }
 }

@@ -10,12 +10,12 @@ import (
 )
 
 // WithContender makes a master a candidate of an election. Until it is elected, it does not read its registry and answers nobody.
-// When it loses its lead, it sends nothing more, and its node ends with an error that wraps master.ErrDeposed. To become a
+// When it loses its lead, it sends nothing more, and its node ends with an error that wraps [master.ErrDeposed]. To become a
 // candidate again, open another master with new entropy. A node that ends gives up its lead. Without this option a master leads at
 // once.
 func WithContender(c transport.Contender) Option { return func(o *options) { o.contender = c } }
 
-// WithDetector tells an agent or a scheduler who leads. It replaces Leader.
+// WithDetector tells an agent or a scheduler who leads. It replaces [Leader].
 func WithDetector(d transport.Detector) Option { return func(o *options) { o.detector = d } }
 
 // findLeader starts to ask the detector, if there is one.

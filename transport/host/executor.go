@@ -12,7 +12,7 @@ import (
 	"github.com/proffer-go/proffer/transport"
 )
 
-// ExecutorNode runs an executor's session.
+// ExecutorNode runs a [framework.ExecutorSession]. [OpenExecutor] makes one; most programs only call [RunExecutor].
 type ExecutorNode struct {
 	*node
 	calls    driverQueue
@@ -24,7 +24,7 @@ type ExecutorNode struct {
 	exit     atomic.Int32
 }
 
-// OpenExecutor makes a session for e and opens its node. The node's name comes from the option As, or is <agent>/<container>.
+// OpenExecutor makes a session for e and opens its node. The node's name comes from the option [As], or is <agent>/<container>.
 // cfg.Entropy may be zero. The other fields of cfg come from the agent's start.
 func OpenExecutor(ctx context.Context, tr transport.Transport, cfg framework.ExecutorConfig, e framework.Executor, opts ...Option) (*ExecutorNode, error) {
 	o := collect(opts)
@@ -53,7 +53,7 @@ func OpenExecutor(ctx context.Context, tr transport.Transport, cfg framework.Exe
 }
 
 // RunExecutor runs an executor until it stops or aborts its driver, or until its agent ends it. If ctx ends, the executor is
-// stopped. The error is nil after a stop or a shutdown, else it wraps ErrAborted.
+// stopped. The error is nil after a stop or a shutdown, else it wraps [ErrAborted].
 func RunExecutor(ctx context.Context, tr transport.Transport, cfg framework.ExecutorConfig, e framework.Executor, opts ...Option) error {
 	n, err := OpenExecutor(ctx, tr, cfg, e, opts...)
 	if err != nil {

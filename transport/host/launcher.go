@@ -36,7 +36,10 @@ func (e Exit) input(c msg.ContainerID) msg.Exited {
 func recordable(text string) string { return strings.ToValidUTF8(text, "?") }
 
 // A Launcher starts and stops the executors of one agent: as functions of this program, as processes, or in any other way
-// (docs/frameworks.md §4, docs/design.md §9). Calls come from the agent's goroutine, one at a time, and must return soon.
+// ([docs/frameworks.md §4], [docs/design.md §9]). Calls come from the agent's goroutine, one at a time, and must return soon.
+//
+// [docs/frameworks.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#4-executors
+// [docs/design.md §9]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#9-what-an-agent-asks-of-its-host
 type Launcher interface {
 	// Start starts an executor in s.Directory, which exists. The executor dials s.Agent. If Start returns nil, exited must be
 	// called once when the executor has ended, from any goroutine.
@@ -47,8 +50,10 @@ type Launcher interface {
 	Close() error
 }
 
-// An AdoptingLauncher is a Launcher whose executors survive their agent, for example processes, or functions of a program that
-// starts its agent again. It serves one agent, one run at a time (docs/failures.md §6).
+// An AdoptingLauncher is a [Launcher] whose executors survive their agent, for example processes, or functions of a program that
+// starts its agent again. It serves one agent, one run at a time ([docs/failures.md §6]).
+//
+// [docs/failures.md §6]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#6-restarted-agents
 type AdoptingLauncher interface {
 	Launcher
 	// Adopt ends all executors that are not in keep, without any report. It returns the executors in keep that are still running.
@@ -57,7 +62,7 @@ type AdoptingLauncher interface {
 	Adopt(keep []msg.ContainerID, exited func(msg.ContainerID, Exit)) (running []msg.ContainerID)
 }
 
-// A Resizer is a Launcher that can limit the resources of containers. Its method is called like those of Launcher.
+// A Resizer is a [Launcher] that can limit the resources of containers. Its method is called like those of Launcher.
 type Resizer interface {
 	Launcher
 	// Resize sets what a running container may use from now on. It is called before tasks that need more reach the container. If it
@@ -65,7 +70,7 @@ type Resizer interface {
 	Resize(c msg.ContainerID, a agent.Allowance)
 }
 
-// A Fetcher is a Launcher that can fetch the files of executors (agent.Start.Fetch).
+// A Fetcher is a [Launcher] that can fetch the files of executors ([agent.Start.Fetch]).
 type Fetcher interface {
 	Launcher
 	// Fetch fetches the files s.Fetch() into s.Directory. If there are any, it is called before Start, on its own goroutine, so it
@@ -85,7 +90,7 @@ type StartInfo struct {
 
 // Executors has the executors that run as functions of this program. The key is the executor's Command.Value if it has a Command,
 // else its Name, else its ID. The function with the key "" makes all executors that have no key of their own, including those of
-// command tasks. Command tasks need it, or a Launcher that runs commands.
+// command tasks. Command tasks need it, or a [Launcher] that runs commands.
 //
 // Each executor has its own node on the agent's transport, named <agent>/<container>. Its callbacks run on its own goroutine, or by
 // hand in Poll. Its exit status is 0 if it stops its driver, or aborts it after Shutdown. It is 1 if it aborts at another time or
@@ -99,7 +104,7 @@ const (
 	exitStopped = 9
 )
 
-// FunctionLauncher launches Executors, each on its own goroutine, or by hand. It is the default launcher of an agent.
+// FunctionLauncher launches [Executors], each on its own goroutine, or by hand. It is the default launcher of an agent.
 type FunctionLauncher struct {
 	tr   transport.Transport
 	ex   Executors
@@ -119,7 +124,8 @@ type functionRun struct {
 var _ AdoptingLauncher = (*FunctionLauncher)(nil)
 
 // NewFunctionLauncher returns a launcher of ex that survives its agent: if the agent is opened again with this launcher and the
-// same checkpoint, it finds its executors. Of opts, it uses Observe, AfterStep, Inbound, Recording and ByHand. Close it at the end.
+// same checkpoint, it finds its executors. Of opts, it uses [Observe], [AfterStep], [Inbound], [Recording] and [ByHand]. Close it at the
+// end.
 func NewFunctionLauncher(tr transport.Transport, ex Executors, opts ...Option) *FunctionLauncher {
 	o := options{}
 	for _, f := range opts {

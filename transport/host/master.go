@@ -14,7 +14,7 @@ import (
 	"github.com/proffer-go/proffer/transport"
 )
 
-// MasterNode runs a master's machine.
+// MasterNode runs a [master.Machine]. [OpenMaster] makes one.
 type MasterNode struct {
 	*node
 	machine *master.Machine
@@ -32,9 +32,9 @@ type MasterNode struct {
 	leads atomic.Bool // whether the machine led after its last step
 }
 
-// OpenMaster makes a master, reads its registry (WithStore) and opens its node. The node's name is cfg.Node, or the one of the
-// option As. cfg.Entropy may be zero. The master leads when its first commit is durable. If it resigns, the node ends with an error
-// that wraps master.ErrResigned.
+// OpenMaster makes a master, reads its registry ([WithStore]) and opens its node. The node's name comes from cfg.Node or the option [As].
+// cfg.Entropy may be zero. The master leads when its first commit is durable. If it resigns, the node ends with an error that wraps
+// [master.ErrResigned].
 func OpenMaster(ctx context.Context, tr transport.Transport, cfg master.Config, opts ...Option) (*MasterNode, error) {
 	o := collect(opts)
 	if cfg.Node == "" {

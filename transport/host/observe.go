@@ -20,8 +20,8 @@ type Observation struct {
 	What Event
 }
 
-// Event is what happened at a node: Sent, Lost, Delivered, LinkUp, LinkDown, Refused, MasterEvent, AgentEvent, Callback,
-// ExecutorCallback or Unrecorded.
+// Event is what happened at a node: [Sent], [Lost], [Delivered], [LinkUp], [LinkDown], [Refused], [MasterEvent], [AgentEvent], [Callback],
+// [ExecutorCallback] or [Unrecorded].
 type Event interface {
 	fmt.Stringer
 	isEvent()

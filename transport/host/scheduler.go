@@ -15,7 +15,7 @@ import (
 	"github.com/proffer-go/proffer/transport"
 )
 
-// SchedulerNode runs a scheduler's session.
+// SchedulerNode runs a [framework.SchedulerSession]. [OpenScheduler] makes one; most programs only call [RunScheduler].
 type SchedulerNode struct {
 	*node
 	calls     driverQueue
@@ -66,12 +66,12 @@ func OpenScheduler(ctx context.Context, tr transport.Transport, cfg framework.Sc
 }
 
 // RunScheduler runs a scheduler until it stops or aborts its driver, or until the master ends it. If ctx ends, the scheduler stops
-// with failover: the framework continues for its failover timeout. The error is nil after a stop; else it wraps ErrAborted and has
+// with failover: the framework continues for its failover timeout. The error is nil after a stop; else it wraps [ErrAborted] and has
 // the text of the master's Error.
 //
 // An error that a retry cannot cure, such as a wrong password or an untrusted certificate, also ends the scheduler. The result wraps
-// it, and transport.ErrPermanent. After other errors the scheduler connects again. They are logged to slog.Default, unless an Observer is
-// set. A framework without roles gets a warning there, too.
+// it, and [transport.ErrPermanent]. After other errors the scheduler connects again. They are logged to slog.Default, unless an [Observer]
+// is set. A framework without roles gets a warning there, too.
 func RunScheduler(ctx context.Context, tr transport.Transport, info msg.FrameworkInfo, s framework.Scheduler, opts ...Option) error {
 	n, err := OpenScheduler(ctx, tr, framework.SchedulerConfig{Framework: info}, s, opts...)
 	if err != nil {

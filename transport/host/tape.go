@@ -137,7 +137,7 @@ func (t *tape) close() {
 	}
 }
 
-// TapesIn returns a function for Recording that makes one file for each node, in the directory dir. It makes dir if necessary. The
+// TapesIn returns a function for [Recording] that makes one file for each node, in the directory dir. It makes dir if necessary. The
 // file has the escaped name of the node and ends in .tape; the next run of a node with the same name gets .2.tape, and so on.
 // Existing files are never overwritten. Tapes have the secrets of tasks, so only their owner can read them.
 func TapesIn(dir string) func(h *replay.Header) (io.WriteCloser, error) {

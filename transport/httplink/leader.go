@@ -21,7 +21,7 @@ const (
 	betweenAgents = 2 * time.Millisecond // so that a new leader is not overrun by all agents at one moment
 )
 
-// Leader holds the node of the leader, as a master knows it, and serves it at LeaderPath. The zero value has no leader.
+// Leader holds the node of the leader, as a master knows it, and serves it at [LeaderPath]. The zero value has no leader.
 type Leader struct {
 	mu      sync.Mutex
 	node    msg.Node

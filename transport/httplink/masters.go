@@ -17,7 +17,7 @@ import (
 // askAgain bounds the random pause after no master answered.
 const askAgain = time.Second
 
-// Masters finds the leader by asking masters. Each master must serve a Leader. If one master knows no leader, the next is asked. Later
+// Masters finds the leader by asking masters. Each master must serve a [Leader]. If one master knows no leader, the next is asked. Later
 // requests wait until the leader changes. The leader itself is asked only if no other master answers, because it cannot report its own
 // failure.
 type Masters struct {

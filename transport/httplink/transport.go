@@ -52,7 +52,7 @@ var (
 	ErrRefused = errors.New("httplink: the peer refused the link")
 )
 
-// Config configures a Transport. The zero value dials without TLS and credentials.
+// Config configures a [Transport]. The zero value dials without TLS and credentials.
 type Config struct {
 	// TLS turns on TLS for dialing; nil: none. For accepting, the HTTP server has its own.
 	TLS *tls.Config
@@ -64,7 +64,7 @@ type Config struct {
 	DialContext func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Transport opens nodes that can link with nodes on other machines.
+// Transport is a [transport.Transport] whose nodes can link with nodes on other machines. [New] makes one.
 type Transport struct {
 	cfg    Config
 	dialer *http.Transport

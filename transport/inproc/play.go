@@ -13,7 +13,7 @@ import (
 // ErrFaulty is the error of a registry or checkpoint write that fails because of a schedule.
 var ErrFaulty = errors.New("inproc: write failed by the schedule of faults")
 
-// Player applies a schedule of faults to a cluster; see Cluster.Play.
+// Player applies a schedule of faults to a cluster; see [Cluster.Play].
 type Player struct {
 	c        *Cluster
 	restart  func(Fault)

@@ -8,7 +8,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// Targets limits the faults that RandomSchedule draws.
+// Targets limits the faults that [RandomSchedule] draws.
 type Targets struct {
 	Masters    []msg.Node
 	Agents     []msg.Node

@@ -13,7 +13,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// Kind is the kind of a fault, as written in a line of a Schedule.
+// Kind is the kind of a fault, as written in a line of a [Schedule].
 type Kind string
 
 // The kinds of faults. A lasting fault ends by itself after Fault.For.
@@ -101,7 +101,7 @@ type Fault struct {
 }
 
 // Schedule is a list of faults with their times. It is plain data: it can be drawn, printed, parsed, shortened, and applied by
-// Cluster.Play.
+// [Cluster.Play].
 type Schedule []Fault
 
 // ErrSchedule means that a line of a schedule is not a valid fault.

@@ -43,8 +43,8 @@ func (e *MissingError) Error() string {
 // copies the rest and returns. If ended is closed from the start, it copies what the task has written so far.
 //
 // Copy follows the file over rotations. It waits for a file that does not exist yet, and for an agent that restarts; after the end it
-// waits no longer than the timeout. nil means that w has the whole output. Otherwise the error is a *MissingError, one of ReadFile, one of
-// w, or the cause of ctx.
+// waits no longer than the timeout. nil means that w has the whole output. Otherwise the error is a [*MissingError], an error of
+// [AgentClient.ReadFile] or of w, or the cause of ctx.
 func (c *AgentClient) Copy(ctx context.Context, w io.Writer, name string, ended <-chan struct{}) error {
 	return c.CopyPatiently(ctx, w, name, ended, func(error) bool { return false })
 }

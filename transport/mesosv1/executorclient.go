@@ -29,7 +29,7 @@ func RunExecutor(ctx context.Context, e driver.Executor, opts ...host.Option) er
 	return ExecutorClient{}.Run(ctx, e, opts...)
 }
 
-// ExecutorClient is RunExecutor with options.
+// ExecutorClient is [RunExecutor] with options.
 type ExecutorClient struct {
 	HTTP Doer // nil: an *http.Client of its own
 }

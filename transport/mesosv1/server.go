@@ -14,7 +14,7 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
-// Options configures a Server. The zero value serves a master that always leads.
+// Options configures a [Server]. The zero value serves a master that always leads.
 type Options struct {
 	// Leading reports whether the master accepts calls. Otherwise the answer is 503. nil: it always does.
 	Leading func() bool
@@ -45,7 +45,7 @@ type Options struct {
 	WriteTimeout time.Duration // for a subscriber to read an event, and for an operator to read 64 KiB of an answer; 0: 1 min
 }
 
-// Server is a transport.Transport for one master, and the http.Handler for its schedulers and operators.
+// Server is a [transport.Transport] for one master, and the [http.Handler] for its schedulers and operators. [Wrap] makes one.
 type Server struct {
 	inner   transport.Transport
 	o       Options

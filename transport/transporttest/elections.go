@@ -8,12 +8,14 @@ import (
 	"github.com/proffer-go/proffer/transport"
 )
 
-// Elections opens the elections to test. Run this suite in the tests of your own transport.Contender and
-// transport.Detector (docs/failures.md §7):
+// Elections opens the elections to test. Run this suite in the tests of your own [transport.Contender] and
+// [transport.Detector] ([docs/failures.md §7]):
 //
 //	func TestElections(t *testing.T) {
 //		transporttest.RunElections(t, transporttest.Elections{Open: func() transporttest.Election { return mine.New() }})
 //	}
+//
+// [docs/failures.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#7-masters
 type Elections struct {
 	// Open returns a new election without candidates.
 	Open func() Election

@@ -35,7 +35,7 @@ func CompactAt(size int64) Option {
 	return func(s *Store) { s.opts = append(s.opts, filestore.CompactAt(size)) }
 }
 
-// Store is a checkpoint in a directory. See the package comment.
+// Store is an [agent.Store] in a directory. [Open] returns one.
 type Store struct {
 	opts  []filestore.Option
 	files *filestore.Store

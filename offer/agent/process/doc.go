@@ -57,10 +57,10 @@
 // A LastingLauncher makes an exception for frameworks that checkpoint: their executors go on when this program ends. The next run of the
 // agent finds them. It also gets the exit status of executors that have ended in the meantime. If the agent does not come back within the
 // recovery timeout, the executors end by themselves. Task groups, and command tasks with checks or URIs, then have a separate process
-// ([Executor]). The executor of any other command task runs in this program, and the next run makes it anew. It then repeats the task's
-// state, such as TASK_RUNNING. A kill that is under way sends its SIGKILL only when the agent is back.
+// ([Executor]). The executor of any other command task runs in this program, and the agent's next run creates it again. It then repeats the
+// task's state, such as TASK_RUNNING. A kill that is under way sends its SIGKILL only when the agent is back.
 //
-// # This program is started again
+// # Each command starts this program again
 //
 // Each command has a small parent process of about 2 MB: a second process of this program. It works in an init function and never reaches
 // main, but the init functions of earlier packages run in it, too. They have the same environment and working directory, but other

@@ -13,8 +13,8 @@ import (
 	"github.com/proffer-go/proffer/transport/host"
 )
 
-// Limits limits the cpus, mem and processes of the containers of one agent (agent.Allowance). Each container has a control group of Linux. If a
-// container exceeds its memory limit, it is killed, and its tasks fail with msg.ReasonContainerLimitationMemory.
+// Limits limits the cpus, mem and processes of the containers of one agent ([agent.Allowance]). Each container has a control group of
+// Linux. If a container exceeds its memory limit, it is killed, and its tasks fail with [msg.ReasonContainerLimitationMemory].
 type Limits struct {
 	groups   *cgroup.Groups
 	removing sync.WaitGroup

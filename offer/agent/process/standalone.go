@@ -29,7 +29,7 @@ type settings struct {
 	MaxOutput     int64
 }
 
-// Executor runs a command task, or task groups, in a program that a LastingLauncher has started for it (Lasting.Arguments):
+// Executor runs a command task, or task groups, in a program that a [LastingLauncher] has started for it ([Lasting.Arguments]):
 //
 //	e, err := process.NewExecutor()
 //	…

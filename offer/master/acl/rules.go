@@ -9,7 +9,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Rules are the contents of a file. They are read-only.
+// Rules are the contents of a file. [Parse] returns them, and [Rules.Authorize] applies them. They are read-only.
 type Rules struct {
 	permissive bool
 	lists      map[string][]rule // by kind.list

@@ -1,13 +1,14 @@
 // Package batch runs the jobs of package [queue] on a master. [New] returns a [Scheduler], which starts jobs on the offers that it gets,
-// and declines the rest. The master divides its resources among the roles of the framework. Within a role the queue decides.
+// and declines the rest. The master divides its resources among the roles of the framework. Within a role the queue
+// decides. See [The job queue].
 //
 // Every job ends exactly once. A job that is lost with an agent or a master waits again, before all others of its
 // priority. All members of a job start at once: the scheduler collects offers for them, and gives the offers back from
 // time to time, so that two frameworks do not block each other.
 //
-// [queue.Job.Prefer] chooses among the offers that the scheduler has. [queue.Job.Key] holds over all roles. A job that
-// seems too large for the cluster, because no offers have had room for it for a minute, lets later jobs of its key pass.
-// [queue.Job.Hold] and [queue.Config.Pull] are refused.
+// [queue.Job.Prefer] chooses among the offers that the scheduler has. [queue.Job.Key] applies across all roles. If no
+// offers have had room for a job for a minute, the job seems too large for the cluster. Later jobs with its key may
+// then pass it. [queue.Job.Hold] and [queue.Config.Pull] are refused.
 //
 // # Restarts
 //
@@ -15,7 +16,10 @@
 // with that id and submit these jobs again within two minutes. The scheduler adopts their tasks, and kills all others.
 // It cannot see tasks on agents that are unreachable then, or members that ended before the restart. Such jobs run again.
 //
-// A program that must never run a job twice stores its launches, too. See [Config.StoredLaunches] and [Scheduler.Resume].
+// A program that must never run a job twice stores its launches, too. See [Config.StoredLaunches] and
+// [Scheduler.Resume].
+//
+// [The job queue]: https://github.com/proffer-go/proffer/blob/main/docs/queue.md#on-a-cluster
 package batch
 
 import (

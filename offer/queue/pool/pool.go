@@ -1,11 +1,14 @@
-// Package pool is a fair semaphore over machines. Each goroutine calls Do with a job, waits for the job's turn, and runs
-// it. Package queue decides which job is next, and where it runs.
+// Package pool is a fair semaphore over machines. Make one with [New], and add machines with [Pool.AddAgent]. Each
+// goroutine calls [Pool.Do] with a [queue.Job], waits for the job's turn, and runs it. Package [queue] decides which
+// job is next, and where it runs; see [The job queue].
 //
 // If workers ask for their jobs, set [queue.Config.Pull] and call [Pool.Next] for each request. The program
 // [github.com/proffer-go/proffer/offer/queue/pool/ciserver] is a small CI server that works in this way.
 //
 // Any goroutine may call the methods of a Pool. A Pool has no goroutine of its own and needs no clean-up. It works under
-// testing/synctest. Its times, such as those of Jobs and SetWindow, are nanoseconds since the Unix epoch.
+// testing/synctest. Times, as in [Pool.Jobs] and [Pool.SetWindow], are nanoseconds since the Unix epoch.
+//
+// [The job queue]: https://github.com/proffer-go/proffer/blob/main/docs/queue.md
 package pool
 
 import (
@@ -25,14 +28,14 @@ import (
 // error of [Pool.Next] for that agent.
 var ErrAgentRemoved = errors.New("pool: the agent was removed")
 
-// StopError is the cause of a function's context after its job was stopped for another one (queue.Config.Reclaim).
+// StopError is the cause of a function's context after its job was stopped for another one ([queue.Config.Reclaim]).
 type StopError struct {
 	For queue.JobID // gets the room
 }
 
 func (e StopError) Error() string { return fmt.Sprintf("pool: stopped to make room for job %q", e.For) }
 
-// Pool runs functions when it is their turn.
+// Pool runs functions when it is their turn. Make one with [New], and call [Pool.Do] for each job.
 type Pool struct {
 	began time.Time
 	pull  bool

@@ -19,7 +19,7 @@ import (
 // ErrProcessors is returned if the trace does not say how many processors there are, or if it has fewer than agents.
 var ErrProcessors = errors.New("the resources of an agent cannot be derived from the trace: set them")
 
-// Options describes the agents for a replay. The zero value is one agent with the processors of the trace.
+// Options describes the agents for [Replay]. The zero value is one agent with the processors of the trace.
 type Options struct {
 	Agents    int                // 0: 1
 	Resources resource.Resources // of each agent; empty: an equal part of the trace's processors
@@ -44,7 +44,7 @@ type Start struct {
 	Requeued time.Duration
 }
 
-// Result has statistics of a replay. Times are in seconds. A job waits until its last start.
+// Result has the statistics that [Replay] returns. Times are in seconds. A job waits until its last start.
 type Result struct {
 	Jobs            int                   `json:"jobs"`
 	MeanWait        float64               `json:"mean_wait_s"`

@@ -39,7 +39,7 @@ type Job struct {
 	Details   *Details // nil in the Standard Workload Format
 }
 
-// Trace is a list of jobs, in the order of their submission.
+// Trace is a list of jobs, in the order of their submission. [Read] returns it, and [Replay] runs it.
 type Trace struct {
 	Processors int // of the machine; 0: unknown
 	Jobs       []Job

@@ -50,7 +50,7 @@ var (
 	_ transport.Detector  = (*Store)(nil)
 )
 
-// An Option changes how a Store is made.
+// An Option changes how a [Store] is made.
 type Option func(*Store)
 
 // WithLease sets the lease of a leader, in whole seconds. etcd allows no lease below 1.5 times its own election timeout: 2 s by default.

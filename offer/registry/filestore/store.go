@@ -35,7 +35,7 @@ const (
 // DefaultCompactAt is the default minimum size of a log before a snapshot replaces it.
 const DefaultCompactAt = 4 << 20
 
-// An Option changes the behaviour of a Store.
+// An Option changes the behaviour of a [Store].
 type Option func(*Store)
 
 // CompactAt sets the minimum size of the log, in bytes, before a snapshot replaces it. A larger log is replaced when it
@@ -61,7 +61,7 @@ type lock interface {
 	Close() error
 }
 
-// Store is a registry in a directory. See the package documentation.
+// Store is a [registry.Store] in a directory. [Open] returns one.
 type Store struct {
 	dir       string
 	kind      string

@@ -1,6 +1,6 @@
-// Package browsertest opens the page of a cluster in headless Chromium. It has tests only, in a module of its own, so that nobody needs
-// a browser or its driver who tests the rest. Without a program chromium on PATH the tests are skipped.
+// Package browsertest opens the page of a cluster in headless Chromium. It has tests only, in a module of its own, so that the other tests
+// need no browser and no driver. Without a program chromium on PATH the tests are skipped.
 //
-// PROFFER_SCREENSHOTS=DIR has TestScreenshots write pictures of the page to DIR. PROFFER_SCREENSHOTS_AFTER=5m lets its cluster run for
-// so long before, so that the lines of the last hour have grown.
+// With PROFFER_SCREENSHOTS=DIR, TestScreenshots writes pictures of the page to DIR. With PROFFER_SCREENSHOTS_AFTER=5m, its cluster first
+// runs for five minutes, so that the charts have data.
 package browsertest

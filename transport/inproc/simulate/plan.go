@@ -57,7 +57,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// Plan is a run as data. Parts of it can be removed without changing the meaning of the rest.
+// Plan is a run as data; [Plan.Shrink] makes a failing one small. Parts of it can be removed without changing the meaning of the rest.
 type Plan struct {
 	Seed       uint64
 	Masters    int // candidates of the election; at least 1

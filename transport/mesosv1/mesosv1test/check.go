@@ -7,7 +7,7 @@ import (
 	"github.com/proffer-go/proffer/offer/offertest"
 )
 
-// CheckScheduler is offertest.CheckScheduler for a framework that uses HTTP: it has the same faults, checks, options and reports. start
+// CheckScheduler is [offertest.CheckScheduler] for a framework that uses HTTP: it has the same faults, checks, options and reports. start
 // starts the framework for one run, in any language. The framework must subscribe at c.URL(), and end when ctx ends. start returns
 // want, which says what must be true in the end, or nil.
 //

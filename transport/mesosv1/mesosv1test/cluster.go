@@ -13,6 +13,10 @@
 //
 // Schedulers use POST /api/v1/scheduler, operators POST /api/v1 and the legacy endpoints. Operators cannot SUBSCRIBE, and agents serve no
 // API. [Cluster.URL] always reaches the current leader, also after [Cluster.KillLeader]. Without a leader, calls get the status 503.
+//
+// See [Write and test a framework].
+//
+// [Write and test a framework]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#run-it-on-a-cluster-or-in-another-language
 package mesosv1test
 
 import (
@@ -51,7 +55,7 @@ const (
 	longestAwait = 2 * time.Hour        // how far AwaitTask moves the clock
 )
 
-// New starts a cluster. It takes the same options as offertest.New. By default the cluster has one agent, and offers as Mesos does.
+// New starts a cluster. It takes the same options as [offertest.New]. By default the cluster has one agent, and offers as Mesos does.
 func New(t offertest.TB, opts ...offertest.Option) *Cluster {
 	t.Helper()
 	return serve(t, offertest.New(t, opts...), usualWaits)

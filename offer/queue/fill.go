@@ -64,7 +64,8 @@ func (q *Queue) wasteLeast(a *query, count int, isNew func(*agent) bool) []slot 
 		}
 		return true
 	}
-	if 4*s.visits > len(q.agents) && !a.narrowest().isNarrow() { // most agents have room, so the index does not help
+	wide := !a.narrowest().isNarrow()
+	if wide && 4*s.visits > len(q.agents) { // most agents have room, so the index does not help
 		for i, g := range q.agents {
 			if g != nil && q.rows[i].seemsToHold(a.demand.needs()) {
 				visit(g)
@@ -75,7 +76,9 @@ func (q *Queue) wasteLeast(a *query, count int, isNew func(*agent) bool) []slot 
 			t.agents[a.view].each(a.narrowest(), a.demand.needs(), visit)
 		}
 	}
-	s.visits = visits
+	if wide {
+		s.visits = visits
+	}
 	if count == 1 {
 		return s.slots
 	}

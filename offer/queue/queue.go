@@ -165,7 +165,7 @@ func newQueue(cfg Config) *Queue {
 	}
 	q.ends.OnlySorts, q.tidyAt, q.search.lost = true, 1000, map[*claim]int{}
 	q.stops.refill()
-	q.waste = waste{q: q, kindOf: map[kindKey]*kind{}, equals: map[equalKey]*losses{}, shapes: map[shape]uint64{}}
+	q.waste = waste{q: q, kindOf: map[kindKey]*kind{}, equals: map[equalKey]int{}, shapes: map[shape]*shapeLosses{}}
 	return q
 }
 

@@ -18,7 +18,7 @@ type search struct {
 	sweptAt [stages]uint64 // the pass for which open is right
 	failed  []*team        // the leaves that the last walk has passed
 	blocked []*team
-	visits  int // the agents with room that wasteLeast has seen last
+	visits  int // the agents with room that wasteLeast has seen last, for a job that may use most agents
 
 	gathering
 }

@@ -20,11 +20,13 @@ type waste struct {
 	agents   int       // the number of agents at the last weighing
 	heaviest []weighed // the kinds that count
 	step     int64     // the cost of each place in the list of agents; so equal agents fill up one after the other
-	version  uint64    // counts weighings
+	version  uint64    // changes when all losses are outdated
 
-	equals      map[equalKey]*losses
-	shapes      map[shape]uint64 // numbers the recent shapes, from 1
-	last, shape uint64           // the highest number, and that of the job that is being placed
+	equals  map[equalKey]int // the columns of empty agents
+	columns int
+	clock   uint64                 // counts the changes of agents
+	shapes  map[shape]*shapeLosses // for the recent shapes
+	losses  *shapeLosses           // for the job that is being placed
 }
 
 // kindKey has what the jobs of a kind have in common.
@@ -101,25 +103,16 @@ func (w *waste) forget() {
 
 // prepare is called before the agents are ranked for a job.
 func (w *waste) prepare(j *job) {
-	s := shape{[knownNames]int64(j.needs()), j.class.gpus}
-	if w.shapes[s] == 0 {
-		if len(w.shapes) == maxShapes {
-			clear(w.shapes)
-		}
-		w.last++
-		w.shapes[s] = w.last
+	if agents := len(w.q.agentOf); w.seen >= w.weighAt || agents > 2*w.agents {
+		w.weighAt, w.agents = min(2*w.seen, w.seen+weighEvery)+1, agents
+		w.weigh()
 	}
-	w.shape = w.shapes[s]
-	if len(w.equals) > 2*len(w.q.agentOf) { // sizes have come and gone
-		clear(w.equals)
-	}
-	agents := len(w.q.agentOf)
-	if w.seen < w.weighAt && agents <= 2*w.agents {
-		return
-	}
-	w.weighAt, w.agents = min(2*w.seen, w.seen+weighEvery)+1, agents
-	w.version++
-	clear(w.equals)
+	w.useShape(j)
+}
+
+// weigh finds out what room for each kind is worth.
+func (w *waste) weigh() {
+	w.forgetLosses()
 	list := make([]weighed, len(w.kinds))
 	for i, k := range w.kinds {
 		e := weighed{kindKey: kindKey{k.match, k.gpus, mean(k.cpus, k.jobs), mean(k.mem, k.jobs)}}
@@ -145,7 +138,7 @@ func (w *waste) prepare(j *job) {
 	for _, k := range w.heaviest {
 		w.step += k.weight
 	}
-	w.step = 200 * w.step / int64(max(agents, 1))
+	w.step = 200 * w.step / int64(max(w.agents, 1))
 }
 
 func mean(sum float64, n int64) int64 { return int64(min(sum/float64(n), huge)) }

@@ -203,55 +203,41 @@ func (q *Queue) leave(g *agent) {
 	}
 }
 
-// agentToChange begins a call that changes an agent. check, unless it is nil, can refuse the call.
-func (q *Queue) agentToChange(now offer.Time, id offer.AgentID, check func(*agent) error) (*agent, error) {
+// changeAgent is a call that changes an agent, unless check refuses it. call describes it in errors.
+func (q *Queue) changeAgent(now offer.Time, id offer.AgentID, call string, check func(*agent) error, change func(*agent)) error {
 	g := q.agentOf[id]
 	if g == nil {
-		return nil, offer.ErrUnknownAgent
+		return fmt.Errorf("%s: %w", fmt.Sprintf(call, id), offer.ErrUnknownAgent)
 	}
-	if check != nil {
-		if err := check(g); err != nil {
-			return nil, err
-		}
+	if err := check(g); err != nil {
+		return fmt.Errorf("%s: %w", fmt.Sprintf(call, id), err)
 	}
 	q.change(now)
 	q.leave(g)
 	q.gate.doubt(reviewAll)
-	return g, nil
+	change(g)
+	q.enter(g)
+	return nil
 }
+
+func anyAgent(*agent) error { return nil }
 
 // UpdateAgent changes the resources of an agent. Running jobs stay, even if they use more than that.
 func (q *Queue) UpdateAgent(now offer.Time, id offer.AgentID, total resource.Resources) error {
-	g, err := q.agentToChange(now, id, func(g *agent) error { return q.checkTotal(total, g.size.total) })
-	if err != nil {
-		return fmt.Errorf("update agent %q: %w", id, err)
-	}
-	q.resize(g, total)
-	q.enter(g)
-	return nil
+	check := func(g *agent) error { return q.checkTotal(total, g.size.total) }
+	return q.changeAgent(now, id, "update agent %q", check, func(g *agent) { q.resize(g, total) })
 }
 
 // SetAgentActive sets whether jobs may start on an agent. Running jobs stay.
 func (q *Queue) SetAgentActive(now offer.Time, id offer.AgentID, on bool) error {
-	g, err := q.agentToChange(now, id, nil)
-	if err != nil {
-		return fmt.Errorf("set agent %q active: %w", id, err)
-	}
-	g.active = on
-	q.enter(g)
-	return nil
+	return q.changeAgent(now, id, "set agent %q active", anyAgent, func(g *agent) { g.active = on })
 }
 
 // SetWindow plans maintenance for an agent, like AgentSpec.Window. The zero Window cancels it. No job starts there
 // during the window, or if its estimate reaches into it. Running jobs stay.
 func (q *Queue) SetWindow(now offer.Time, id offer.AgentID, w offer.Window) error {
-	g, err := q.agentToChange(now, id, func(*agent) error { return checkWindow(w) })
-	if err != nil {
-		return fmt.Errorf("set window of agent %q: %w", id, err)
-	}
-	q.setWindow(g, w)
-	q.enter(g)
-	return nil
+	check := func(*agent) error { return checkWindow(w) }
+	return q.changeAgent(now, id, "set window of agent %q", check, func(g *agent) { q.setWindow(g, w) })
 }
 
 func (q *Queue) setWindow(g *agent, w offer.Window) {
@@ -297,28 +283,21 @@ func (g *agent) roomOf(empty bool) *room {
 // RemoveAgent removes an agent. Jobs with a member on it are lost: the next Poll reports them, and all their members
 // wait again.
 func (q *Queue) RemoveAgent(now offer.Time, id offer.AgentID) error {
-	g, err := q.agentToChange(now, id, nil)
-	if err != nil {
-		return fmt.Errorf("remove agent %q: %w", id, err)
-	}
+	return q.changeAgent(now, id, "remove agent %q", anyAgent, q.removeAgent)
+}
+
+func (q *Queue) removeAgent(g *agent) {
 	g.active = false
 	q.stops.revokeOn(g)
-	var list []*run
-	for _, p := range g.places {
-		list = append(list, p.run)
-	}
-	slices.SortFunc(list, bySeq)
-	for _, r := range slices.Compact(list) {
+	for _, r := range g.runs() {
 		q.lost = append(q.lost, r.job.id)
 		q.again(r.job)
 	}
 	q.resize(g, resource.Resources{})
 	q.setSize(g, nil)
 	q.setWindow(g, offer.Window{})
-	q.enter(g)
 	q.kept.removed(g)
 	q.dropLabels(g)
 	q.agents[g.index], q.unused = nil, append(q.unused, g.index)
-	delete(q.agentOf, id)
-	return nil
+	delete(q.agentOf, g.spec.ID)
 }

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/proffer-go/proffer/offer"
@@ -26,12 +27,11 @@ func (q *Queue) Roles() []RoleStatus {
 		wanted wideSum
 	}
 	sumOf := map[*team]*sums{}
-	var teams []*team
 	for _, leaf := range q.leaves {
 		oldest, waiting := leaf.oldest(), leaf.jobs-len(leaf.runs)
 		for t := leaf.parent; t != q.root && leaf.jobs > 0; t = t.parent {
 			if sumOf[t] == nil {
-				sumOf[t], teams = &sums{}, append(teams, t)
+				sumOf[t] = &sums{}
 			}
 			s := sumOf[t]
 			if waiting > 0 && (s.Waiting == 0 || oldest < s.Oldest) {
@@ -42,9 +42,8 @@ func (q *Queue) Roles() []RoleStatus {
 			s.wanted.low.AddTimes(leaf.wanted.low, 1)
 		}
 	}
-	slices.SortFunc(teams, compareNames)
 	var list []RoleStatus
-	for _, t := range teams {
+	for _, t := range slices.SortedFunc(maps.Keys(sumOf), compareNames) {
 		s, held := sumOf[t], t.held(nil)
 		s.Role, s.Held, s.Wanted, s.Share = t.name, q.names.Quantities(held), q.names.Quantities(s.wanted.amounts()), q.shareOf(held)
 		list = append(list, s.RoleStatus)

@@ -123,13 +123,9 @@ func (q *Queue) whyBlocked(j *job) (Reason, string) {
 	for _, p := range promises {
 		q.release(p, 1)
 		q.book(p, -1)
+		defer q.book(p, 1)
+		defer q.release(p, -1)
 	}
-	defer func() {
-		for _, p := range promises {
-			q.release(p, -1)
-			q.book(p, 1)
-		}
-	}()
 	if len(promises) > 0 && q.fitsIfAsked(j, passesAll) {
 		others := slices.DeleteFunc(slices.Clone(promises), func(p *run) bool { return p.job == j })
 		if len(others) == 0 {

@@ -93,7 +93,7 @@ func (c *copier) roles() {
 		u.guarantee, u.limit = slices.Clone(t.guarantee), slices.Clone(t.limit)
 	}
 	f.guarantees, f.reservers, f.tidyAt = q.guarantees, q.reservers, q.tidyAt
-	f.changedUse, f.root.past = copies(q.changedUse, c.team), q.root.past
+	f.changedUse = copies(q.changedUse, c.team)
 	for _, t := range f.teams {
 		f.refresh(t)
 	}
@@ -155,8 +155,7 @@ func (c *copier) jobs() {
 	f.number = q.number
 	f.seq, f.starts, f.services, f.lost = q.seq, q.starts, q.services, slices.Clone(q.lost)
 	for _, t := range q.teams {
-		u := c.team(t)
-		u.served = t.served
+		c.team(t).served = t.served
 	}
 }
 
@@ -198,7 +197,10 @@ func (k *keeper) copy(c *copier) {
 		c.team(t).teamClaims = teamClaims{c.team(t).holders, copies(t.claims, c.claim), copies(t.waiters, c.claim), c.job(t.head), t.headSince, t.reviewAt}
 	}
 	k.barrier, k.loose, k.doubtful = c.claim(from.barrier), copies(from.loose, c.claim), copies(from.doubtful, c.claim)
-	k.late, k.hopeless = copies(from.late, c.job), copies(from.hopeless, c.job)
+	k.late = copies(from.late, c.job)
+	for j := range from.hopeless { // any order: it fills a map
+		k.hopeless[c.job(j)] = true
+	}
 	k.ranks, k.version, k.failures, k.nextReview, k.allStale = from.ranks, from.version, from.failures, from.nextReview, from.allStale
 	for _, g := range from.freed {
 		k.freed = append(k.freed, cmp.Or(c.agent(g), &agent{})) // it counts, even if it was removed
@@ -226,7 +228,7 @@ func (t *stopper) copy(c *copier) {
 	t.leaving, t.promises = copies(s.leaving, c.run), copies(s.promises, c.run)
 	t.rounds, t.polls, t.lentAt, t.retry, t.unfinished = s.rounds, s.polls, s.lentAt, s.retry, s.unfinished
 	for id := range s.yields.to { // any order: each is copied by itself
-		t.yields.restore(id, s.yields.list(id))
+		t.yields.add(id, s.yields.list(id)...)
 	}
 	for _, leaf := range c.from.leaves {
 		c.team(leaf).looked = leaf.looked

@@ -171,22 +171,18 @@ func (x *index) entryWithRoom(g *agent, needs vec) *tree.Node[*agent] {
 	return nil
 }
 
-// each calls yield for the agents that seem to have room for needs, in any order, until it returns false. It may leave
-// out those that m excludes.
-func (x *index) each(m *match, needs vec, yield func(*agent) bool) {
+// each calls yield for the agents that seem to have room for needs, in any order. It stops and returns false if yield
+// does. It may leave out the agents that m excludes.
+func (x *index) each(m *match, needs vec, yield func(*agent) bool) bool {
 	if m.isNarrow() {
-		for _, g := range m.agents {
-			if x.entryWithRoom(g, needs) != nil && !yield(g) {
-				return
-			}
-		}
-		return
+		return !slices.ContainsFunc(m.agents, func(g *agent) bool { return x.entryWithRoom(g, needs) != nil && !yield(g) })
 	}
-	for _, s := range x.buckets {
-		if s.cpus < needs[cpus] || !s.agents.Root.EachWithRoom(needs, yield) {
-			return
+	for i := 0; i < len(x.buckets) && x.buckets[i].cpus >= needs[cpus]; i++ {
+		if !x.buckets[i].agents.Root.EachWithRoom(needs, yield) {
+			return false
 		}
 	}
+	return true
 }
 
 // fewInOrder is inOrder for the agents of a narrow match.
@@ -206,7 +202,7 @@ func (x *index) fewInOrder(agents []*agent, needs vec, yield func(*agent) bool) 
 	return true
 }
 
-// inOrder is like each, in the order of filling. It returns false if yield did.
+// inOrder is like each, in the order of filling.
 func (x *index) inOrder(m *match, needs vec, yield func(*agent) bool) bool {
 	if m.isNarrow() && (len(m.agents) < 32 || 8*len(m.agents) < x.agents) { // otherwise the buckets soon yield one of them
 		return x.fewInOrder(m.agents, needs, yield)

@@ -193,13 +193,6 @@ func (q *Queue) joinClass(j *job, use gpuUse, m *match, protected bool) {
 	j.class.jobs++
 }
 
-func (q *Queue) leaveClass(c *class) {
-	c.jobs--
-	if c.jobs == 0 {
-		q.dropClass(c)
-	}
-}
-
 // setPrefer replaces the preferences of j.
 func (q *Queue) setPrefer(j *job, list []*match) {
 	for i, m := range list {
@@ -215,7 +208,7 @@ func (q *Queue) setPrefer(j *job, list []*match) {
 // forget removes a job that neither waits nor runs.
 func (q *Queue) forget(j *job) {
 	delete(q.jobs, j.id)
-	q.stops.forget(j)
+	q.stops.yields.forget(j.id)
 	q.discard(j)
 }
 

@@ -33,7 +33,7 @@ type keeper struct {
 	rivals     set // see findRivals
 	rivalSizes set // memory for contestedSizes
 
-	hopeless   []*job // jobs that were marked as hopeless; some may have left
+	hopeless   map[*job]bool
 	late       []*job // jobs that have waited for too long, in the order in which they were found
 	nextReview int64
 }

@@ -103,17 +103,9 @@ func (k *keeper) tendLate() {
 // still starts if it fits. The same holds for the larger jobs behind it in its lane.
 func (k *keeper) giveUp(j *job) {
 	k.drop(j.claim)
-	if len(k.hopeless) > 2*len(k.q.jobs)+16 {
-		seen := map[*job]bool{}
-		k.hopeless = slices.DeleteFunc(k.hopeless, func(u *job) bool {
-			twice := seen[u]
-			seen[u] = true
-			return twice || !u.demand().hopeless()
-		})
-	}
 	for n := &j.node; n != nil; n = n.Next() {
 		if d := demand(n.Own); !d.hopeless() && n.Item.claim == nil && d.atLeast(j.demand(), k.q.windows.Root != nil) {
-			k.hopeless = append(k.hopeless, n.Item)
+			k.hopeless[n.Item] = true
 			n.Item.markHopeless(1)
 		}
 	}
@@ -127,12 +119,10 @@ func (k *keeper) reconsider() {
 
 // hopeAgain undoes giveUp for all jobs.
 func (k *keeper) hopeAgain() {
-	for _, j := range k.hopeless {
-		if j.lane != nil {
-			j.markHopeless(0)
-		}
+	for j := range k.hopeless { // any order: the sums of a lane do not depend on it
+		j.markHopeless(0)
 	}
-	k.hopeless = nil
+	k.hopeless = map[*job]bool{}
 }
 
 // firstPossible returns the first job of a leaf that can get room, or nil. It gives up the jobs before that one.

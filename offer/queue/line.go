@@ -125,7 +125,12 @@ func (q *Queue) classFor(d demand, use gpuUse, m *match, protected bool) *class 
 	return c
 }
 
-func (q *Queue) dropClass(c *class) {
+// leaveClass records that a job has left c, and removes a class without jobs.
+func (q *Queue) leaveClass(c *class) {
+	c.jobs--
+	if c.jobs > 0 {
+		return
+	}
 	delete(q.classOf, c.classKey)
 	q.classes[c.id], q.freeIDs = nil, append(q.freeIDs, c.id)
 	q.wide.Remove(c.id)

@@ -18,6 +18,7 @@ func (k *keeper) enqueued(j *job) {
 // dequeued is called before j leaves its lane.
 func (k *keeper) dequeued(j *job) {
 	k.drop(j.claim)
+	delete(k.hopeless, j)
 	if j.late {
 		j.late, k.late = false, remove(k.late, j)
 	}

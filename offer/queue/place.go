@@ -255,15 +255,12 @@ func (q *Queue) setBudget(a *query) (enough bool) {
 // eachAgent calls yield for the agents that may have room for a member, in the order of filling, until it returns
 // false. Agents with reservations for the role come first, and may come again. If owned is set, only they come.
 func (q *Queue) eachAgent(a *query, owned bool, yield func(*agent) bool) {
-	if a.among != nil {
-		for _, g := range a.among {
-			if !yield(g) {
-				return
-			}
+	for _, g := range a.among {
+		if !yield(g) {
+			return
 		}
-		return
 	}
-	for t := a.leaf.parent; t != nil && (t != q.root || !owned); t = t.parent {
+	for t := a.leaf.parent; a.among == nil && t != nil && (t != q.root || !owned); t = t.parent {
 		x := &t.agents[a.view]
 		if a.isEmpty() && !q.hasReservations(a.leaf) { // then the order makes no difference
 			x.each(a.narrowest(), a.demand.needs(), yield)

@@ -253,15 +253,17 @@ func (s *stopper) revokeOn(g *agent) {
 	}
 }
 
-// promises returns the promises that have room on g, the oldest first.
-func (g *agent) promises() (list []*run) {
+// runs returns the runs and promises that have room on g, the oldest first.
+func (g *agent) runs() (list []*run) {
 	for _, p := range g.places {
-		if p.run.isPromise() {
-			list = append(list, p.run)
-		}
+		list = append(list, p.run)
 	}
 	slices.SortFunc(list, bySeq)
 	return slices.Compact(list)
+}
+
+func (g *agent) promises() []*run {
+	return slices.DeleteFunc(g.runs(), func(r *run) bool { return !r.isPromise() })
 }
 
 func bySeq(r, s *run) int { return cmp.Compare(r.seq, s.seq) }

@@ -159,12 +159,13 @@ func newQueue(cfg Config) *Queue {
 	q.gate = gate{q: q, keys: map[string]*keyLine{}, skipping: map[*keyLine]bool{}, reviewAt: never}
 	q.root = &team{weight: 1}
 	q.stranger = &team{parent: q.root}
-	q.lasts, q.kept, q.stops, q.search.pass = lastsUnderBackfill, keeper{q: q, version: 1}, stopper{q: q, reports: 1}, 1
+	q.lasts, q.kept, q.stops, q.search.pass = lastsUnderBackfill, keeper{q: q, version: 1, hopeless: map[*job]bool{}}, stopper{q: q, reports: 1}, 1
 	if cfg.Behind == Wait {
 		q.lasts = lastsUnderWait
 	}
 	q.ends.OnlySorts, q.tidyAt, q.search.lost = true, 1000, map[*claim]int{}
 	q.stops.refill()
+	q.stops.yields.clear()
 	q.waste = waste{q: q, kindOf: map[kindKey]*kind{}, equals: map[equalKey]int{}, shapes: map[shape]*shapeLosses{}}
 	return q
 }

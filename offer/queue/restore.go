@@ -47,7 +47,7 @@ func (q *Queue) RestoreStatus(now offer.Time, s Status) error {
 		j.number, q.number = s.Number, max(q.number-1, s.Number)
 	}
 	if q.cfg.Reclaim != 0 {
-		q.stops.yields.restore(j.id, s.YieldedTo)
+		q.stops.yields.add(j.id, s.YieldedTo...)
 	}
 	if s.State == Waiting {
 		j.front = s.Attempt > 0

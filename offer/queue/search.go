@@ -138,10 +138,7 @@ func (q *Queue) sweep(st stage) (some bool) {
 // mayUseReservations reports whether an agent with a reservation for leaf t seems to have room for a member.
 func (t *team) mayUseReservations(needs vec) (found bool) {
 	for t = t.reserver(); t != nil && !found; t = t.parent.reserver() {
-		t.agents[freeAgents].each(nil, needs, func(*agent) bool {
-			found = true
-			return false
-		})
+		found = !t.agents[freeAgents].each(nil, needs, func(*agent) bool { return false })
 	}
 	return found
 }

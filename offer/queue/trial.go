@@ -1,5 +1,7 @@
 package queue
 
+import "slices"
+
 // trial finds out whether a waiting job would fit if some running jobs were gone. It takes them off the books, and puts
 // them back at the end. The indexes do not notice, so nothing may search them in between.
 type trial struct {
@@ -67,12 +69,7 @@ func (t *trial) count(g *agent) {
 
 // isOnUsable reports whether r has a member on an agent that the job may use.
 func (t *trial) isOnUsable(r *run) bool {
-	for i := range r.places {
-		if t.mayUse(r.places[i].agent) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.places, func(p place) bool { return t.mayUse(p.agent) })
 }
 
 // move takes r off the books if sign is 1, and puts it back if sign is -1.

@@ -24,7 +24,7 @@ func (q *Queue) Update(now offer.Time, j Job) error {
 	}
 	q.change(now)
 	if j.Priority != old.priority || j.Role != old.leaf.name {
-		q.stops.forget(old) // it may now be right to undo its stops
+		q.stops.yields.forget(j.ID) // it may now be right to undo its stops
 	}
 	switch {
 	case old.run != nil:

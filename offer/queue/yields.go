@@ -33,12 +33,11 @@ func (e edges) remove(a, b JobID) {
 	}
 }
 
-// add records that victim has given up its room to taker.
-func (y *yields) add(victim, taker JobID) {
-	if y.to == nil {
-		y.to, y.from = edges{}, edges{}
+// add records that victim has given up its room to each of the takers. It undoes list.
+func (y *yields) add(victim JobID, takers ...JobID) {
+	for _, taker := range takers {
+		y.set(victim, taker, min(y.to[victim][taker]+1, maxYields))
 	}
-	y.set(victim, taker, min(y.to[victim][taker]+1, maxYields))
 }
 
 func (y *yields) set(victim, taker JobID, n int) {
@@ -93,19 +92,5 @@ func (y *yields) list(victim JobID) (takers []JobID) {
 	return takers
 }
 
-// restore undoes list.
-func (y *yields) restore(victim JobID, takers []JobID) {
-	for _, taker := range takers {
-		y.add(victim, taker)
-	}
-}
-
 // clear forgets everything. After a change of quota or weights, it may be right to undo earlier stops.
-func (y *yields) clear() { *y = yields{} }
-
-// forget is called when j has ended or changed.
-func (s *stopper) forget(j *job) {
-	if s.yields.to != nil {
-		s.yields.forget(j.id)
-	}
-}
+func (y *yields) clear() { *y = yields{edges{}, edges{}} }

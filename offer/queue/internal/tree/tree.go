@@ -1,7 +1,11 @@
 // Package tree has the sorted sets and the heap of the queue.
 package tree
 
-import "github.com/proffer-go/proffer/offer/queue/internal/vector"
+import (
+	"cmp"
+
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
+)
 
 // Tree is a sorted set of nodes (a treap). Each node knows the least values below it, so that a search can skip whole
 // branches. The shape of a tree never affects a decision.
@@ -42,7 +46,7 @@ func (n *Node[T]) Before(m *Node[T]) bool {
 	return n.Key.Before(&m.Key)
 }
 
-// sum computes n.least from the children of n, and reports whether it has changed.
+// sum computes n.Least from the children of n, and reports whether it has changed.
 func (n *Node[T]) sum() (changed bool) {
 	var left, right vector.Vec
 	if n.left != nil {
@@ -145,11 +149,7 @@ func (t *Tree[T]) Remove(n *Node[T]) {
 			t.raise(n.right)
 		}
 	}
-	child := n.left
-	if child == nil {
-		child = n.right
-	}
-	t.replace(n, child)
+	t.replace(n, cmp.Or(n.left, n.right))
 	if !t.OnlySorts {
 		n.up.SumUp()
 	}
@@ -175,15 +175,12 @@ func (t *Tree[T]) replace(n, m *Node[T]) {
 func (t *Tree[T]) raise(n *Node[T]) {
 	p := n.up
 	t.replace(p, n)
-	var moved *Node[T]
-	if p.left == n {
-		moved = n.right
-		p.left, n.right = moved, p
-	} else {
-		moved = n.left
-		p.right, n.left = moved, p
+	below, beside := &p.left, &n.right
+	if p.left != n {
+		below, beside = &p.right, &n.left
 	}
-	p.up = n
+	moved := *beside
+	*below, *beside, p.up = moved, p, n
 	if moved != nil {
 		moved.up = p
 	}
@@ -207,7 +204,7 @@ func (n *Node[T]) Find(pass func(vector.Vec) bool) *Node[T] {
 	return nil
 }
 
-// FindAfter is like find, for all nodes of the tree that come after n.
+// FindAfter is like Find, for all nodes of the tree that come after n.
 func (n *Node[T]) FindAfter(pass func(vector.Vec) bool) *Node[T] {
 	for {
 		if m := n.right.Find(pass); m != nil {

@@ -193,19 +193,6 @@ func (s Set) Subtract(t Set) {
 	}
 }
 
-// Common yields the numbers that are in s and in t.
-func (s Set) Common(t Set) iter.Seq[int] {
-	return func(yield func(int) bool) {
-		for i := range min(len(s), len(t)) {
-			for word := s[i] & t[i]; word != 0; word &= word - 1 {
-				if !yield(i<<6 + bits.TrailingZeros64(word)) {
-					return
-				}
-			}
-		}
-	}
-}
-
 // CountCommon returns how many numbers are in s and in t.
 func (s Set) CountCommon(t Set) (n int) {
 	for i := range min(len(s), len(t)) {
@@ -214,14 +201,21 @@ func (s Set) CountCommon(t Set) (n int) {
 	return n
 }
 
+// Common yields the numbers that are in s and in t.
+func (s Set) Common(t Set) iter.Seq[int] { return s.masked(t, 0) }
+
 // Outside yields the numbers of s that are not in t.
-func (s Set) Outside(t Set) iter.Seq[int] {
+func (s Set) Outside(t Set) iter.Seq[int] { return s.masked(t, ^uint64(0)) }
+
+// masked yields the numbers of s that t has, after the bits of flip are turned over in each of its words.
+func (s Set) masked(t Set, flip uint64) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		for i, word := range s {
+			mask := flip
 			if i < len(t) {
-				word &^= t[i]
+				mask ^= t[i]
 			}
-			for ; word != 0; word &= word - 1 {
+			for word &= mask; word != 0; word &= word - 1 {
 				if !yield(i<<6 + bits.TrailingZeros64(word)) {
 					return
 				}
@@ -231,9 +225,4 @@ func (s Set) Outside(t Set) iter.Seq[int] {
 }
 
 // IsWithin reports whether t has all numbers of s.
-func (s Set) IsWithin(t Set) bool {
-	for range s.Outside(t) {
-		return false
-	}
-	return true
-}
+func (s Set) IsWithin(t Set) bool { return s.CountCommon(t) == s.CountCommon(s) }

@@ -50,11 +50,11 @@
 // resources of an agent, and its scheduler launches tasks on them or declines. The role with the lowest dominant share, which is its
 // largest fraction of any one resource, is served first. [Start here] explains the other words, and leads into the manual.
 //
-// [example of a job queue]: https://pkg.go.dev/github.com/proffer-go/proffer#example-package-JobQueue
+// [example of a job queue]: https://pkg.go.dev/github.com/proffer-go/proffer?tab=doc#example-package-JobQueue
 // [The job queue]: https://github.com/proffer-go/proffer/blob/main/docs/queue.md
-// [example of a test of a framework]: https://pkg.go.dev/github.com/proffer-go/proffer#example-package-TestFramework
+// [example of a test of a framework]: https://pkg.go.dev/github.com/proffer-go/proffer?tab=doc#example-package-TestFramework
 // [Write and test a framework]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md
-// [example of a test of a policy]: https://pkg.go.dev/github.com/proffer-go/proffer#example-package-TestPolicy
+// [example of a test of a policy]: https://pkg.go.dev/github.com/proffer-go/proffer?tab=doc#example-package-TestPolicy
 // [Test a policy]: https://github.com/proffer-go/proffer/blob/main/docs/policies.md
 // [How it is built]: https://github.com/proffer-go/proffer/blob/main/docs/design.md
 // [Start here]: https://github.com/proffer-go/proffer/blob/main/docs/start.md

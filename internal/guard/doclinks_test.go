@@ -21,6 +21,8 @@ import (
 const (
 	filesURL = "https://" + modulePath + "/blob/main/"
 	docsURL  = "https://pkg.go.dev/"
+	// pkg.go.dev unfolds an Example only when it loads the page. With this query, a link within the page loads it again.
+	reload = "?tab=doc"
 )
 
 // publicDocs has the documentation that pkg.go.dev shows, by import path.
@@ -153,7 +155,7 @@ func (all publicDocs) checkURL(text, url string) string {
 		}
 		return ""
 	}
-	importPath, ok := strings.CutPrefix(place, docsURL)
+	importPath, ok := strings.CutPrefix(strings.TrimSuffix(place, reload), docsURL)
 	if !ok {
 		return ""
 	}
@@ -194,6 +196,9 @@ func TestDocLinks(t *testing.T) {
 				case *comment.Link:
 					label, _ := part.Text[0].(comment.Plain)
 					fail(part.URL, all.checkURL(string(label), part.URL))
+					if strings.HasPrefix(part.URL, docsURL+importPath+"#example-") {
+						fail(part.URL, "the Example would stay folded; write "+reload+" before the #")
+					}
 				}
 			}
 			for _, def := range parsed.Links {

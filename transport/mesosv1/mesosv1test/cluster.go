@@ -88,7 +88,7 @@ func serve(t offertest.TB, o *offertest.Cluster, w waits) *Cluster {
 	return c
 }
 
-// URL is where the API is served, such as http://127.0.0.1:40123.
+// URL returns the address of the API. It has the scheme http, the host 127.0.0.1 and a free port, and no path.
 func (c *Cluster) URL() string { return c.server.URL }
 
 // move advances the cluster's clock at real speed.

@@ -14,6 +14,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -116,6 +117,39 @@ func TestSubmit(t *testing.T) {
 
 	require.Zero(t, run([]string{"salvage", filepath.Join(dir, "work", "master"), filepath.Join(dir, "copy")}, nil, io.Discard, os.Stderr))
 	require.FileExists(t, runs.Dir(dir+"/copy")+"/snapshot")
+}
+
+func TestSubmitHasTheFlagsOfRun(t *testing.T) {
+	flags := func(verb string) []string {
+		return regexp.MustCompile(`(?m)^  --.*`).FindAllString(submitter{t: t}.do(verb+" --help"), -1)
+	}
+	require.Contains(t, flags("run"), "  --at-once NUMBER")
+	require.Equal(t, flags("run"), flags("submit"))
+}
+
+// The first page ends after one command, and shows a launch of it that has started nothing.
+func TestLogsFollowPagesAndLaunches(t *testing.T) {
+	t.Parallel()
+	lab := startRunLab(t)
+	s := submitter{t, []string{"--master", lab.url}}
+	s.do("wait " + s.do("submit --array 1-3", "echo $PROFFER_INDEX"))
+	page, err := (&runs.Client{Masters: []string{lab.url}}).Commands(t.Context(), "r1", nil, 0, true)
+	require.NoError(t, err)
+	page.Commands, page.Next = page.Commands[:1], 1
+	page.Commands[0].Task, page.Commands[0].State = "earlier", runs.Running
+	master, err := url.Parse(lab.url)
+	require.NoError(t, err)
+	var asked atomic.Bool
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/commands") && !asked.Swap(true) {
+			_ = json.NewEncoder(w).Encode(page)
+			return
+		}
+		httputil.NewSingleHostReverseProxy(master).ServeHTTP(w, r)
+	}))
+	defer proxy.Close()
+	status, out, told := submitter{t, []string{"--master", proxy.URL}}.try("logs -f r1")
+	require.Equal(t, []any{0, "1\n2\n3\n", ""}, []any{status, out, told})
 }
 
 // The first answers to each change are lost after the master has stored it.

@@ -100,6 +100,18 @@ func TestTheStoreFails(t *testing.T) {
 	require.Greater(t, store.runs.commits, 17)
 }
 
+// A leader commits before it answers anything, so the revision that a former leader knows is stale.
+func TestAFormerLeaderCannotWrite(t *testing.T) {
+	store := &troubled{Memory: registry.NewMemory()}
+	former := store.runs.Revision()
+	master, err := daemon.StartMaster(t.Context(), daemon.MasterConfig{Registry: store})
+	require.NoError(t, err)
+	_, err = (&runs.Client{Masters: []string{master.Status().URL}, Patience: time.Minute}).List(t.Context(), "", true)
+	require.NoError(t, errors.Join(err, master.Stop(t.Context())))
+	_, err = store.runs.Memory.Commit(t.Context(), former, nil)
+	require.ErrorIs(t, err, registry.ErrStale)
+}
+
 // startLocal starts a cluster with 8 slots.
 func startLocal(t testing.TB, dir string) (*daemon.Daemon, *runs.Client) {
 	d, err := daemon.StartLocal(t.Context(), daemon.LocalConfig{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V1)},

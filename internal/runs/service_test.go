@@ -21,6 +21,8 @@ import (
 	"github.com/proffer-go/proffer/offer/offertest"
 	"github.com/proffer-go/proffer/offer/registry"
 	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
 )
 
 // calmWorld has one agent with these cpus. Its commands run for ten seconds. started lists their names.
@@ -60,6 +62,12 @@ func TestALongRunIsNotOvertaken(t *testing.T) {
 	w.Advance(3 * time.Minute)
 	require.Len(t, *started, 1151)
 	require.GreaterOrEqual(t, slices.Index(*started, "later.1"), 1100, "it starts with the last hundred")
+	require.Less(t, w.writes, 1151/5, "many launches and results share a write")
+	first, err := w.service.page("ann", "r1", nil, 0, false)
+	require.NoError(t, err)
+	rest, err := w.service.page("ann", "r1", nil, first.Next, false)
+	require.NoError(t, err)
+	require.Equal(t, []int{1000, 1001, 150, 0}, []int{len(first.Commands), rest.Commands[0].Index, len(rest.Commands), rest.Next})
 }
 
 func TestUsersShare(t *testing.T) {
@@ -72,6 +80,47 @@ func TestUsersShare(t *testing.T) {
 	w.Advance(105 * time.Second)
 	require.InDelta(t, 40, w.report("bob", bob).Commands.Succeeded, 8, "many runs give ann no larger share")
 	require.Equal(t, Waiting, w.report("ann", ann[19]).State)
+}
+
+func TestRolesHaveTheirWeightsAndQuota(t *testing.T) {
+	var w *world
+	play := func(task *offertest.Task) {
+		offertest.RunFor(5*time.Second + time.Duration(w.random.Int64N(int64(10*time.Second))))(task)
+	}
+	w = newWorld(t, offertest.New(t, offertest.WithAgents(1, "cpus:7;mem:1024"), offertest.WithRules(offer.DefaultRules(offer.V1)), offertest.WithTasks(play)), 1)
+	w.start()
+	limit, err := quota.Parse("limited", "", "cpus:1")
+	require.NoError(t, err)
+	require.NoError(t, w.Operate(msg.UpdateQuota{Configs: []quota.Config{limit}}))
+	require.NoError(t, w.Operate(msg.UpdateWeights{Weights: []role.Weight{{Role: "limited", Weight: 9}, {Role: "heavy", Weight: 2}}}))
+	var ids []string
+	for _, r := range []role.Name{"limited", "light", "heavy"} {
+		spec := job("a", 500, 1)
+		spec.Role = r
+		ids = append(ids, w.submit("ann", spec))
+	}
+	w.Advance(time.Minute)
+	for range 20 {
+		w.Advance(3 * time.Second)
+		for i, most := range []int{1, 2, 4} {
+			require.Contains(t, []int{most - 1, most}, w.report("ann", ids[i]).Commands.Running, "run %d; one may be between two commands", i)
+		}
+	}
+}
+
+func TestOnlyRetryRepeatsALostCommand(t *testing.T) {
+	w, started := calmWorld(t, 1)
+	id := w.submit("ann", job("a", 2, 1))
+	w.Advance(5 * time.Second)
+	w.KillAgent("agent-1")
+	w.AddAgent("other", "cpus:1;mem:64")
+	w.Advance(20 * time.Minute)
+	require.Equal(t, []string{"a.1", "a.2"}, *started)
+	require.Regexp(t, "^Command 1 on agent-1: TASK_UNREACHABLE.* agent-1 does not answer", w.report("ann", id).Lines[0])
+	_, err := w.ask(func(s *Service) (any, error) { return s.retry("ann", id, "ann", "again") })
+	require.NoError(t, err)
+	w.Advance(time.Minute)
+	require.Equal(t, []string{"a.1", "a.2", "a.1"}, *started)
 }
 
 // Whoever is removed or forbidden starts no more commands. Those that run are still recorded, also by the next leader.

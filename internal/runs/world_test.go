@@ -32,6 +32,7 @@ type world struct {
 	service *Service          // nil: it has crashed
 	lanes   map[string]bool   // names of the frameworks of service
 	keys    int
+	writes  int
 }
 
 func newWorld(t testing.TB, c *offertest.Cluster, seed uint64) *world {
@@ -66,6 +67,7 @@ func (w *world) start() {
 		if done == nil {
 			return
 		}
+		w.writes++
 		ops := slices.Concat(commits...) // a crash may come after any operation, as if each were a commit
 		before, cut := time.Duration(w.random.Int64N(int64(w.disk))), w.random.IntN(len(ops)+1)
 		for i, part := range [][]registry.Op{ops[:cut], ops[cut:], nil} {

@@ -47,7 +47,8 @@ type lane struct {
 	owner
 	service *Service
 	id      offer.FrameworkID
-	runs    []*run   // in the order of their submission
+	runs    []*run // in the order of their submission
+	used    usage
 	session *session // nil: the next Tick opens one
 	removed bool     // the master has removed the framework; see Host.Ask
 

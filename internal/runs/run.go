@@ -29,8 +29,9 @@ type run struct {
 
 	waiting, launched, succeeded, failed int // commands; those that wait may never start
 
-	live  *runner.Run // in the lane's session; nil: there is none, or the run has ended
-	bytes int         // roughly what it takes in memory
+	live    *runner.Run // in the lane's session; nil: there is none, or the run has ended
+	bytes   int         // roughly what it takes in memory
+	charged usage       // its part of lane.used
 }
 
 func newRun(id int, h header) *run {
@@ -120,7 +121,7 @@ func (r *run) set(position int, f Fate) {
 	if r.commands[position] != n {
 		r.move(position, n)
 		s.journal.put(partKey("state", r.id, position/chunkSize), func() []byte { return encode(r.chunk(position / chunkSize)) })
-		r.noteEnd()
+		r.settle()
 	}
 }
 
@@ -133,8 +134,16 @@ func (r *run) changeLaunched(change func(*Fate)) {
 	}
 }
 
-// noteEnd stores the time at which a run has ended, if it has just done so.
-func (r *run) noteEnd() {
+// settle updates the usage of the lane after a change of a run, and stores the time of its end.
+func (r *run) settle() {
+	now := usage{bytes: r.bytes}
+	if !r.ended() {
+		now.runs = 1
+	}
+	if !r.halted() {
+		now.waiting = r.waiting
+	}
+	r.lane.used, r.charged = r.lane.used.plus(1, now).plus(-1, r.charged), now
 	if s := r.lane.service; r.ended() && r.EndedAt.IsZero() {
 		r.EndedAt, r.live, r.numbers = s.now(), nil, nil
 		r.storeHeader()
@@ -209,7 +218,7 @@ func (r *run) kill(why string) bool {
 	live := r.live
 	r.Killed = cmp.Or(r.Killed, why)
 	r.storeHeader()
-	if r.noteEnd(); live != nil {
+	if r.settle(); live != nil {
 		live.Stop()
 	}
 	return true

@@ -31,13 +31,8 @@ type usage struct {
 // defaultLimits are the limits of each user.
 var defaultLimits = usage{runs: 20_000, waiting: 2_000_000, bytes: 512 << 20, lanes: 100}
 
-func (u *usage) add(r *run) {
-	if u.bytes += r.bytes; !r.ended() {
-		u.runs++
-	}
-	if !r.halted() {
-		u.waiting += r.waiting
-	}
+func (u usage) plus(n int, v usage) usage {
+	return usage{u.runs + n*v.runs, u.waiting + n*v.waiting, u.bytes + n*v.bytes, u.lanes + n*v.lanes}
 }
 
 // account names whose limits a run counts for. Without credentials, the Unix user is all that is known.
@@ -158,14 +153,14 @@ func (s *Service) lane(id offer.FrameworkID) *lane {
 // add enters a run into the books.
 func (s *Service) add(r *run) {
 	if r.lane = s.lane(r.Framework); r.lane == nil {
-		r.lane = &lane{owner: r.Owner, service: s, id: r.Framework}
+		r.lane = &lane{owner: r.Owner, service: s, id: r.Framework, used: usage{lanes: 1}}
 		s.lanes = append(s.lanes, r.lane)
 	}
 	r.lane.runs, s.runs[r.id], s.byKey[[2]string{r.Owner.account(), r.Key}] = append(r.lane.runs, r), r, r
 	if !r.ended() {
 		r.EndedAt = time.Time{} // the write of its last results was interrupted
 	}
-	r.noteEnd()
+	r.settle()
 }
 
 // forgetIfOlder removes a run that has ended before a time, except from its lane. It reports whether it has.
@@ -183,6 +178,7 @@ func (s *Service) forgetIfOlder(r *run, oldest time.Time) bool {
 	for n := 0; n*chunkSize < len(r.commands); n++ {
 		s.journal.put(partKey("state", r.id, n), nil)
 	}
+	r.lane.used = r.lane.used.plus(-1, r.charged)
 	delete(s.runs, r.id)
 	delete(s.byKey, [2]string{r.Owner.account(), r.Key})
 	return true
@@ -222,10 +218,11 @@ func (s *Service) accept(o owner, key string, spec spec, list string) (Receipt, 
 		return Receipt{}, refuse(http.StatusForbidden, "%v", err)
 	}
 	r := newRun(s.next, header{Owner: o, Key: key, Spec: spec, ListBytes: len(list), Submitted: s.now()})
-	if i := slices.IndexFunc(s.lanes, func(l *lane) bool { return l.owner == o && !l.removed }); i >= 0 {
-		r.Framework = s.lanes[i].id
-	} else {
-		r.Framework = newLaneID(r.header)
+	r.Framework = newLaneID(r.header)
+	for _, l := range s.lanes { // the last one counts: a new Service does not know yet that earlier ones were removed
+		if l.owner == o && !l.removed {
+			r.Framework = l.id
+		}
 	}
 	if err := s.checkRoom(r); err != nil {
 		return Receipt{}, err
@@ -251,10 +248,7 @@ func (s *Service) checkRoom(r *run) error {
 	var has usage
 	for _, l := range s.lanes {
 		if l.account() == r.Owner.account() {
-			has.lanes++
-			for _, earlier := range l.runs {
-				has.add(earlier)
-			}
+			has = has.plus(1, l.used)
 		}
 	}
 	switch tooMany := http.StatusTooManyRequests; {

@@ -185,6 +185,10 @@ func TestTheFrameworkIsRemoved(t *testing.T) {
 	w.Advance(time.Minute)
 	require.Equal(t, Succeeded, w.report("ann", next).State)
 	require.Len(t, *started, 3)
+	w.crash()
+	w.start()
+	last := w.submit("ann", job("c", 1, 1)) // before the master has refused the first framework again
+	require.Equal(t, w.report("ann", next).Framework, w.report("ann", last).Framework)
 }
 
 func TestLimits(t *testing.T) {

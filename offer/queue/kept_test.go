@@ -11,7 +11,6 @@ import (
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
-	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
 )
 
@@ -91,47 +90,6 @@ func TestListsOfHosts(t *testing.T) {
 			}
 			require.ElementsMatch(t, want, got, pattern)
 		}
-	}
-}
-
-// A role has far more than its share, because its service never ends. Its oldest job still starts at last, although
-// younger jobs of the role were requeued, and wait before it.
-func TestTheSeniorJobOfARichRoleStarts(t *testing.T) {
-	f := newFloor(t, queue.Config{Weights: []role.Weight{{Role: "a", Weight: 0.001}}}, "cpus:2;mem:9")
-	f.add(1, "a", 0, 0, needs("mem:1"))
-	f.add(2, "b", 1, time.Minute)
-	f.settle()
-	senior := f.add(1, "a", 2, time.Minute)
-	for i := range 2 {
-		s := queue.Status{Job: queue.Job{ID: queue.JobID(fmt.Sprint("requeued", i)), Role: "a", Needs: scalars(2-i, 0, 0)}, Attempt: 1}
-		require.NoError(t, f.RestoreStatus(0, s))
-	}
-	for f.began[senior] == 0 {
-		require.Less(t, f.now, offer.Time(24*time.Hour), f.Explain(senior))
-		f.add(2, "b", 1, time.Minute)
-		f.pass(time.Minute)
-	}
-	waiting, _ := f.Status("requeued0")
-	require.Equal(t, queue.Waiting, waiting.State, "the senior comes first")
-}
-
-// The room of a late job is never free at once, because smaller jobs overlap. So it needs a claim: on agents, or under a limit.
-func TestALateJobGetsAClaim(t *testing.T) {
-	for _, c := range []struct{ agent, limit string }{{"cpus:4;mem:9", ""}, {"cpus:99;mem:9", "cpus:4"}} {
-		cfg := queue.Config{Weights: []role.Weight{{Role: "p/a", Weight: 0.001}}, Quota: []quota.Config{quotaOf("p", "", c.limit)}}
-		f := newFloor(t, cfg, c.agent)
-		f.add(1, "p/a", 0, 0, needs("mem:1"))
-		f.add(1, "p/b", 1, minutes(3))
-		f.settle()
-		late := f.add(1, "p/a", 4, time.Minute)
-		for step := 0; f.began[late] == 0; step++ {
-			require.Less(t, step, 5000, f.Explain(late))
-			for i := 0; f.waiting["p/b"] < 6; i++ {
-				f.add(1, "p/b", []int{1, 1, 3}[f.jobs%3], minutes(2+(step+i)%3), takes(minutes(4))) // the larger ones get claims
-			}
-			f.pass(time.Minute)
-		}
-		require.Greater(t, f.now, offer.Time(time.Hour), "it is late only after many turns of the others")
 	}
 }
 

@@ -75,9 +75,6 @@ func (k *keeper) review() {
 
 // tendLate starts the jobs that have waited for too long, or gives them claims.
 func (k *keeper) tendLate() {
-	if len(k.late) == 0 {
-		return
-	}
 	k.late = slices.DeleteFunc(k.late, func(j *job) bool {
 		j.late = !j.demand().hopeless() && firstHopeful(j.leaf.lanes, nil, anyLane, anyJob).priority == j.priority
 		return !j.late

@@ -118,3 +118,32 @@ func TestUnstartedScriptAcrossARestart(t *testing.T) {
 	c.until(t, func() bool { return c.states["t"].State.Terminal() })
 	require.True(t, builtin.FailedToStart(c.states["t"]), "%+v", c.states["t"])
 }
+
+// A task that asks for grace at its time limit gets it, also if the agent was restarted before the limit.
+func TestGraceAtTheLimitOutlivesTheAgent(t *testing.T) {
+	long.Only(t, "restarts an agent, and waits for a real time limit")
+	c := startLasting(t)
+	o, file := c.offer(t), filepath.Join(c.dir, "pid")
+	c.accept(t, o, msg.Launch(msg.TaskInfo{ID: "t", Name: "t", Agent: o.Agent, Resources: resource.MustParse("cpus:1;mem:32"),
+		MaxCompletion: 2 * time.Second, Kill: msg.KillPolicy{Grace: time.Minute}, Labels: []resource.Label{{Key: builtin.GraceLabel}},
+		Command: &msg.CommandInfo{Shell: true, Value: "trap 'sleep 3; exit 5' TERM; echo $$ >" + file + "; sleep 100 & wait"}}))
+	pidIn(t, file)
+	require.NoError(t, c.agent.Process.Signal(syscall.SIGUSR2))
+	require.NoError(t, c.agent.Wait())
+	c.start(t)
+	c.until(t, func() bool { return c.states["t"].State.Terminal() })
+	require.Equal(t, msg.ReasonMaxCompletionTimeReached, c.states["t"].Reason)
+	require.Contains(t, c.states["t"].Message, "exited with status 5")
+}
+
+// The agent is a process of its own here, so that it does not share the caller's umask.
+func TestOnlyHereAppliesTheUmaskOfTheCaller(t *testing.T) {
+	defer syscall.Umask(syscall.Umask(0o022))
+	l := startArrayLab(t)
+	l.addAgent()
+	syscall.Umask(0o027)
+	for flags, want := range map[string]string{"--here": "0027\n", "": "0022\n"} {
+		_, out, told := l.run(flags, "sh", "-c", "umask")
+		require.Equal(t, want, out, told)
+	}
+}

@@ -194,6 +194,7 @@ func TestSandboxesBelongToTheirUsers(t *testing.T) {
 func TestAgentRoutes(t *testing.T) {
 	c := newTeamAgent(t)
 	c.launch(msg.TaskFinished, teamTask("ended", "", `printf 'h\303\251\377'`))
+	c.launch(msg.TaskFailed, teamTask("bobs-ended", "nobody", "false"))
 	c.launch(msg.TaskRunning, teamTask("anns", "", "sleep 300"))
 	c.launch(msg.TaskRunning, teamTask("bobs", "nobody", "sleep 300"))
 	for target, want := range map[string]string{"/flags": `"hostname":"a"`, `{"type":"GET_FLAGS"}`: "hostname", "/metrics/snapshot": `"slave/tasks_finished":1`,

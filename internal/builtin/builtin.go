@@ -84,7 +84,8 @@ func (m *Machine) Launch(now offer.Time, tasks ...msg.TaskInfo) {
 	if m.ended {
 		return
 	}
-	if m.used = true; m.closing {
+	m.used = true
+	if m.closing {
 		for _, i := range tasks {
 			m.update(&task{info: i}, killedUnstarted())
 		}
@@ -210,7 +211,8 @@ func (m *Machine) timeUp(t *task) {
 // Close is like Shutdown, but an executor that has had no task waits for it. The task may be on its way, and only the executor can report
 // that it has not started.
 func (m *Machine) Close(now offer.Time) {
-	if m.closing = true; m.used {
+	m.closing = true
+	if m.used {
 		m.Shutdown(now)
 	}
 }

@@ -99,7 +99,7 @@ func startParent(uid int) (*parent, error) {
 	p := &parent{line: l, process: process, uid: uid}
 	if _, err := p.hearSoon(); err != nil {
 		p.close()
-		return nil, fmt.Errorf("this program was started a second time for that, and ended in its initialization (%v): %s", process.ProcessState,
+		return nil, fmt.Errorf("this program was started a second time as the parent, and ended in its initialization (%v): %s", process.ProcessState,
 			cmp.Or(string(bytes.TrimSpace(said)), "it printed nothing"))
 	}
 	return p, nil

@@ -249,9 +249,10 @@ func (m *Machine) terminated(e *executor, status int) {
 	if e.restored && !e.ever && m.cfg.Revision != 1 { // a delivery is recorded first, so no task has begun
 		e.verdict, e.reason, e.text = msg.TaskDropped, msg.ReasonAgentRestarted, "the agent was restarted before it was delivered"
 	}
-	if m.closing && !e.ever {
+	switch {
+	case m.closing && !e.ever:
 		e.verdict, e.reason, e.text = msg.TaskDropped, msg.ReasonAgentDraining, closingText
-	} else if m.closing && e.reason == msg.ReasonExecutorTerminated {
+	case m.closing && e.reason == msg.ReasonExecutorTerminated:
 		e.text += "; " + closingText
 	}
 	exited := e.event(EventExecutorExited, fmt.Sprintf("status %d", status))

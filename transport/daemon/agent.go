@@ -176,7 +176,8 @@ func (a *agentNode) end(ctx context.Context, leave bool) {
 			l.Leave()
 		}
 		if l, ok := a.launcher.(interface{ Shutdown(context.Context) }); ok {
-			if l.Shutdown(ctx); !leave && ctx.Err() != nil {
+			l.Shutdown(ctx)
+			if !leave && ctx.Err() != nil {
 				_ = a.launcher.Close() // while the agent can still report the tasks that this kills
 			}
 		}

@@ -50,7 +50,8 @@ func (c *nodes) openLimits(a *agentNode) *process.Limits {
 	if !a.NoLimits {
 		o := process.LimitOptions{Scope: a.TasksScope, Processes: a.MaxProcesses}
 		limits, err := o.Open(name)
-		if noScope := err; noScope != nil && o.Scope {
+		if err != nil && o.Scope { // limits may work without it
+			noScope := err
 			o.Scope = false
 			if limits, err = o.Open(name); err == nil {
 				c.Log.Warn(noScopeWarning, "why", noScope)

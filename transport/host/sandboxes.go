@@ -157,12 +157,13 @@ func (s *sandboxes) ended(now time.Time) (all []endedRun) {
 }
 
 // sweep removes sandboxes that are too old, and then more of them while the disk is crowded. Those that cannot be removed are skipped
-// until the next sweep. It reports whether more sandboxes can soon be removed. After such a sweep it pauses for rest.
-func (s *sandboxes) sweep(rest time.Duration) (more bool) {
+// until the next sweep. It reports whether more sandboxes can soon be removed. If a sweep within the last interval has reported that, it
+// does not look again, because many starts may wait at once.
+func (s *sandboxes) sweep(interval time.Duration) (more bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	if now.Sub(s.swept) < rest && s.young {
+	if now.Sub(s.swept) < interval && s.young {
 		return true
 	}
 	s.swept, s.young = now, false

@@ -137,7 +137,8 @@ func (x *executor) run(t *task) {
 	p, err := x.launch(t)
 	if err != nil {
 		x.step(func(m *builtin.Machine, now offer.Time) {
-			if delete(x.tasks, id); errors.Is(err, reaper.ErrMayHaveRun) {
+			delete(x.tasks, id)
+			if errors.Is(err, reaper.ErrMayHaveRun) { // NotStarted would let its scheduler launch it again
 				x.traces[id] = traces{remark: "; " + err.Error()}
 				m.Exited(now, id, builtin.Exit{Status: -1})
 				return

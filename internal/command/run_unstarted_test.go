@@ -135,3 +135,21 @@ func TestCommandsStartOnceWhateverTheirAgentsDo(t *testing.T) {
 		finish()
 	}
 }
+
+// With --here a shell starts the command. Its failure to do so is not taken for the command's own, nor the other way round.
+func TestHereKnowsWhetherTheCommandHasStarted(t *testing.T) {
+	l := startRunLab(t)
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("plain", []byte("#!/bin/sh\n"), 0o600))
+	require.NoError(t, os.WriteFile("fails", []byte("exit 127"), 0o700)) // without #!, a shell may run it in its own process
+	for _, c := range []struct {
+		program   string
+		unstarted bool
+	}{{"./missing", true}, {"./plain", true}, {"./fails", false}} {
+		status, _, told := l.run("--here", c.program)
+		require.NotZero(t, status)
+		trouble := l.ask(msg.GetAgents{}).(master.AgentsResult).Agents[0].Trouble
+		require.Equal(t, c.unstarted, strings.Contains(trouble, c.program[2:]), "%s\n%s", trouble, told)
+		require.Equal(t, c.unstarted, trouble != "", c.program)
+	}
+}

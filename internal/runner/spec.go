@@ -104,9 +104,10 @@ func (s *Spec) TaskPrefix(unique string, position int) string {
 }
 
 // inDirectory is a script that runs its other arguments in the directory $0, because a task cannot name a directory. The shell does not
-// interpret the arguments. If the directory or the program is missing, a file tells the agent that the command has not started.
-const inDirectory = `cd "$0" && command -v -- "$1" >/dev/null && exec "$@"
-echo "$1: not found, or not executable, in $0" >&2; : >"$MESOS_SANDBOX/` + builtin.UnstartedFile + `"; exit 127`
+// interpret the arguments. If the shell ends instead of becoming the command, a file tells the agent that the command has not started.
+const inDirectory = `trap ': >"$MESOS_SANDBOX/` + builtin.UnstartedFile + `"' EXIT
+cd "$0" && command -v -- "$1" >/dev/null && exec "$@"
+echo "$1: not found, or not executable, in $0" >&2; exit 127`
 
 // scriptVariable holds that script, so that lists of tasks show the user's command.
 const scriptVariable = "PROFFER_HERE"

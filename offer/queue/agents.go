@@ -296,7 +296,6 @@ func (q *Queue) removeAgent(g *agent) {
 	q.resize(g, resource.Resources{})
 	q.setSize(g, nil)
 	q.setWindow(g, offer.Window{})
-	q.kept.removed(g)
 	q.dropLabels(g)
 	q.agents[g.index], q.unused = nil, append(q.unused, g.index)
 	delete(q.agentOf, g.spec.ID)

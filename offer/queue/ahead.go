@@ -20,9 +20,6 @@ func (k *keeper) keepAhead(j *job, st stage) (found bool) {
 	}
 	k.findRivals(j)
 	for s := byGuarantees; s <= st && !found; s++ {
-		if s == byGuarantees && q.root.needy == 0 {
-			continue
-		}
 		q.settle()
 		top.eachLeaf(s == byGuarantees && top == q.root, func(t *team) bool {
 			if t == j.leaf && s == st {
@@ -167,9 +164,6 @@ func (k *keeper) handOverAgain() (changed bool) {
 	k.outranked = nil
 	for _, c := range list {
 		changed = c.state != claimDropped && k.handOver(c) || changed
-	}
-	if !changed {
-		k.outranked = nil
 	}
 	return changed
 }

@@ -183,9 +183,9 @@ func (k *keeper) copy(c *copier) {
 			for i := range l.spares {
 				l.spares[i].team = c.team(l.spares[i].team)
 			}
-			for i, g := range l.agents {
-				g.claim, g.members = &l, old.agents[i].members
-				g.later.copy(&old.agents[i].later)
+			for _, g := range l.agents {
+				g.claim, g.members = &l, q.agents[g.index].members
+				g.later.copy(&q.agents[g.index].later)
 			}
 			k.list(&l)
 			if from.due.Has(&old.node) {

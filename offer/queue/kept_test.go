@@ -106,3 +106,47 @@ func TestANewSubRolePassesAClaimUnderTheLimit(t *testing.T) {
 	f.settle()
 	require.Equal(t, 1, f.cpus("p/x"))
 }
+
+// A job that no agent is large enough for does not hide a similar job behind it.
+func TestAJobBehindAnImpossibleOneGetsRoom(t *testing.T) {
+	f := newFloor(t, queue.Config{}, "cpus:4;mem:9")
+	f.add(1, "a", 1, minutes(3))
+	f.settle()
+	f.add(1, "a", 0, 0, needs("cpus:4;mem:10"))
+	large := f.add(1, "a", 0, 0, needs("cpus:4;mem:1"))
+	require.Less(t, f.minutesUntilStart(large, func(int) { f.add(1, "a", 1, minutes(3)) }), 60)
+}
+
+// Hundreds of hosts get free at the same time, and a plan looks only at some. Jobs may still use all hosts but one.
+func TestAClaimMovesToHostsThatItsPlanHasNotSeen(t *testing.T) {
+	const hosts = 300
+	f := newFloor(t, queue.Config{})
+	for i := range hosts {
+		f.must(f.AddAgent(0, offer.AgentSpec{ID: agentID(i), Hostname: string(agentID(i)), Total: scalars(2, 0, 0)}))
+		f.add(1, "a", 1, time.Hour, takes(time.Hour), pinnedTo(agentID(i)))
+	}
+	f.settle()
+	large := f.add(1, "a", 2, 0)
+	for i := range hosts {
+		f.add(1, "a", 1, 0, pinnedTo(agentID(i)))
+		f.settle()
+		require.Equal(t, hosts+min(i+1, hosts-1), f.cpus("a"))
+	}
+	f.pass(time.Hour)
+	require.Equal(t, queue.Runs, f.Why(large).Cause)
+}
+
+// A gang waits for a second worker to ask. The first keeps room for the gang, and no more.
+func TestAGangThatWaitsForAsksKeepsOnlyItsRoom(t *testing.T) {
+	f := newFloor(t, queue.Config{Pull: true}, "cpus:100", "cpus:1")
+	gang := f.add(1, "a", 1, 0, count(2))
+	f.add(100, "a", 1, 0)
+	for range 100 {
+		f.must(f.Ask(0, agentID(1), 1))
+		f.settle()
+	}
+	require.Equal(t, 98, f.cpus("a"))
+	f.must(f.Ask(0, agentID(2), 1))
+	f.settle()
+	require.Equal(t, queue.Runs, f.Why(gang).Cause)
+}

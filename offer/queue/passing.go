@@ -44,12 +44,6 @@ func (k *keeper) displace(g *agent, j *job) {
 	}
 }
 
-// removed is called when g has left the cluster.
-func (k *keeper) removed(g *agent) {
-	if c := g.claim; c != nil {
-		c.agents, g.claim = remove(c.agents, g), nil
-	}
-}
 
 // ended is called after the room of r has become free.
 func (k *keeper) ended(r *run) {

@@ -442,7 +442,7 @@ func TestSharesComeFromTheRichestSubRole(t *testing.T) {
 	f.pass(time.Minute)
 	f.add(1, "a", 1, 0)
 	f.settle()
-	require.Equal(t, []int{4, 1}, []int{f.cpus("b/x"), f.cpus("b/y")})
+	require.Equal(t, []int{4, 1, 1}, []int{f.cpus("b/x"), f.cpus("b/y"), f.stops})
 }
 
 // A large queue keeps its earmarks from Poll to Poll. It still uses room that comes free, and stops borrowers in time.
@@ -474,11 +474,14 @@ func TestEarmarksOfALargeQueue(t *testing.T) {
 
 // A large queue may need many Polls to look at all roles. A new job does not wait for that.
 func TestANewJobOfALargeQueueStopsOthersAtOnce(t *testing.T) {
-	r := largeQueue(t)
-	r.Poll(0, &r.out)
-	r.submit("new", "r9", "cpus:1", priority(1))
-	r.Poll(0, &r.out)
-	require.Equal(t, []queue.Stop{{"low2079", "new", 1}}, r.out.Stop)
+	large := largeQueue(t)
+	large.Poll(0, &large.out)
+	for _, i := range []int{0, 9, 29} {
+		r := &rig{t: t, Queue: large.Fork()}
+		r.submit("new", role.Name(fmt.Sprint("r", i)), "cpus:1", priority(1))
+		r.Poll(0, &r.out)
+		require.Equal(t, []queue.Stop{{queue.JobID(fmt.Sprint("low", 2070+i)), "new", 1}}, r.out.Stop)
+	}
 }
 
 // largeQueue has many jobs that look for victims in vain.
@@ -495,4 +498,15 @@ func largeQueue(t *testing.T) *rig {
 		r.submit(queue.JobID(fmt.Sprint("high", i)), role.Name(fmt.Sprint("r", i%30)), fmt.Sprint("cpus:", 3-float64(i/30)/100), priority(1))
 	}
 	return r
+}
+
+// Only jobs with gpus help against a limit of gpus. The younger jobs without gpus do not count as stopped for the share.
+func TestAStopForALimitTakesWhatTheLimitNames(t *testing.T) {
+	f := newFloor(t, queue.Config{Reclaim: queue.ForShares, Quota: []quota.Config{quotaOf("p", "", "gpus:2")}}, "cpus:10;gpus:100")
+	f.add(2, "p/b", 0, 0, needs("cpus:1;gpus:1"))
+	f.add(6, "p/b", 1, 0)
+	f.pass(time.Minute)
+	f.add(1, "p/a", 0, 0, needs("cpus:2;gpus:1"))
+	f.pass(time.Minute)
+	require.Equal(t, []int{2, 7, 1}, []int{f.cpus("p/a"), f.cpus("p/b"), f.stops})
 }

@@ -26,9 +26,6 @@ func (p *run) isReady() bool {
 // is outdated.
 func (s *stopper) keepPromises() {
 	q := s.q
-	if len(s.promises) == 0 {
-		return
-	}
 	var again []*job
 	for _, p := range slices.Clone(s.promises) {
 		if p.state == earmarked && (s.isSmall() || s.isOutdated(p)) {

@@ -56,11 +56,9 @@ func (s *stopper) isComplete(rule int) bool {
 
 // welcome records that j waits.
 func (s *stopper) welcome(j *job) {
-	switch {
-	case s.q.cfg.Reclaim == 0 || j.lane == nil:
-	case len(s.newcomers) < maxNewcomers:
+	if len(s.newcomers) < maxNewcomers {
 		s.newcomers = append(s.newcomers, j)
-	default:
+	} else {
 		j.leaf.looked = [rules]uint64{}
 	}
 }

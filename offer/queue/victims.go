@@ -204,12 +204,7 @@ func (h *stopSearch) isCandidate(v victim) bool {
 }
 
 // commit lets all lifts count.
-func (h *stopSearch) commit() {
-	h.sure, h.sureFit = len(h.lifted), h.fit
-	if h.open != nil {
-		h.open.trial.pending = nil
-	}
-}
+func (h *stopSearch) commit() { h.sure, h.sureFit = len(h.lifted), h.fit }
 
 // close puts the jobs back that do not count.
 func (h *stopSearch) close() {

@@ -69,9 +69,6 @@ func (y *yields) forget(id JobID) {
 
 // displacers returns the jobs that have displaced a job, directly or through others.
 func (y *yields) displacers(id JobID) map[JobID]bool {
-	if y.to[id] == nil {
-		return nil
-	}
 	found := map[JobID]bool{}
 	for open := []JobID{id}; len(open) > 0; open = open[1:] {
 		for taker := range y.to[open[0]] { // any order: the result is a set

@@ -44,7 +44,6 @@ func (k *keeper) displace(g *agent, j *job) {
 	}
 }
 
-
 // ended is called after the room of r has become free.
 func (k *keeper) ended(r *run) {
 	k.again = true

@@ -171,7 +171,7 @@ func (q *Queue) liftByEnds(t *trial, c *claim) (at, until offer.Time) {
 	at, until = q.now, q.liftUntilDone(t, func(func(*run) bool) {})
 	top, sameEnd := t.job.leaf.topLimit(), 0
 	done := t.done()
-	for r := range q.byEnds(t, c.scope(), &done) {
+	for r := range q.byEnds(t, c.scope()) {
 		if done {
 			sameEnd++
 		}

@@ -80,9 +80,6 @@ func (s *stopper) followUp() {
 // limit, and that must not hold them up.
 func (s *stopper) startReady() {
 	s.mayStart = false
-	if !slices.ContainsFunc(s.promises, (*run).isReady) {
-		return
-	}
 	list := slices.Clone(s.promises)
 	for _, p := range list {
 		s.q.book(p, -1)

@@ -9,9 +9,9 @@ import (
 
 // This file lists running jobs in the orders in which plans wait for them.
 
-// byEnds yields the running jobs with estimates below top, or all if top is nil, by their expected ends. Until
-// *done is true, it may leave out those that do not matter for t.
-func (q *Queue) byEnds(t *trial, top *team, done *bool) iter.Seq[*run] {
+// byEnds yields the running jobs with estimates below top, or all if top is nil, by their expected ends. It may
+// leave out those that do not matter for t.
+func (q *Queue) byEnds(t *trial, top *team) iter.Seq[*run] {
 	if top != nil {
 		return q.sorted(top, func(k *keyed) (key, bool) {
 			if due := offer.Time(k.key[0]); due <= q.now && due != never {
@@ -20,23 +20,14 @@ func (q *Queue) byEnds(t *trial, top *team, done *bool) iter.Seq[*run] {
 			return k.key, k.key[0] != int64(never)
 		})
 	}
+	first := q.updateEnds()
+	if t.isLocal() {
+		return q.sortedOn(t.job.class.match.agents, func(r *run) (key, bool) {
+			return r.job.node.Key, r.job.class.estimated && offer.Time(r.job.node.Key[0]) > q.now
+		})
+	}
 	return func(yield func(*run) bool) {
-		n := q.updateEnds()
-		if t.isLocal() && !*done {
-			n = nil
-			for r := range q.sortedOn(t.job.class.match.agents, func(r *run) (key, bool) {
-				return r.job.node.Key, r.job.class.estimated && offer.Time(r.job.node.Key[0]) > q.now
-			}) {
-				if !yield(r) {
-					return
-				}
-				if *done {
-					n = r.job.node.Next()
-					break
-				}
-			}
-		}
-		for ; n != nil && yield(n.Item.run); n = n.Next() {
+		for n := first; n != nil && yield(n.Item.run); n = n.Next() {
 		}
 	}
 }

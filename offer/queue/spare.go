@@ -8,14 +8,10 @@ import "slices"
 // spareOne takes back a stop of this Poll that no promise needs, and reports whether there is one.
 func (s *stopper) spareOne() bool {
 	s.maySpare = false
-	if len(s.named) == 0 {
-		return false
-	}
 	var spare *run
 	s.lookAhead(func() {
-		slack := map[*agent]*slack{}
 		for _, v := range slices.Backward(s.named) {
-			if s.isNeedless(v, slack) {
+			if s.isNeedless(v) {
 				spare = v
 				return
 			}
@@ -30,54 +26,17 @@ func (s *stopper) spareOne() bool {
 // isEnoughForOthers reports whether the leftovers of r make a stop of this Poll on one of its agents needless. That stop
 // is taken back at once, before a job that could not have caused it gets the room.
 func (s *stopper) isEnoughForOthers(r *run) bool {
-	slack := map[*agent]*slack{}
 	return r.hasLeft() && slices.ContainsFunc(r.places, func(p place) bool {
 		return slices.ContainsFunc(p.agent.places, func(p *place) bool {
-			return p.run != r && p.run.state == stopping && p.run.namedIn == s.reports && s.isNeedless(p.run, slack)
+			return p.run != r && p.run.state == stopping && p.run.namedIn == s.reports && s.isNeedless(p.run)
 		})
 	})
 }
 
-func (s *stopper) isNeedless(v *run, slack map[*agent]*slack) bool {
-	return v.sparedIn != s.reports && s.hasRoomWith(v, slack) && s.hasQuotaWith(v)
-}
-
-// slack is what stays free on an agent when all stopping jobs have left and all promises have started.
-type slack struct {
-	room   room
-	needed vec // the sum of the needs of its promises
-}
-
-func (g *agent) slack() *slack {
-	s := &slack{}
-	s.room.copy(&g.room)
-	for _, p := range g.places {
-		switch p.run.state {
-		case stopping:
-			s.room.give(p.left, 1)
-		case earmarked:
-			s.room.give(p.parts, 1)
-		case promised:
-			s.needed.AddTimes(p.run.job.needs(), 1)
-		}
-	}
-	return s
-}
-
-// hasRoomWith reports whether all promises fit on their agents if v stays.
-func (s *stopper) hasRoomWith(v *run, known map[*agent]*slack) bool {
-	for _, p := range v.places {
-		g := p.agent
-		if known[g] == nil {
-			known[g] = g.slack()
-		}
-		for r, need := range v.job.needs() { // this is quick, and mostly enough
-			if need > 0 && known[g].needed.At(r) > 0 && known[g].room.all(r) < need*int64(p.count) {
-				return false
-			}
-		}
-	}
-	return !slices.ContainsFunc(v.places, func(p place) bool { return !p.agent.holdsPromisesWith(v) })
+// isNeedless reports whether all promises have room and quota if v stays.
+func (s *stopper) isNeedless(v *run) bool {
+	needsIt := func(p place) bool { return !p.agent.holdsPromisesWith(v) }
+	return v.sparedIn != s.reports && !slices.ContainsFunc(v.places, needsIt) && s.hasQuotaWith(v)
 }
 
 // holdsPromisesWith reports whether the promises of g fit beside v and the jobs that are not stopping.

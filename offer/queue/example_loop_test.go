@@ -2,6 +2,7 @@ package queue_test
 
 import (
 	"fmt"
+	"log"
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
@@ -12,13 +13,19 @@ import (
 // A program with a queue runs a loop: it polls, starts the named jobs, and reports when a job has ended. The job "wide"
 // needs both machines at once.
 func ExampleQueue_Poll() {
-	q, _ := queue.New(queue.Config{})
+	check := func(err error) {
+		if err != nil {
+			log.Fatal(err)
+		}
+	}
+	q, err := queue.New(queue.Config{})
+	check(err)
 	for _, id := range []offer.AgentID{"m1", "m2"} {
-		_ = q.AddAgent(0, offer.AgentSpec{ID: id, Total: resource.MustParse("cpus:2")})
+		check(q.AddAgent(0, offer.AgentSpec{ID: id, Total: resource.MustParse("cpus:2")}))
 	}
 	for _, j := range []queue.Job{{ID: "small-1", Count: 1}, {ID: "wide", Count: 4}, {ID: "small-2", Count: 1}} {
 		j.Role, j.Needs, j.Takes = "ci", resource.MustParse("cpus:1"), time.Minute
-		_ = q.Submit(0, j)
+		check(q.Submit(0, j))
 	}
 
 	var now offer.Time
@@ -31,7 +38,7 @@ func ExampleQueue_Poll() {
 		}
 		now = now.Add(time.Minute) // here every job takes a minute
 		for _, id := range running {
-			_ = q.Finish(now, id)
+			check(q.Finish(now, id))
 		}
 		running = running[:0]
 	}

@@ -2,6 +2,7 @@ package queue_test
 
 import (
 	"fmt"
+	"log"
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
@@ -11,16 +12,23 @@ import (
 
 // A pool of CI runners: builds for macOS need a Mac, and a release starts before all other jobs.
 func Example_runners() {
-	q, _ := queue.New(queue.Config{Fill: queue.Spread})
+	check := func(err error) {
+		if err != nil {
+			log.Fatal(err)
+		}
+	}
+	q, err := queue.New(queue.Config{Fill: queue.Spread})
+	check(err)
 	for _, m := range []struct{ id, os string }{{"mini-1", "macos"}, {"rack-1", "linux"}, {"rack-2", "linux"}} {
-		attributes, _ := resource.ParseAttributes("os:" + m.os)
-		_ = q.AddAgent(0, offer.AgentSpec{ID: offer.AgentID(m.id), Total: resource.MustParse("cpus:4"), Attributes: attributes})
+		attributes, err := resource.ParseAttributes("os:" + m.os)
+		check(err)
+		check(q.AddAgent(0, offer.AgentSpec{ID: offer.AgentID(m.id), Total: resource.MustParse("cpus:4"), Attributes: attributes}))
 	}
 	build := func(id queue.JobID, os string, priority int) {
-		_ = q.Submit(0, queue.Job{
+		check(q.Submit(0, queue.Job{
 			ID: id, Role: "ci", Needs: resource.MustParse("cpus:4"), Takes: 10 * time.Minute, Priority: priority,
 			Constraints: []offer.ConstraintGroup{{Attributes: []offer.Constraint{{Name: "os", Is: offer.Equals, Value: os}}}},
-		})
+		}))
 	}
 	build("app", "macos", 0)
 	build("app-nightly", "macos", 0)

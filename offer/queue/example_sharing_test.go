@@ -2,6 +2,7 @@ package queue_test
 
 import (
 	"fmt"
+	"log"
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
@@ -12,19 +13,25 @@ import (
 // One team uses the whole machine. When a second team comes, the queue names a job to stop. The program stops it, and
 // calls Requeue.
 func ExampleReclaim() {
-	q, _ := queue.New(queue.Config{Reclaim: queue.ForShares})
-	_ = q.AddAgent(0, offer.AgentSpec{ID: "box", Total: resource.MustParse("cpus:2")})
+	check := func(err error) {
+		if err != nil {
+			log.Fatal(err)
+		}
+	}
+	q, err := queue.New(queue.Config{Reclaim: queue.ForShares})
+	check(err)
+	check(q.AddAgent(0, offer.AgentSpec{ID: "box", Total: resource.MustParse("cpus:2")}))
 	cpu := resource.MustParse("cpus:1")
-	_ = q.Submit(0, queue.Job{ID: "sweep-1", Role: "research", Needs: cpu})
-	_ = q.Submit(0, queue.Job{ID: "sweep-2", Role: "research", Needs: cpu})
+	check(q.Submit(0, queue.Job{ID: "sweep-1", Role: "research", Needs: cpu}))
+	check(q.Submit(0, queue.Job{ID: "sweep-2", Role: "research", Needs: cpu}))
 	var out queue.Batch
 	q.Poll(0, &out)
 
-	_ = q.Submit(0, queue.Job{ID: "report", Role: "sales", Needs: cpu})
+	check(q.Submit(0, queue.Job{ID: "report", Role: "sales", Needs: cpu}))
 	q.Poll(0, &out)
 	for _, s := range out.Stop {
 		fmt.Println(s.Job, q.Explain(s.Job))
-		_ = q.Requeue(0, s.Job) // after it has stopped
+		check(q.Requeue(0, s.Job)) // after it has stopped
 	}
 	q.Poll(0, &out)
 	fmt.Println(out.Start[0].Job, "starts")
@@ -35,20 +42,27 @@ func ExampleReclaim() {
 
 // A team has had the machine for a day. Now the other team comes first, also in a new queue after a restart.
 func ExampleQueue_PastUse() {
+	check := func(err error) {
+		if err != nil {
+			log.Fatal(err)
+		}
+	}
 	const day = offer.Time(24 * time.Hour)
 	cpu := resource.MustParse("cpus:1")
 	cfg := queue.Config{HalfLife: 24 * time.Hour}
-	old, _ := queue.New(cfg)
-	_ = old.AddAgent(0, offer.AgentSpec{ID: "box", Total: cpu})
-	_ = old.Restore(0, 0, queue.Job{ID: "train", Role: "research", Needs: cpu}, "box")
+	old, err := queue.New(cfg)
+	check(err)
+	check(old.AddAgent(0, offer.AgentSpec{ID: "box", Total: cpu}))
+	check(old.Restore(0, 0, queue.Job{ID: "train", Role: "research", Needs: cpu}, "box"))
 
 	past := old.PastUse(day)
 	fmt.Printf("%s has used %.2f\n", past[0].Role, past[0].Share)
-	q, _ := queue.New(cfg)
-	_ = q.SetPastUse(day, past...)
+	q, err := queue.New(cfg)
+	check(err)
+	check(q.SetPastUse(day, past...))
 
-	_ = q.Submit(day, queue.Job{ID: "train", Role: "research", Needs: cpu})
-	_ = q.Submit(day, queue.Job{ID: "report", Role: "sales", Needs: cpu})
+	check(q.Submit(day, queue.Job{ID: "train", Role: "research", Needs: cpu}))
+	check(q.Submit(day, queue.Job{ID: "report", Role: "sales", Needs: cpu}))
 	fmt.Println("next:", q.Order())
 	// Output:
 	// research has used 0.50
@@ -57,11 +71,17 @@ func ExampleQueue_PastUse() {
 
 // Two notebooks share one gpu, so that three devices stay whole.
 func Example_gpus() {
-	q, _ := queue.New(queue.Config{Fill: queue.LeastWaste})
-	_ = q.AddAgent(0, offer.AgentSpec{ID: "box", Total: resource.MustParse("gpus:4")})
-	_ = q.Submit(0, queue.Job{ID: "notebook-1", Role: "ml", GPUShare: 0.25})
-	_ = q.Submit(0, queue.Job{ID: "train", Role: "ml", Needs: resource.MustParse("gpus:3")})
-	_ = q.Submit(0, queue.Job{ID: "notebook-2", Role: "ml", GPUShare: 0.5})
+	check := func(err error) {
+		if err != nil {
+			log.Fatal(err)
+		}
+	}
+	q, err := queue.New(queue.Config{Fill: queue.LeastWaste})
+	check(err)
+	check(q.AddAgent(0, offer.AgentSpec{ID: "box", Total: resource.MustParse("gpus:4")}))
+	check(q.Submit(0, queue.Job{ID: "notebook-1", Role: "ml", GPUShare: 0.25}))
+	check(q.Submit(0, queue.Job{ID: "train", Role: "ml", Needs: resource.MustParse("gpus:3")}))
+	check(q.Submit(0, queue.Job{ID: "notebook-2", Role: "ml", GPUShare: 0.5}))
 	var out queue.Batch
 	q.Poll(0, &out)
 	for _, s := range out.Start {

@@ -18,8 +18,9 @@ import (
 type Reclaim uint8
 
 const (
-	// ForGuarantees lends unused guarantees to jobs that can be stopped. A job within a guarantee of its role, or of a
-	// role above it, may stop jobs of roles that hold more of what it lacks than they are guaranteed.
+	// ForGuarantees lends unused guarantees to jobs that can be stopped. A job may stop borrowers if it is within a
+	// guarantee of its role, or of a role above it. A borrower holds a resource that the job lacks, and its role holds
+	// more of that resource than it is guaranteed.
 	ForGuarantees Reclaim = 1 << iota
 	// ForShares lets a job stop jobs of a role with a larger share. Its own role's share with the job must be at most
 	// that role's share without them. Past use does not count here, and guarantees stay met. A job that was stopped

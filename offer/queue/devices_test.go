@@ -83,3 +83,29 @@ func TestLeastWasteHandsOutMoreGPUs(t *testing.T) {
 	t.Logf("percentage points more than Pack: %.1f", gains)
 	require.Greater(t, gains[len(gains)/2], 0.8)
 }
+
+// LeastWaste remembers losses for each shape of job and each agent. A copy remembers none, and picks the same agents, while
+// agents come and go, and jobs have more shapes than the queue keeps.
+func TestPropertyLeastWasteDecidesAsWithoutMemory(t *testing.T) {
+	eachSeed(t, 8, 2, func(seed uint64) {
+		r, f := rand.New(rand.NewPCG(seed, 11)), newFloor(t, queue.Config{Fill: queue.LeastWaste})
+		shares := []int{4, 1000}[seed%2]
+		for step := range 1500 {
+			if step%5 == 0 {
+				f.must(f.AddAgent(f.now, offer.AgentSpec{ID: agentID(step), Total: scalars(32, 0, 2<<r.IntN(3))}))
+			}
+			if old := step - 60; old >= 0 && old%5 == 0 {
+				f.must(f.SetAgentActive(f.now, agentID(old), false))
+			}
+			if old := step - 100; old >= 0 && old%5 == 0 {
+				f.must(f.RemoveAgent(f.now, agentID(old)))
+			}
+			f.add(1, "a", 1+r.IntN(2), minutes(1+r.IntN(30)), share(float64(1+r.IntN(shares))/float64(shares)))
+			var want queue.Batch
+			f.Fork().Poll(f.now, &want)
+			f.settle()
+			require.Equal(t, fmt.Sprint(want.Start), fmt.Sprint(f.out.Start), "seed %d, step %d", seed, step)
+			f.pass(minutes(1))
+		}
+	})
+}

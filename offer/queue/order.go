@@ -18,12 +18,15 @@ type rank struct {
 	turn   uint64  // the second key: served, as it was when the team got its place
 	served uint64  // Queue.services at its last start
 
-	counts       vec     // the holdings that its share is computed from
-	now          float64 // the weighted share of counts
+	// rescale reads these four of all children, so they are close.
+	counts   vec               // the holdings that its share is computed from
+	small    [knownNames]int64 // memory for counts
+	now      float64           // the weighted share of counts
+	dominant int               // the resource that decides its share, or that it waits for
+
 	plain        float64 // like now, but never rescaled
 	richest      float64 // the largest plain of the children
 	richestKnown bool
-	dominant     int  // the resource that decides its share, or that it waits for
 	rescaled     bool // counts is less than the holdings of the children
 	blocked      bool // a leaf that has no job that fits, during a Poll
 	takes        bool // there is a leaf below with waiting jobs that is not blocked
@@ -234,6 +237,9 @@ func (q *Queue) eachLeaf(needy bool, yield func(*team) bool) {
 func (t *team) eachLeaf(needy bool, yield func(*team) bool) bool {
 	if t.isLeaf {
 		return yield(t)
+	}
+	if t.lacks && t.hasOneLeaf() { // saves a look at its order
+		return yield(t.leaf)
 	}
 	list := t.order
 	needy = needy && !t.lacks

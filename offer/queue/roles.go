@@ -33,18 +33,18 @@ type roles struct {
 // team is a node in the tree of roles. The jobs of a role are in a leaf below its node, beside its sub-roles. All sums
 // include the teams below.
 type team struct {
-	parent  *team
-	waiting int // jobs in lanes
-	needy   int // teams with waiting jobs and an unmet guarantee, here and below
-	lacks   bool
-	isLeaf  bool
-	rank
-	line // only of a leaf
-
-	name   role.Name
+	parent *team
 	leaf   *team // the leaf with the role's own jobs, or nil
 	kids   []*team
-	weight float64
+	lacks  bool
+	isLeaf bool
+	line   // only of a leaf. A walk through the roles reads its first fields and those above, so they are close
+	rank
+
+	name    role.Name
+	weight  float64
+	waiting int // jobs in lanes
+	needy   int // teams with waiting jobs and an unmet guarantee, here and below
 
 	taken    vec // by running jobs and promises
 	stopping vec // the part of taken that is being stopped
@@ -142,7 +142,7 @@ func (q *Queue) teamFor(r role.Name) *team {
 
 func (q *Queue) newTeam(parent *team, r role.Name) *team {
 	t := &team{parent: parent, name: r, weight: 1}
-	t.past.at = q.now
+	t.counts, t.past.at = t.small[:0], q.now
 	parent.kids, q.teams = append(parent.kids, t), append(q.teams, t)
 	if len(parent.kids) == 2 { // an only child has no share
 		q.shareChanged(parent.kids[0])

@@ -174,9 +174,10 @@ func (q *Queue) firstOf(t *team, st stage) (best *job) {
 			lacks = lacks || l.refuser == nil
 			continue
 		}
-		best = q.firstIn(l, best, obeysAll, func(d demand) bool {
-			return q.probe(c, d, true) || reserved && t.mayUseReservations(d.needs())
-		})
+		hasRoom := func(d demand) bool { return q.probe(c, d, true) || reserved && t.mayUseReservations(d.needs()) }
+		if hasRoom(l.least) {
+			best = q.firstIn(l, best, obeysAll, hasRoom)
+		}
 	}
 	if best == nil && lacks {
 		t.raiseFloor()
@@ -196,12 +197,10 @@ func (q *Queue) firstGuaranteed(t *team) (best *job) {
 		if best != nil && !l.head.Before(&best.node.Key) {
 			break
 		}
-		if !q.isGuaranteed(t, l.least) || !q.mayHaveRoom(t, l.class, l.least) || alone && !q.isLive(l) {
-			continue
+		hasRoom := func(d demand) bool { return q.isGuaranteed(t, d) && q.mayHaveRoom(t, l.class, d) }
+		if hasRoom(l.least) && (!alone || q.isLive(l)) {
+			best = q.firstIn(l, best, passesUnguaranteed, hasRoom)
 		}
-		best = q.firstIn(l, best, passesUnguaranteed, func(d demand) bool {
-			return q.isGuaranteed(t, d) && q.mayHaveRoom(t, l.class, d)
-		})
 	}
 	return best
 }

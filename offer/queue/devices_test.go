@@ -90,7 +90,7 @@ func TestPropertyLeastWasteDecidesAsWithoutMemory(t *testing.T) {
 	eachSeed(t, 8, 2, func(seed uint64) {
 		r, f := rand.New(rand.NewPCG(seed, 11)), newFloor(t, queue.Config{Fill: queue.LeastWaste})
 		shares := []int{4, 1000}[seed%2]
-		for step := range 1500 {
+		for step := range 2000 {
 			if step%5 == 0 {
 				f.must(f.AddAgent(f.now, offer.AgentSpec{ID: agentID(step), Total: scalars(32, 0, 2<<r.IntN(3))}))
 			}

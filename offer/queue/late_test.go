@@ -117,3 +117,20 @@ func TestALateJobGetsHostsThatOthersClaimByTurns(t *testing.T) {
 		}
 	})
 }
+
+// A limit keeps room for one job at a time. A late job takes that place from a job that must wait for days.
+func TestALateJobTakesTheClaimUnderALimit(t *testing.T) {
+	cfg := queue.Config{Weights: []role.Weight{{Role: "p/a", Weight: 0.001}}, Quota: []quota.Config{quotaOf("p", "", "cpus:4")}}
+	f := newFloor(t, cfg, "cpus:99;mem:9")
+	f.add(1, "p/a", 0, 0, needs("mem:1"))
+	f.add(1, "p/b", 1, 0, takes(100*time.Hour))
+	f.add(1, "p/b", 1, minutes(3), takes(minutes(3)))
+	f.settle()
+	late := f.add(1, "p/a", 3, 0)
+	f.minutesUntilStart(late, func(minute int) {
+		if minute == 200 { // so it is not late itself
+			f.add(1, "p/b", 4, 0)
+		}
+		f.add(1, "p/b", 1, minutes(3), takes(minutes(3)))
+	})
+}

@@ -99,13 +99,13 @@ func (k *keeper) started(a *query, r *run) {
 		}
 		for _, c := range t.waiters {
 			if a.demand.total(c.resource) > 0 {
-				k.pass(c, r)
+				k.pass(c)
 			}
 		}
 	}
 	for _, c := range k.onAgents {
 		if k.competes(r, c) {
-			k.pass(c, r)
+			k.pass(c)
 		}
 	}
 }
@@ -140,12 +140,9 @@ func (g *agent) couldHold(j *job) bool {
 	return g.active && g.unitsOf(&g.empty, j, 1) > 0 && j.class.match.admits(g)
 }
 
-// pass records that r starts before the job of c.
-func (k *keeper) pass(c *claim, r *run) {
+// pass records that a job starts while c keeps room.
+func (k *keeper) pass(c *claim) {
 	j := c.job
-	if j == r.job {
-		return
-	}
 	if j.passed == patience-1 && !c.isBinding() {
 		k.doubt(c)
 	}

@@ -81,7 +81,7 @@ func (l arrayLab) notes() []string {
 	return strings.Fields(string(text))
 }
 
-// Commands that are on their way to an agent when it is drained or stopped run on another agent.
+// Commands that are on their way to an agent when it is drained or stopped wait again.
 func TestUnstartedCommandsOfAnAgentThatLeaves(t *testing.T) {
 	for name, leave := range map[string]func(arrayLab, *lastingCluster){
 		"drain":   func(l arrayLab, a *lastingCluster) { l.ask(msg.DrainAgent{Agent: offer.AgentID(a.id)}) },
@@ -97,7 +97,12 @@ func TestUnstartedCommandsOfAnAgentThatLeaves(t *testing.T) {
 			require.Eventually(t, func() bool { return len(l.ask(msg.GetTasks{}).(master.TasksResult).Tasks) == 4 }, time.Minute, time.Millisecond)
 			leave(l, a)
 			require.NoError(t, a.agent.Process.Signal(syscall.SIGCONT))
-			l.addAgent()
+			if name == "SIGTERM" { // it may end before it reads the launches. Then only its return proves that it never got them
+				require.NoError(t, a.agent.Wait())
+				a.start(t)
+			} else {
+				l.addAgent()
+			}
 			finish()
 		})
 	}

@@ -26,9 +26,10 @@ type cluster struct {
 	sizeOf       map[string]*size
 	windows      tree.Tree[*agent] // agents with a window, by its end
 
-	moved []*agent    // agents whose entries are outdated
-	grown [128]*agent // the latest agents on which more fits than before; a ring
-	grew  uint64      // the number of agents that were added to grown
+	filesAll bool        // see fileAll
+	moved    []*agent    // agents whose entries are outdated
+	grown    [128]*agent // the latest agents on which more fits than before; a ring
+	grew     uint64      // the number of agents that were added to grown
 }
 
 // agent is the record of an agent.

@@ -102,7 +102,18 @@ func (q *Queue) rankOf(g *agent) key {
 	return k
 }
 
-// file puts e into its bucket, unless nothing is free.
+// fileAll is called for a job that needs no cpus. Until then the indexes leave out the agents without free cpus, which
+// are most agents of a busy cluster.
+func (q *Queue) fileAll() {
+	q.filesAll = true
+	for _, g := range q.agents {
+		if g != nil {
+			q.touch(g)
+		}
+	}
+}
+
+// file puts e into its bucket, unless no job can use what is free.
 func (q *Queue) file(e *entry) {
 	g := e.Item
 	if e.view == askingAgents && g.asks == 0 {
@@ -124,10 +135,10 @@ func (q *Queue) file(e *entry) {
 			e.Own[r] = -max(m.all(r), 0)
 		}
 	}
-	if slices.Min(e.Own) == 0 {
+	free := -e.Own[cpus]
+	if slices.Min(e.Own) == 0 || free == 0 && e.view != emptyAgents && !q.filesAll {
 		return
 	}
-	free := -e.Own[cpus]
 	bits := 4
 	if free > 16*whole {
 		bits = 1

@@ -51,12 +51,13 @@ type classKey struct {
 	protected bool
 }
 
+// class has the jobs of all roles that are alike. sweep reads the end of memory, lanes and match of all classes, so these are close.
 type class struct {
 	memory
-	classKey
-	id    int
-	jobs  int // waiting and running
 	lanes []*lane
+	classKey
+	id   int
+	jobs int // waiting and running
 
 	floor    vec // no member of its jobs needs less
 	sizes    sizeSet
@@ -100,6 +101,9 @@ func (q *Queue) classFor(d demand, use gpuUse, m *match, protected bool) *class 
 	c := q.classOf[k]
 	if c != nil {
 		return c
+	}
+	if needs[cpus] == 0 && !q.filesAll {
+		q.fileAll()
 	}
 	c = &class{classKey: k, id: len(q.classes), floor: slices.Clone(k.amounts[:])}
 	for _, amount := range needs[knownNames:] {

@@ -6,13 +6,14 @@ import "slices"
 
 // memory has the results of earlier searches in a class.
 type memory struct {
-	exhausted bool   // no job of a live lane fits on the unreserved resources, except perhaps in the newcomers,
-	grew      uint64 // and on the agents that have grown since cluster.grew had this value
-	least     demand // none of its jobs has less
-	newcomers []*lane
 	witness   *job    // a job of a live lane that has fitted
 	hit       *agent  // an agent that had room for one
 	misses    [2]miss // without and with regard to kept room and maintenance
+	exhausted bool    // no job of a live lane fits on the unreserved resources, except perhaps in the newcomers,
+	grew      uint64  // and on the agents that have grown since cluster.grew had this value
+	newcomers []*lane
+	least     demand // none of its jobs has less
+	small     floor  // memory for least
 }
 
 // maxNewLanes limits memory.newcomers.
@@ -28,7 +29,7 @@ type miss struct {
 // welcome records that j waits.
 func (c *class) welcome(j *job) {
 	if c.least == nil {
-		c.least = slices.Clone(j.demand())
+		c.least = append(c.small[:0], j.demand()...)
 	}
 	vec(c.least).Lower(j.node.Own)
 }

@@ -325,3 +325,12 @@ func TestManyBlockedJobsDelayNobody(t *testing.T) {
 	require.Equal(t, []queue.JobID{"fits"}, r.poll())
 	require.Less(t, time.Since(start), 5*time.Second)
 }
+
+func TestAJobWithoutCPUsFindsAnAgentThatHasNoneFree(t *testing.T) {
+	r := newRig(t, queue.Config{}, "cpus:1;mem:9")
+	r.submit("first", "a", "cpus:1")
+	r.submit("second", "a", "cpus:1")
+	require.Equal(t, []queue.JobID{"first"}, r.poll())
+	r.submit("cache", "a", "mem:9")
+	require.Equal(t, []queue.JobID{"cache"}, r.poll())
+}

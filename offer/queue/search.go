@@ -18,7 +18,8 @@ type search struct {
 	sweptAt [stages]uint64 // the pass for which open is right
 	failed  []*team        // the leaves that the last walk has passed
 	blocked []*team
-	visits  int // the agents with room that wasteLeast has seen last, for a job that may use most agents
+	least   floor // memory for firstFit
+	visits  int   // the agents with room that wasteLeast has seen last, for a job that may use most agents
 
 	gathering
 }
@@ -37,11 +38,14 @@ func (q *Queue) firstFit(st stage) (found *job) {
 		if s.sweptAt[st] == s.pass && !t.live.Meets(s.open[st]) && !q.hasReservations(t) {
 			return false
 		}
-		least := t.floor
-		if alike && st == byGuarantees {
-			least = t.excess(firm)
+		if !alike {
+			return true
 		}
-		return !alike || q.isLeftOver(least[:])
+		s.least = t.floor
+		if st == byGuarantees {
+			s.least = t.excess(firm)
+		}
+		return q.isLeftOver(s.least[:])
 	}
 	q.eachLeaf(st == byGuarantees, func(t *team) bool {
 		if t.failed[st] != s.pass && mayFit(t) {

@@ -24,16 +24,20 @@ func TestAPauseDoesNotUseUpTheTimeout(t *testing.T) {
 		require.NoError(t, err, string(out))
 		return
 	}
-	pause := exec.Command("sh", "-c", fmt.Sprintf("read go; kill -STOP %d; sleep 1; kill -CONT %[1]d", os.Getpid()))
-	signal, err := pause.StdinPipe()
-	require.NoError(t, err)
-	require.NoError(t, pause.Start())
-	start, ended := time.Now(), make(chan time.Duration, 1)
-	awake.AfterFunc(time.Second, func() { ended <- time.Since(start) })
-	require.NoError(t, signal.Close())
-	require.NoError(t, pause.Wait())
-	if time.Since(start) > 1500*time.Millisecond {
-		t.Skip("the pause may have begun too late")
+	for seconds := 1; seconds <= 16; seconds *= 2 { // on a busy machine the pause may begin too late, so try a longer timeout
+		timeout := time.Duration(seconds) * time.Second
+		pause := exec.Command("sh", "-c", fmt.Sprintf("read go; kill -STOP %d; sleep %d; kill -CONT %[1]d", os.Getpid(), seconds))
+		signal, err := pause.StdinPipe()
+		require.NoError(t, err)
+		require.NoError(t, pause.Start())
+		start, ended := time.Now(), make(chan time.Duration, 1)
+		awake.AfterFunc(timeout, func() { ended <- time.Since(start) })
+		require.NoError(t, signal.Close())
+		require.NoError(t, pause.Wait())
+		if time.Since(start) <= timeout*15/10 {
+			require.Greater(t, <-ended, timeout*16/10)
+			return
+		}
 	}
-	require.Greater(t, <-ended, 1600*time.Millisecond)
+	t.Fatal("no pause began in time")
 }

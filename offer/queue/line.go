@@ -51,7 +51,8 @@ type classKey struct {
 	protected bool
 }
 
-// class has the jobs of all roles that are alike. sweep reads the end of memory, lanes and match of all classes, so these are close.
+// class has similar jobs of all roles. The order of its fields saves time: sweep reads the last fields of memory, then
+// lanes, and then match.
 type class struct {
 	memory
 	lanes []*lane

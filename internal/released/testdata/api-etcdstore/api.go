@@ -21,6 +21,8 @@ type Option func(*Store)
 
 type Store struct{ _ [0]func() }
 
+func (*Store) Attend(ctx context.Context, others func(n int)) { panic(0) }
+
 func (*Store) Detect(ctx context.Context, self msg.Node, found func(leader msg.Node)) (stop func(), err error) {
 	panic(0)
 }
@@ -30,6 +32,10 @@ func (*Store) Contend(ctx context.Context, self msg.Node, c transport.Candidate)
 }
 
 func (*Store) Health(ctx context.Context) error { panic(0) }
+
+func (*Store) Read(ctx context.Context) (registryData map[string][]byte, runsData map[string][]byte, err error) {
+	panic(0)
+}
 
 func (*Store) Runs() registry.Store { panic(0) }
 

@@ -120,6 +120,8 @@ func (*Allocator) Do(now Time, c Command) error { panic(0) }
 
 func (*Allocator) Explain(f FrameworkID, r role.Name, g AgentID) Verdict { panic(0) }
 
+func (*Allocator) KeptRoom() (list []KeptRoom) { panic(0) }
+
 func (*Allocator) Fork() *Allocator { panic(0) }
 
 func (*Allocator) ForkWith(p Policy) *Allocator { panic(0) }
@@ -539,8 +541,10 @@ type GiveUp struct {
 func (GiveUp) do(a *Allocator, now Time) error { panic(0) }
 
 type Hint struct {
-	Unit  resource.Quantities "json:\"unit\""
-	Count int                 "json:\"count\""
+	Unit   resource.Quantities "json:\"unit\""
+	Count  int                 "json:\"count\""
+	Shapes []Shape             "json:\"shapes,omitempty\""
+	Uncut  bool                "json:\"uncut,omitempty\""
 }
 
 type Hoard struct {
@@ -566,6 +570,15 @@ type InverseOffer struct {
 	Deadline  Time        "json:\"deadline_ns,omitempty\""
 }
 
+type KeptRoom struct {
+	Framework FrameworkID
+	Role      role.Name
+	Unit      resource.Quantities
+	Agents    []AgentID
+	Limit     role.Name
+	WhyNot    string
+}
+
 func Lottery(seed uint64, flat bool) drf.Orderer { panic(0) }
 
 func MarshalCommand(c Command) ([]byte, error) { panic(0) }
@@ -575,6 +588,8 @@ type Match struct{ _ [0]func() }
 func (Match) Allows(s AgentSpec) bool { panic(0) }
 
 const Matches Predicate = 5
+
+const MaxShapes = 8
 
 type Meter interface{ Figure(f Figure) }
 
@@ -627,6 +642,7 @@ type Offer struct {
 	Resources resource.Resources
 	Deadline  Time
 	Window    Window
+	KeepsRoom bool
 }
 
 type OfferID uint64
@@ -904,6 +920,18 @@ type SetWeights struct {
 }
 
 func (SetWeights) do(a *Allocator, now Time) error { panic(0) }
+
+type Shape struct {
+	Unit        resource.Quantities "json:\"unit\""
+	Count       int                 "json:\"count\""
+	Running     int                 "json:\"running,omitempty\""
+	Members     int                 "json:\"members,omitempty\""
+	Apart       bool                "json:\"apart,omitempty\""
+	Constraints []ConstraintGroup   "json:\"constraints,omitempty\""
+	Hosts       []AgentID           "json:\"hosts,omitempty\""
+	Avoid       []AgentID           "json:\"avoid,omitempty\""
+	Volumes     []string            "json:\"volumes,omitempty\""
+}
 
 const SharedResources Capability = 4
 

@@ -188,7 +188,10 @@ func (OnDisconnected) Invoke(s Scheduler, d Driver) { panic(0) }
 
 func (OnDisconnected) isCallback() { panic(0) }
 
-type OnError struct{ Message string }
+type OnError struct {
+	Message string
+	Code    msg.ErrorCode "json:\",omitempty\" digest:\"-\""
+}
 
 func (OnError) Invoke(s Scheduler, d Driver) { panic(0) }
 
@@ -200,7 +203,10 @@ func (OnExecutorDisconnected) Invoke(e Executor, d ExecutorDriver) { panic(0) }
 
 func (OnExecutorDisconnected) isExecutorCallback() { panic(0) }
 
-type OnExecutorError struct{ Message string }
+type OnExecutorError struct {
+	Message string
+	Code    msg.ErrorCode "json:\",omitempty\" digest:\"-\""
+}
 
 func (OnExecutorError) Invoke(e Executor, d ExecutorDriver) { panic(0) }
 

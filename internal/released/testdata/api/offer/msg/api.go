@@ -284,6 +284,10 @@ func (Envelope) isInput() { panic(0) }
 
 var ErrCheckStatus error
 
+const ErrFailedOver ErrorCode = "FAILED_OVER"
+
+const ErrFrameworkRemoved ErrorCode = "FRAMEWORK_REMOVED"
+
 var ErrID error
 
 var ErrMessage error
@@ -298,9 +302,16 @@ var ErrType error
 
 var ErrVersion error
 
-type Error struct{ Message string }
+type Error struct {
+	Message string
+	Code    ErrorCode "json:\",omitempty\" digest:\"-\""
+}
 
 func (Error) isMessage() { panic(0) }
+
+type ErrorCode string
+
+func (ErrorCode) Error() string { panic(0) }
 
 const ExecutorCustom ExecutorType = 0
 
@@ -725,6 +736,7 @@ type Offer struct {
 	Attributes resource.Attributes
 	Executors  []ExecutorID
 	Window     offer.Window
+	KeepsRoom  bool
 }
 
 type OfferID string
@@ -1125,6 +1137,11 @@ const TaskGone TaskState = 11
 
 const TaskGoneByOperator TaskState = 12
 
+type TaskHistory struct {
+	Checkpoint bool
+	Heard      bool
+}
+
 type TaskID string
 
 type TaskInfo struct {
@@ -1204,6 +1221,8 @@ type TaskStatus struct {
 	Limitation      resource.Quantities
 }
 
+func (TaskStatus) NeverStarted(h TaskHistory) bool { panic(0) }
+
 const TaskUnknown TaskState = 13
 
 const TaskUnreachable TaskState = 10
@@ -1254,6 +1273,8 @@ type UnregisterAgent struct{ Agent offer.AgentID }
 func (UnregisterAgent) isMessage() { panic(0) }
 
 func Unreserve(r resource.Resources) Operation { panic(0) }
+
+const UnstartedLabel = "proffer/unstarted"
 
 type UnsubscribeEvents struct{ Stream uint64 }
 

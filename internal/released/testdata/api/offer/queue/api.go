@@ -6,6 +6,13 @@ import role "github.com/proffer-go/proffer/role"
 import quota "github.com/proffer-go/proffer/role/quota"
 import time "time"
 
+type AgentStatus struct {
+	Agent     offer.AgentSpec
+	Used      resource.Quantities
+	Idle      bool
+	IdleSince offer.Time
+}
+
 const AwaitsStop Cause = 14
 
 const Backfill Behind = 0
@@ -84,6 +91,9 @@ type Job struct {
 	Key         string
 	KeyLimit    int
 	Hold        bool
+	Hosts       []offer.AgentID "json:\",omitempty\""
+	Apart       bool            "json:\",omitempty\""
+	Data        any             "json:\"-\""
 }
 
 type JobID string
@@ -143,6 +153,10 @@ func (*Queue) UpdateAgent(now offer.Time, id offer.AgentID, total resource.Resou
 
 func (*Queue) SetAgentActive(now offer.Time, id offer.AgentID, on bool) error { panic(0) }
 
+func (*Queue) SetAttributes(now offer.Time, id offer.AgentID, attributes resource.Attributes) error {
+	panic(0)
+}
+
 func (*Queue) SetWindow(now offer.Time, id offer.AgentID, w offer.Window) error { panic(0) }
 
 func (*Queue) RemoveAgent(now offer.Time, id offer.AgentID) error { panic(0) }
@@ -199,6 +213,8 @@ func (*Queue) Status(id JobID) (Status, bool) { panic(0) }
 
 func (*Queue) Jobs() []Status { panic(0) }
 
+func (*Queue) Agents() []AgentStatus { panic(0) }
+
 func (*Queue) Update(now offer.Time, j Job) error { panic(0) }
 
 type Reason struct {
@@ -229,10 +245,13 @@ const Runs Cause = 1
 const Spread Fill = 1
 
 type Start struct {
-	Job     JobID
-	On      []offer.AgentID
-	Attempt int
-	Devices [][]int
+	Job        JobID
+	On         []offer.AgentID
+	Attempt    int
+	Devices    [][]int
+	Data       any "json:\"-\""
+	Member     int
+	Submission uint64
 }
 
 type State uint8

@@ -32,6 +32,7 @@ type Difference struct {
 	Input    msg.Input
 	Recorded uint64
 	Here     uint64
+	Older    bool
 }
 
 func (*Difference) Error() string { panic(0) }

@@ -124,5 +124,6 @@ type Worker struct {
 	SwitchUser    bool
 	MaxOutput     int64
 	KeepSandboxes time.Duration
+	Apptainer     []string
 	NewLauncher   func(links transport.Transport, options process.Options) (host.Launcher, error)
 }

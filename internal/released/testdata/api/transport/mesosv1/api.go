@@ -179,8 +179,10 @@ func (*Server) Open(ctx context.Context, self msg.Node, in transport.Inbox) (tra
 func (*Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { panic(0) }
 
 type StatusError struct {
-	Code int
-	Text string
+	Code       int
+	Text       string
+	RetryAfter time.Duration
+	Proxy      string
 }
 
 func (*StatusError) Error() string { panic(0) }

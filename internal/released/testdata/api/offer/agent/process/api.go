@@ -79,6 +79,7 @@ type Options struct {
 	Executors   host.Executors
 	ExecutorEnv func(agent.Start) []msg.EnvVar
 	Limits      *Limits
+	Apptainer   []string
 }
 
 type executor struct {

@@ -19,6 +19,8 @@ func Open(dir string, opts ...Option) (*Store, error) { panic(0) }
 
 type Option func(*Store)
 
+func Read(ctx context.Context, dir string, opts ...Option) (map[string][]byte, error) { panic(0) }
+
 func Reserve(size int64) Option { panic(0) }
 
 func Salvage(dir string, to string, opts ...Option) (lost []string, err error) { panic(0) }

@@ -58,7 +58,8 @@ func (a *Allocator) Accept(now Time, ids []OfferID, ops []reservation.Op, used r
 		a.unsettle(c, g)
 		a.keeping.Launch(a.since(), c.index, b.Res)
 	}
-	if rest := a.sizes.Bundle(untouched(pool, t.pool, used)); b.Res.IsEmpty() || a.uncorrected() {
+	rest := a.sizes.Bundle(untouched(pool, t.pool, used))
+	if b.Res.IsEmpty() || a.uncorrected() {
 		a.refuse(c, g, rest, f)
 	} else {
 		a.order.SetWorking(c.index, true)

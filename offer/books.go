@@ -95,13 +95,15 @@ func (a *Allocator) setFree(g *agent, b *amount.Bundle) {
 	}
 	addRevocable(&a.cluster.freeRevocable, g.free, -1)
 	addRevocable(&a.cluster.freeRevocable, b, 1)
-	if g.free = b; b.Res.IsEmpty() {
+	g.free = b
+	if b.Res.IsEmpty() {
 		a.cluster.open.Drop(g.index)
 	} else {
 		a.cluster.open.Add(g.index)
 	}
 	if a.rules.KeepWhole > 0 {
-		if a.keeping.roomy.Drop(g.index); !b.Res.IsEmpty() && a.isEnough(g, b) {
+		a.keeping.roomy.Drop(g.index)
+		if !b.Res.IsEmpty() && a.isEnough(g, b) {
 			a.keeping.roomy.Add(g.index)
 		}
 	}

@@ -19,8 +19,10 @@ func (r *run) offerCapped(w *next.Who, c *client, g *agent) (served bool) {
 			return true
 		}
 		v := r.lookUncapped(d, g)
-		if r.note(d, g, &v); v.gate == 0 {
-			if served = true; !r.serve(d, g, &v) {
+		r.note(d, g, &v)
+		if v.gate == 0 {
+			served = true
+			if !r.serve(d, g, &v) {
 				return false
 			}
 		}

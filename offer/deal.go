@@ -38,7 +38,8 @@ func (a *Allocator) noteEnd(u *use, b *amount.Bundle) {
 func (a *Allocator) noteAccept(c *client, used, rest *amount.Bundle, d time.Duration) {
 	switch {
 	case d > 0 && a.rules.CapOffers && used.Kinds&^amount.Other == 0 && rest.All.Contains(&used.All):
-		if c.bite = nil; c.took != nil && c.took.Res.Equal(used.Res) {
+		c.bite = nil
+		if c.took != nil && c.took.Res.Equal(used.Res) {
 			c.bite = used
 		}
 		c.took = used
@@ -103,7 +104,8 @@ func (r *run) deal() {
 			}
 			v := r.look(c, g)
 			r.uncapped = nil
-			if r.note(c, g, &v); v.gate != 0 {
+			r.note(c, g, &v)
+			if v.gate != 0 {
 				return true
 			}
 			r.apart = c.bite != nil && r.canDeal(c, &v)
@@ -124,7 +126,8 @@ func (r *run) cutToTask(c *client, g *agent, v *verdict) bool {
 	if v.several {
 		r.stepping = true
 		step := r.look(c, g)
-		if r.stepping = false; step.gate == 0 {
+		r.stepping = false
+		if step.gate == 0 {
 			*v = step
 		}
 		return step.gate == 0

@@ -292,7 +292,8 @@ func (a *Allocator) KeptRoom() (list []KeptRoom) {
 			for _, p := range k.On {
 				x.Agents = append(x.Agents, a.agents.list[p.Agent].id)
 			}
-			if x.Unit, x.Agents = c.shapes[k.Shape].Unit, sorted(x.Agents); k.Limit > 0 {
+			x.Unit, x.Agents = c.shapes[k.Shape].Unit, sorted(x.Agents)
+			if k.Limit > 0 {
 				x.Limit = a.roles.list[k.Limit].name
 			}
 		case !c.listed() || c.unkept == notNeeded:

@@ -29,7 +29,8 @@ func (r *run) offerGangs(clients []*client) {
 	if who.Only[0] == nil {
 		return
 	}
-	if r.stage, r.apart = fairShare, true; len(r.list) == 0 && r.a.quota.Count > 0 {
+	r.stage, r.apart = fairShare, true
+	if len(r.list) == 0 && r.a.quota.Count > 0 {
 		r.a.quota.Begin(&r.quota, r.a.headroom)
 	}
 	for more := true; more; r.flush() {

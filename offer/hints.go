@@ -92,7 +92,8 @@ func checkHint(h Hint, old []shape) (*Hint, []shape, error) {
 		return nil, nil, fmt.Errorf("%d shapes, at most %d: list only the first ones: %w", len(h.Shapes), MaxShapes, ErrSpec)
 	}
 	list := h.Shapes
-	if h.Shapes = slices.Clone(list); len(list) == 0 {
+	h.Shapes = slices.Clone(list)
+	if len(list) == 0 {
 		list = []Shape{{Unit: h.Unit, Count: h.Count}}
 	}
 	shapes := make([]shape, len(list))
@@ -116,7 +117,8 @@ func checkHint(h Hint, old []shape) (*Hint, []shape, error) {
 				s.Constraints[j].Attributes = slices.Clone(s.Constraints[j].Attributes)
 			}
 		}
-		if shapes[i].Shape = s; len(h.Shapes) > 0 {
+		shapes[i].Shape = s
+		if len(h.Shapes) > 0 {
 			h.Shapes[i] = s
 		}
 		shapes[i].Count = min(s.Count, amount.MostUnits)
@@ -250,7 +252,8 @@ func (r *run) fitHint(c *client, g *agent, v *verdict) {
 				cut, n = a.needed(v.Res.Revocable(), piece, sum), m
 			}
 		}
-		if v.several = n > 1; !cut.Equal(v.Res) {
+		v.several = n > 1
+		if !cut.Equal(v.Res) {
 			v.cutTo(a.sizes.Bundle(cut))
 		}
 	case spare.Contains(c.shapes[0].Unit) && v.Kinds&^amount.Other == 0:
@@ -283,7 +286,8 @@ func (r *run) tasksIn(c *client, g *agent, wait tasks, room, piece resource.Reso
 		}
 		if n := min(fit, wait[i]); n > 0 {
 			took := amount.Times(s.Unit, n)
-			if sum, count, spare = sum.Add(took), count+n, spare.Sub(took); r.stepping {
+			sum, count, spare = sum.Add(took), count+n, spare.Sub(took)
+			if r.stepping {
 				break
 			}
 		}

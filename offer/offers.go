@@ -84,7 +84,8 @@ func (t *offerTable) put(o offer) *offer {
 
 // remove removes an outstanding offer.
 func (t *offerTable) remove(o *offer) {
-	if *o = (offer{}); len(t.spare) < mostSpare {
+	*o = (offer{})
+	if len(t.spare) < mostSpare {
 		t.spare = append(t.spare, o)
 	}
 	if t.count--; len(t.list) > t.count+t.count/4+16 {

@@ -175,7 +175,8 @@ func (r *run) offerTo(only, not amount.Set) {
 	}
 	if w.Open == nil {
 		w.Not[1] = a.order.AllSated()
-		if a.figures.whyNot[GateCap] += uint64(a.order.Sated); a.order.Sated == a.order.Listed {
+		a.figures.whyNot[GateCap] += uint64(a.order.Sated)
+		if a.order.Sated == a.order.Listed {
 			return
 		}
 	} else if g.free.Kinds == 0 && amount.Covers(&r.closed, &g.free.Unres) {
@@ -214,7 +215,8 @@ func (r *run) offer(i int32) (more bool) {
 			return false
 		}
 		v = r.look(c, g)
-		if r.note(c, g, &v); v.gate != 0 {
+		r.note(c, g, &v)
+		if v.gate != 0 {
 			return !g.free.Res.IsEmpty() && !a.tooLittle(g)
 		}
 	}

@@ -101,7 +101,8 @@ func (a *Allocator) ahead(now Time, out *Batch) {
 	a.advance(now)
 	a.endWhatIsOver()
 	a.settle(a.now)
-	if a.sched.all = true; !a.sched.paused {
+	a.sched.all = true
+	if !a.sched.paused {
 		a.run.over(true, out)
 	}
 	a.tellRescinds(out)

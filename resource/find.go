@@ -97,7 +97,8 @@ func take(e, want *entry) (entry, bool) {
 }
 
 func spend(e, got *entry) {
-	if *e = e.minus(got); e.isEmpty() {
+	*e = e.minus(got)
+	if e.isEmpty() {
 		*e = entry{}
 	}
 }

@@ -55,7 +55,8 @@ func (s Setup) Wrap(args []string, env []msg.EnvVar) *msg.CommandInfo {
 		case slices.ContainsFunc(env, func(v msg.EnvVar) bool { return ShellDrops(v.Name) }):
 			text = noOddNames
 		}
-		if text = "unset " + wrapperVariable + "; " + markUnstarted + text; s.Umask != "" {
+		text = "unset " + wrapperVariable + "; " + markUnstarted + text
+		if s.Umask != "" {
 			text = "umask " + s.Umask + "; " + text
 		}
 		env = append(slices.Clip(env), msg.EnvVar{Name: wrapperVariable, Value: text})

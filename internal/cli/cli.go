@@ -90,7 +90,8 @@ func Run(commands []Command, c Call) int {
 	c.Name, c.Stdout, c.all = "proffer", out, commands
 	err := c.choose(commands)
 	e := exit{ExitFail, err}
-	if errors.As(err, &e); err == nil || e == (exit{}) {
+	errors.As(err, &e)
+	if err == nil || e == (exit{}) {
 		e, err = exit{ExitFail, out.err}, out.err
 	}
 	switch {

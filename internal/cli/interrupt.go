@@ -23,7 +23,8 @@ func (c *Call) catch(n int) (stop func()) {
 		signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	}
 	if n > 1 {
-		if release = KeepBrokenPipes(); !signal.Ignored(syscall.SIGHUP) { // nohup ignores it
+		release = KeepBrokenPipes()
+		if !signal.Ignored(syscall.SIGHUP) { // nohup ignores it
 			signal.Notify(signals, syscall.SIGHUP)
 		}
 	}

@@ -106,7 +106,8 @@ func runAgent(c *cli.Call, cfg daemon.AgentConfig, server *serverOptions, creden
 	s.principal, s.masterCredentials = cfg.Credential.Principal, credentials
 	var joined sync.Once
 	cfg.Notify = func(s daemon.Status) {
-		if ready(cfg.Log, s.State); s.State == daemon.Joined { // the master may be down for a long time before
+		ready(cfg.Log, s.State)
+		if s.State == daemon.Joined { // the master may be down for a long time before
 			joined.Do(func() { printStatus(c, s) })
 		}
 	}

@@ -49,7 +49,8 @@ const agentHeader = "HOST ID STATE CPUS MEM DISK GPUS RESERVED ATTRIBUTES"
 func (a agentRow) cells() []string {
 	cells := []string{a.Host, a.short, a.State}
 	for _, name := range []string{"cpus", "mem", "disk", "gpus"} {
-		if cells = append(cells, ""); a.Total[name] > 0 {
+		cells = append(cells, "")
+		if a.Total[name] > 0 {
 			cells[len(cells)-1] = decimal(a.Used[name]) + "/" + decimal(a.Total[name])
 		}
 	}

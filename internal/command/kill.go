@@ -49,7 +49,8 @@ func (o *operator) killAll(kill func(name string) error) error {
 			return cli.Exit(cli.ExitInterrupted, nil)
 		}
 		if err != nil {
-			if o.Tell(printable(err.Error())); !errors.Is(err, errEnded) {
+			o.Tell(printable(err.Error()))
+			if !errors.Is(err, errEnded) {
 				status = cli.ExitFail
 			}
 		}

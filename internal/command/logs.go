@@ -144,7 +144,8 @@ func (o *operator) copyFiles(t taskFiles) error {
 		if err == nil || ctx.Err() != nil {
 			return
 		}
-		if failed[n] = fmt.Errorf("%s of %s: %w", name, t.task, explainOutput(t.host, err)); !errors.As(err, new(*mesosv1.MissingError)) {
+		failed[n] = fmt.Errorf("%s of %s: %w", name, t.task, explainOutput(t.host, err))
+		if !errors.As(err, new(*mesosv1.MissingError)) {
 			stop() // the other file would fail in the same way
 		}
 	}

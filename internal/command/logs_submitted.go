@@ -98,7 +98,8 @@ func (l *runLogs) print(c runs.Command, rank int) (err error) {
 			return err
 		}
 	}
-	if l.started = l.started || c.Task != ""; c.Task == "" || c.NoStdout && c.NoStderr {
+	l.started = l.started || c.Task != ""
+	if c.Task == "" || c.NoStdout && c.NoStderr {
 		return nil
 	}
 	if l.away[c.Place] {

@@ -40,7 +40,8 @@ func masterFlags(f *cli.Flags) (check, run cli.Action) {
 	var driver RegistryDriver
 	var address string
 	return func(c *cli.Call) (err error) {
-			if mesosRegistry(&cfg, string(*workDir)); cfg.RegistryDir == "" && cfg.Registry == nil {
+			mesosRegistry(&cfg, string(*workDir))
+			if cfg.RegistryDir == "" && cfg.Registry == nil {
 				return errors.New("name a directory with --registry DIR; the master remembers its agents there")
 			}
 			driver, address, err = choose(cfg.RegistryDir)
@@ -61,7 +62,8 @@ func masterFlags(f *cli.Flags) (check, run cli.Action) {
 				cfg.Registry, cfg.RegistryDir = shared, ""
 			}
 			cfg.Notify = func(s daemon.Status) {
-				if ready(cfg.Log, s.State); s.State == daemon.Leading {
+				ready(cfg.Log, s.State)
+				if s.State == daemon.Leading {
 					printStatus(c, s)
 				}
 			}

@@ -134,7 +134,8 @@ func mesosRegistry(cfg *daemon.MasterConfig, workDir string) {
 	case "in_memory":
 		cfg.RegistryDir, cfg.Registry = "", registry.NewMemory()
 	case "replicated_log", "":
-		if cfg.RegistryDir = ""; workDir != "" {
+		cfg.RegistryDir = ""
+		if workDir != "" {
 			cfg.RegistryDir = filepath.Join(workDir, "master") // an agent may have the same directory, and others must pass through it
 		}
 	}

@@ -252,8 +252,10 @@ func taskRows(state master.StateResult, waiting master.WaitingResult) (rows []ta
 		}
 	}
 	for _, f := range state.Frameworks.Frameworks {
-		if row := frameworks[f.Info.ID]; !busy[f.Info.ID] {
-			if row.State = stateIdle; row.Run != "" && !launched[f.Info.ID] { // it has sent no hint yet
+		if !busy[f.Info.ID] {
+			row := frameworks[f.Info.ID]
+			row.State = stateIdle
+			if row.Run != "" && !launched[f.Info.ID] { // it has sent no hint yet
 				row.State = stateWaiting
 			}
 			rows = append(rows, row)

@@ -37,7 +37,8 @@ func (r *remote) flags(f *cli.Flags, without string) (check func() error) {
 				*value = os.Getenv(cli.Variable(name))
 			}
 		}
-		if inherit("master", master, true); without == "" {
+		inherit("master", master, true)
+		if without == "" {
 			*master = cmp.Or(*master, defaultMaster)
 		}
 		inherit("credentials", credentials, *master != "")
@@ -54,7 +55,8 @@ func (r *remote) flags(f *cli.Flags, without string) (check func() error) {
 		for _, u := range urls {
 			r.masters = append(r.masters, u.String())
 		}
-		if r.tls = secure; err != nil || *credentials == "" {
+		r.tls = secure
+		if err != nil || *credentials == "" {
 			return err
 		}
 		all, err := mesosv1.ReadCredentials(*credentials)
@@ -88,7 +90,8 @@ func readMasters(text, authorities string) (all []*url.URL, secure *tls.Config, 
 		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil || u.RawQuery+u.Fragment != "" {
 			return nil, nil, errors.New("--master: want http://HOST:PORT or https://HOST:PORT, without a password") // the text may contain one, so the error does not show it
 		}
-		if all = append(all, u); u.Scheme == "https" {
+		all = append(all, u)
+		if u.Scheme == "https" {
 			secure = &tls.Config{}
 		}
 	}

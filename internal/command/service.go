@@ -50,7 +50,8 @@ func (s *serverOptions) begin(c *cli.Call, reloads bool) *service {
 			case <-signals:
 			}
 			if attached {
-				if time.Sleep(terminalDelay); !hasTerminal() {
+				time.Sleep(terminalDelay)
+				if !hasTerminal() {
 					end(cli.ErrInterrupted)
 				}
 			}

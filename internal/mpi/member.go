@@ -97,7 +97,8 @@ func (l launch) serve(port net.Listener, rank int, command []string, slots int) 
 
 func listen(address string) (net.Listener, error) {
 	l, err := net.Listen("tcp", address)
-	if _, port, _ := net.SplitHostPort(address); errors.Is(err, syscall.EADDRNOTAVAIL) { // the agent is behind address translation
+	_, port, _ := net.SplitHostPort(address)
+	if errors.Is(err, syscall.EADDRNOTAVAIL) { // the agent is behind address translation
 		return net.Listen("tcp", ":"+port)
 	}
 	return l, err
@@ -165,7 +166,8 @@ func runInShell(ctx context.Context, line string) int {
 // statusOf runs c, and returns its status as a shell does.
 func statusOf(c *exec.Cmd) (int, error) {
 	c.Stdout, c.Stderr = os.Stdout, os.Stderr
-	if err := c.Run(); c.ProcessState == nil {
+	err := c.Run()
+	if c.ProcessState == nil {
 		return notFound, err
 	}
 	if status := c.ProcessState.Sys().(syscall.WaitStatus); status.Signaled() {

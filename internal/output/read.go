@@ -110,7 +110,8 @@ func (s stored) read(open Open, name string, offset, most int64) (Part, error) {
 	if failed(err) {
 		return Part{}, err
 	}
-	if p.Size = max(s.end, s.start+size); len(p.Data) == 0 {
+	p.Size = max(s.end, s.start+size)
+	if len(p.Data) == 0 {
 		p.Offset = max(p.Offset, s.end) // the command has removed or shortened the file
 	}
 	return p, nil

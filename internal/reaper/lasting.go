@@ -155,7 +155,8 @@ func (p *LastingProcess) Wait() (Exit, error) {
 	p.life.Close()
 	if parent := p.parent.Swap(nil); parent != nil {
 		last, err := parent.hear() // an error: it has ended
-		if parent.release(last); err == nil {
+		parent.release(last)
+		if err == nil {
 			p.cut, p.excess = last.Cut, last.Excess
 			return last.Exit, nil
 		}
@@ -165,7 +166,8 @@ func (p *LastingProcess) Wait() (Exit, error) {
 		s.killGroup()
 		s.Exit = Exit{Status: -1}
 	}
-	if p.cut, p.excess = s.Cut, s.Excess; s.Failure != "" {
+	p.cut, p.excess = s.Cut, s.Excess
+	if s.Failure != "" {
 		return s.Exit, errors.New(s.Failure)
 	}
 	return s.Exit, nil
@@ -223,7 +225,8 @@ func (s state) killGroup() {
 
 // note writes a report of the parent to the state file.
 func (g *guardian) note(r report) {
-	if s := &g.state; r.PID > 0 {
+	s := &g.state
+	if r.PID > 0 {
 		s.Process, s.Began, s.Boot = r.PID, beganAt(r.PID), boot()
 	} else {
 		s.Over, s.Failure, s.Exit, s.Cut, s.Excess = true, r.Failure, r.Exit, r.Cut, r.Excess

@@ -97,7 +97,8 @@ func serve() {
 		_ = os.Chdir("/")
 		g.mu.Lock() // if this process ends, it is never unlocked, so that no other report follows
 		idle := !g.killing && len(stopped) == 0 && !spoiled
-		if g.tell(report{Exit: g.exit, Cut: g.cut, Excess: excess, Idle: idle}); !idle {
+		g.tell(report{Exit: g.exit, Cut: g.cut, Excess: excess, Idle: idle})
+		if !idle {
 			return
 		}
 		g.retired = true
@@ -144,7 +145,8 @@ func (g *guardian) guard(c Command, stdout, stderr, orders *os.File) bool {
 
 // begin starts the command. finish waits for the rest of its output.
 func (g *guardian) begin(c Command, stdout, stderr *os.File) (finish func(), err error) {
-	if g.state.Tried = true; g.lasting != nil { // without this record the next run could start the command again
+	g.state.Tried = true
+	if g.lasting != nil { // without this record the next run could start the command again
 		if err := g.state.write(g.lasting.Dir); err != nil {
 			return nil, err
 		}

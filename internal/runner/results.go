@@ -40,10 +40,12 @@ func (s *Spec) Title(position int) string {
 
 // Outcome says how a command has ended, and returns the exit status of a run that has only this command.
 func (s *Spec) Outcome(c *Command) (text string, status int) {
-	if status = exitStatus(c.Status); c.Status.State != msg.TaskFinished && !c.Killed {
+	status = exitStatus(c.Status)
+	if c.Status.State != msg.TaskFinished && !c.Killed {
 		status = cmp.Or(status, exitFail) // a command that was cut short may still exit with 0
 	}
-	if text = describe(c, s); status == 0 && lostOutput(c.Status) {
+	text = describe(c, s)
+	if status == 0 && lostOutput(c.Status) {
 		return text + "; a part of its output is missing, because the agent could not write to its disk, which is probably full", exitFail
 	}
 	return text, status
@@ -57,7 +59,8 @@ func (s *session) record(c *Command, f *following) {
 		s.closedPipe, missing = true, nil
 	}
 	var text string
-	if text, r.status = s.cfg.Outcome(c); missing != nil && c.Status.State == msg.TaskFinished {
+	text, r.status = s.cfg.Outcome(c)
+	if missing != nil && c.Status.State == msg.TaskFinished {
 		text, r.status = describe(c, &s.cfg.Spec), 0 // missing says more
 	}
 	if r.status != 0 && r.hint == "" && s.cfg.Dir == "" && c.Status.State == msg.TaskFailed {
@@ -74,7 +77,8 @@ func (s *session) record(c *Command, f *following) {
 	if missing != nil {
 		text += "; " + missing.Error()
 	}
-	if r.failed = append(r.failed, c.Position); len(r.causes) < MaxListed {
+	r.failed = append(r.failed, c.Position)
+	if len(r.causes) < MaxListed {
 		if r.causes == nil {
 			r.causes = map[int]string{}
 		}
@@ -132,7 +136,8 @@ func (s *Spec) Summary(succeeded int, failed, open []int) string {
 		text += fmt.Sprintf("; %d had not ended: %s", len(open), s.Many.Format(open))
 	}
 	if left := s.Count() - succeeded - len(failed) - len(open); left > 0 {
-		if text += fmt.Sprintf("; %d did not start", left); s.MaxFails > 0 && len(failed) >= s.MaxFails {
+		text += fmt.Sprintf("; %d did not start", left)
+		if s.MaxFails > 0 && len(failed) >= s.MaxFails {
 			text += fmt.Sprintf(", because of --max-fails %d", s.MaxFails)
 		}
 	}

@@ -96,7 +96,8 @@ func (s *Scheduler) Add(r *Run) {
 		job, task := r.describe(c)
 		_ = s.ResumeMembers(job, task, last) // the Spec is valid
 		r.enter(c, job.ID)
-		if s.setLaunched(c, true); c.Killed {
+		s.setLaunched(c, true)
+		if c.Killed {
 			_ = s.Cancel(c.job)
 		}
 	}
@@ -233,7 +234,8 @@ func (r *Run) end(c *Command) {
 func (r *Run) tooManyFailures() bool { return r.MaxFails > 0 && r.Failures >= r.MaxFails }
 
 func (r *Run) countFailure() {
-	if r.Failures++; r.tooManyFailures() {
+	r.Failures++
+	if r.tooManyFailures() {
 		r.halt()
 	}
 }
@@ -290,7 +292,8 @@ func (r *Run) Stop() {
 
 // counts returns how many commands wait for their launch, and how many were launched and have not ended. It does not ask Past.
 func (r *Run) counts() (waiting, launched int) {
-	if waiting = r.waiting; !r.halted {
+	waiting = r.waiting
+	if !r.halted {
 		waiting += r.Count() - r.next
 	}
 	return waiting, len(r.open) - r.waiting

@@ -112,13 +112,15 @@ func (s *Scheduler) setLaunched(c *Command, launched bool) {
 		return
 	}
 	n := -1
-	if c.launched = launched; launched {
+	c.launched = launched
+	if launched {
 		n = 1
 	}
 	s.launched += n
 	c.run.countWaiting(-n)
 	for _, m := range c.Members {
-		if delete(s.tasks, m.Task); launched {
+		delete(s.tasks, m.Task)
+		if launched {
 			s.tasks[m.Task] = c
 		}
 	}
@@ -148,7 +150,8 @@ func (s *Scheduler) widen() {
 	used := len(s.used)
 	s.widening = true
 	s.host.After(widenAfter, func() {
-		if s.widening = false; len(s.used) > used {
+		s.widening = false
+		if len(s.used) > used {
 			s.widen()
 			return
 		}
@@ -167,7 +170,8 @@ func (s *Scheduler) StatusUpdate(d framework.Driver, status msg.TaskStatus) {
 	}
 	rank := c.rankOf(status.Task)
 	if m := &c.Members[rank]; !m.Ended && !status.State.Terminal() && (m.Status.Task == "" || m.Status.State != status.State) {
-		if m.Status = status; status.State == msg.TaskRunning && c.run.Many != nil { // it has run for a while
+		m.Status = status
+		if status.State == msg.TaskRunning && c.run.Many != nil { // it has run for a while
 			c.run.startedOn[m.On.Agent] = true
 		}
 		c.show(rank)
@@ -186,7 +190,8 @@ func (s *Scheduler) memberEnded(id queue.JobID, rank int, last msg.TaskStatus) {
 	if ran && !last.NeverStarted(msg.TaskHistory{}) {
 		c.run.startedOn[m.On.Agent] = true
 	}
-	if c.show(rank); c.run.Nodes > 0 {
+	c.show(rank)
+	if c.run.Nodes > 0 {
 		c.run.Listener.Changed(c)
 	}
 }
@@ -215,7 +220,8 @@ func (s *Scheduler) refill() {
 	launches := s.launches
 	s.refilling = true
 	s.host.After(refillAfter, func() {
-		if s.refilling = false; (s.launches == launches || s.launched == 0) && len(s.jobs) > s.launched {
+		s.refilling = false
+		if (s.launches == launches || s.launched == 0) && len(s.jobs) > s.launched {
 			s.slowOffers = true
 			s.revive()
 		}

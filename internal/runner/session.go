@@ -229,7 +229,8 @@ func (s *session) observe(o host.Observation) {
 		return
 	}
 	first := s.cause == "" && s.framework == ""
-	if s.cause = down.Cause; !first {
+	s.cause = down.Cause
+	if !first {
 		return
 	}
 	go func() {
@@ -249,7 +250,8 @@ func (s *session) Returned(c *Command) {
 		f.giveTurn()
 		delete(s.followers, c.Position)
 	}
-	if text := fmt.Sprintf("%s could not start a command, which waits again: %s", c.On.Hostname, c.Status.Message); slices.Contains(c.avoids, c.On.Agent) && !s.troubled[c.On.Agent] {
+	text := fmt.Sprintf("%s could not start a command, which waits again: %s", c.On.Hostname, c.Status.Message)
+	if slices.Contains(c.avoids, c.On.Agent) && !s.troubled[c.On.Agent] {
 		s.troubled[c.On.Agent] = true
 		s.console.tell(text)
 	}
@@ -305,7 +307,8 @@ func (s *session) abandon(removed bool) {
 	}
 	for _, position := range slices.Sorted(maps.Keys(s.followers)) {
 		f := s.followers[position]
-		if f.giveTurn(); !f.wait(s.ctx) {
+		f.giveTurn()
+		if !f.wait(s.ctx) {
 			return
 		}
 		if !f.command.launched {

@@ -35,7 +35,8 @@ func (s *Scheduler) returned(id queue.JobID, last msg.TaskStatus, avoids []offer
 		r.end(c)
 		return
 	}
-	if s.setLaunched(c, false); r.halted {
+	s.setLaunched(c, false)
+	if r.halted {
 		r.drop(c)
 	}
 	r.Listener.Returned(c)

@@ -24,7 +24,8 @@ const (
 // explain prints why nothing runs, whenever the reason has changed.
 func (s *session) explain() {
 	stuck := s.stuck()
-	if s.seenLaunches = s.launches; !stuck || !s.connected {
+	s.seenLaunches = s.launches
+	if !stuck || !s.connected {
 		if s.framework == "" && s.reason == "" {
 			s.reason = "no master has answered yet"
 			s.console.tell(strings.TrimSuffix("still waiting: "+s.reason+": "+s.cause, ": "))

@@ -54,7 +54,8 @@ func (r *Run) ahead() (first *Run, commands int) {
 	for other, queued := range runs { // the order does not matter for a sum and a maximum
 		fits := other.backlog == r.backlog || len(other.attributes()) == 0 && other.Nodes == 0 && other.Port == 0 && other.Needs.PersistentVolumes().IsEmpty() && amounts.Contains(other.amounts())
 		if waiting, _ := other.counts(); queued && waiting > 0 && other.Priority > r.Priority && fits {
-			if commands += waiting; first == nil || other.Priority > first.Priority {
+			commands += waiting
+			if first == nil || other.Priority > first.Priority {
 				first = other
 			}
 		}
@@ -210,7 +211,8 @@ func volumeReason(agents []master.AgentRow, spec *Spec) (reason string, never bo
 				with = append(with, a)
 			}
 		}
-		if agents = with; len(with) == 0 {
+		agents = with
+		if len(with) == 0 {
 			return fmt.Sprintf("no agent shows a volume %q for role %q%s; proffer volume list names the volumes and their roles", id, spec.Role, besideOthers(spec)), true
 		}
 		if a := with[0]; len(with) == 1 && !find(a.Allocated).NonShared().IsEmpty() {

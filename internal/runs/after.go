@@ -120,7 +120,8 @@ func (s *Service) watch(r *run) {
 		}
 	}
 	for _, id := range missing {
-		if r.AfterEnd = without(r.AfterEnd, id); r.Blocked == nil && slices.Contains(r.After, id) {
+		r.AfterEnd = without(r.AfterEnd, id)
+		if r.Blocked == nil && slices.Contains(r.After, id) {
 			r.Blocked = &blocked{By: id, First: id}
 		}
 	}
@@ -159,7 +160,8 @@ func (s *Service) conclude(first *run) {
 			if next.ended() || !next.isHeld() {
 				continue
 			}
-			if next.learn(r); next.Blocked != nil {
+			next.learn(r)
+			if next.Blocked != nil {
 				next.settle()
 				ended = append(ended, next)
 			} else if !next.isHeld() {
@@ -192,7 +194,8 @@ func (s *Service) whyHeld(r *run) string {
 	for i, ids := range [][]int{r.After, r.AfterEnd} {
 		var names []string
 		for _, id := range ids[:min(len(ids), named)] {
-			if names = append(names, nameOf(id)); s.setAside[id].cause != nil {
+			names = append(names, nameOf(id))
+			if s.setAside[id].cause != nil {
 				names[len(names)-1] += " (set aside)"
 			}
 		}

@@ -114,7 +114,8 @@ func Poll(ctx context.Context, done func() bool) {
 // Commands returns the command with an index, or else those from a position on. Without withWaiting it leaves out those that wait.
 func (c *Client) Commands(ctx context.Context, id string, index *int, from int, withWaiting bool) (Page, error) {
 	query := withIndex(index)
-	if query.Set("from", strconv.Itoa(from)); withWaiting {
+	query.Set("from", strconv.Itoa(from))
+	if withWaiting {
 		query.Set("waiting", "")
 	}
 	return ask[Page](ctx, c, pathOf(id, "/commands", query), nil)
@@ -143,7 +144,8 @@ func ask[R any](ctx context.Context, c *Client, path string, body []byte) (resul
 		}
 		patience, wait := c.Patience, time.Duration(0)
 		if refused, ok := errors.AsType[*mesosv1.StatusError](err); ok {
-			if wait = refused.RetryAfter; refused.Code != http.StatusServiceUnavailable || refused.Proxy != "" {
+			wait = refused.RetryAfter
+			if refused.Code != http.StatusServiceUnavailable || refused.Proxy != "" {
 				patience = max(patience, proxyPatience)
 			}
 		}
@@ -226,7 +228,8 @@ func (c *Client) leader(ctx context.Context) (string, error) {
 // send makes one attempt, and returns the URL that has answered.
 func (c *Client) send(ctx context.Context, timeout time.Duration, to string, body []byte, result any) (string, error) {
 	client, method, redirected := *cmp.Or(c.HTTP, http.DefaultClient), http.MethodGet, false
-	if client.Timeout = timeout; body != nil {
+	client.Timeout = timeout
+	if body != nil {
 		method = http.MethodPost
 	}
 	r, err := http.NewRequestWithContext(ctx, method, to, bytes.NewReader(body))

@@ -27,7 +27,8 @@ func (s *Service) waitingRuns(principal string) map[offer.FrameworkID]waitingRun
 		slices.SortStableFunc(waiting, func(a, b *run) int { return cmp.Compare(b.Priority, a.Priority) })
 		b := waitingRuns{Runs: len(waiting)}
 		for i, r := range waiting {
-			if b.Commands += r.waiting; i < named {
+			b.Commands += r.waiting
+			if i < named {
 				b.First = append(b.First, r.row(principal, false))
 			}
 		}

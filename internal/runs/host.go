@@ -122,7 +122,8 @@ func (h *Host) Run(ctx context.Context) {
 	for logged := ""; ctx.Err() == nil; {
 		if h.Master.Leading() {
 			err := h.lead(ctx, func() { logged = "" })
-			if h.failing.Store(true); ctx.Err() == nil && err.Error() != logged {
+			h.failing.Store(true)
+			if ctx.Err() == nil && err.Error() != logged {
 				logged = err.Error()
 				h.Log.Error("cannot use the stored runs; their commands go on, but no more start until this works again", "cause", err)
 			}
@@ -184,7 +185,8 @@ func (h *Host) lead(ctx context.Context, started func()) error {
 		for _, ops := range commits {
 			limited, cancel := context.WithTimeout(writing, storeTimeout)
 			at, err = store.Commit(limited, at, ops)
-			if cancel(); err != nil {
+			cancel()
+			if err != nil {
 				return err
 			}
 		}

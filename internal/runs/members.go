@@ -64,7 +64,8 @@ func (r *run) endMembers(c *runner.Command) Fate {
 		}
 	}
 	f := r.fates[r.membersOf(c.Position)[c.Rank]]
-	if f.Killed = r.fate(c.Position).Killed; !c.Succeeded() {
+	f.Killed = r.fate(c.Position).Killed
+	if !c.Succeeded() {
 		f.State, f.Status = Failed, cmp.Or(f.Status, 1)
 	}
 	return f

@@ -250,7 +250,8 @@ func (s *Service) report(principal, id string, detailed bool) (Report, error) {
 	case r.Spec.AtOnce > 0 && r.launched >= r.Spec.AtOnce:
 		out.Reason = fmt.Sprintf("it is at its limit of --at-once %d", r.Spec.AtOnce)
 	default:
-		if out.spec = &r.Spec.Spec; r.live != nil {
+		out.spec = &r.Spec.Spec
+		if r.live != nil {
 			out.queued = r.live.Why()
 		}
 	}

@@ -98,7 +98,8 @@ func (r *run) endAttempt(c *runner.Command, f Fate) {
 		r.endPauses()
 		return
 	}
-	if a.Pause = min(max(2*a.Pause, firstPause), longestPause); now.Sub(a.Began) >= goodTime {
+	a.Pause = min(max(2*a.Pause, firstPause), longestPause)
+	if now.Sub(a.Began) >= goodTime {
 		a.Pause = firstPause
 	}
 	if r.Spec.hasVolume() && !c.Status.NeverStarted(msg.TaskHistory{}) {
@@ -158,7 +159,8 @@ func (r *run) restarts(mayRead bool) (count int, cause string) {
 	var last Attempts
 	for _, n := range r.commands {
 		a := r.fates[n].Attempts
-		if count += a.Restarts; a.Ended.After(last.Ended) || last.Restarts == 0 {
+		count += a.Restarts
+		if a.Ended.After(last.Ended) || last.Restarts == 0 {
 			last = a
 		}
 	}

@@ -44,7 +44,8 @@ func CountStored(data map[string][]byte) (n int) {
 func Restored(saved map[string][]byte) (map[string][]byte, error) {
 	data := make(map[string][]byte, len(saved)+1)
 	for key, value := range saved {
-		if data[key] = value; strings.HasPrefix(key, "fate/") {
+		data[key] = value
+		if strings.HasPrefix(key, "fate/") {
 			data[key] = unconfirmed(value)
 		}
 	}

@@ -203,7 +203,8 @@ func (r *run) settle() {
 		now.waiting = r.waiting
 	}
 	r.framework.used, r.charged = r.framework.used.plus(1, now).plus(-1, r.charged), now
-	if s := r.framework.service; r.ended() && r.EndedAt.IsZero() {
+	if r.ended() && r.EndedAt.IsZero() {
+		s := r.framework.service
 		r.EndedAt, r.live, r.numbers = s.now(), nil, nil
 		r.storeHeader()
 		s.journal.after(func() { s.conclude(r) })
@@ -261,7 +262,8 @@ func (r *run) start() {
 		live.Resumed = append(live.Resumed, c)
 	}
 	r.live = live
-	if x.scheduler.Add(live); r.Killed != "" {
+	x.scheduler.Add(live)
+	if r.Killed != "" {
 		live.Stop()
 	}
 }
@@ -354,7 +356,8 @@ func (r *run) kill(why string) bool {
 	r.Killed = cmp.Or(r.Killed, why)
 	r.storeHeader()
 	r.settle()
-	if r.endPauses(); live != nil {
+	r.endPauses()
+	if live != nil {
 		live.Stop()
 	}
 	return true
@@ -366,11 +369,13 @@ func (r *run) killOne(position int) bool {
 	if f.State.Ended() || f.State == Waiting && r.halted() {
 		return false
 	}
-	if f.Killed = true; f.State == Waiting {
+	f.Killed = true
+	if f.State == Waiting {
 		f.State, f.Status, f.Text = Failed, 1, "it was killed before its start"
 	}
 	r.set(position, f)
-	if r.endPauses(); live != nil {
+	r.endPauses()
+	if live != nil {
 		live.Kill(position)
 	}
 	return true

@@ -113,7 +113,8 @@ func (s *Service) Write() (commits [][]registry.Op, done func()) {
 	return commits, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.journal.writing = false; len(s.journal.changes) == 0 { // later actions have only waited for this write
+		s.journal.writing = false
+		if len(s.journal.changes) == 0 { // later actions have only waited for this write
 			actions, s.journal.actions = append(actions, s.journal.actions...), nil
 		}
 		for _, f := range actions {
@@ -218,7 +219,8 @@ func (s *Service) used() usage {
 }
 
 func (s *Service) may(principal string, q master.Request) error {
-	if q.Principal = principal; s.cfg.Authorize == nil {
+	q.Principal = principal
+	if s.cfg.Authorize == nil {
 		return nil
 	}
 	return s.cfg.Authorize(q)

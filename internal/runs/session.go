@@ -52,7 +52,8 @@ func (x *session) Disconnected(framework.Driver) { x.do(func() { x.scheduler.Dis
 
 func (x *session) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	x.do(func() {
-		if x.framework.checkRights(); x.framework.forbidden != nil {
+		x.framework.checkRights()
+		if x.framework.forbidden != nil {
 			_ = framework.Answer(d, framework.Reply{RefuseFor: offer.NoRefusal}, offers...)
 			return
 		}
@@ -73,7 +74,8 @@ func (x *session) StatusUpdate(_ framework.Driver, status msg.TaskStatus) {
 			// The rights were withdrawn during the launch. Neither the command nor its agent is at fault, so it waits again.
 			status.State, status.Reason = msg.TaskDropped, msg.ReasonInvalidOffers
 		}
-		if x.scheduler.StatusUpdate(x.driver, status); !status.UUID.IsZero() {
+		x.scheduler.StatusUpdate(x.driver, status)
+		if !status.UUID.IsZero() {
 			_ = x.driver.Acknowledge(status)
 		}
 	})

@@ -52,7 +52,8 @@ func listOf(l *runner.List, chosen func(position int) bool) string {
 		if !chosen(position) {
 			continue
 		}
-		if positions = append(positions, position); l.Items != nil {
+		positions = append(positions, position)
+		if l.Items != nil {
 			lines = append(lines, l.Items[position])
 		}
 	}
@@ -153,7 +154,8 @@ func (s *spec) commandLine() string {
 		if word = msg.CutText(word, maxCommandLine); word == "" || strings.ContainsAny(word, " \t\r\n'\"\\$`&|;<>()*?[]#~!") {
 			word = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 		}
-		if line.WriteString(" " + word); line.Len() > maxCommandLine {
+		line.WriteString(" " + word)
+		if line.Len() > maxCommandLine {
 			break
 		}
 	}

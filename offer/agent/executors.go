@@ -319,7 +319,8 @@ func (m *Machine) started(in msg.Started) error {
 	if e.fetching() && e.state == execRegistering {
 		m.expect(e)
 	}
-	if e.started = true; e.resized {
+	e.started = true
+	if e.resized {
 		m.resize(e)
 	}
 	return nil

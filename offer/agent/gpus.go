@@ -116,7 +116,8 @@ func (m *Machine) passOnGPUs() {
 func (m *Machine) firstHasGPUs(e *executor) bool {
 	for len(m.cfg.GPUs) > 0 && len(e.queue) > 0 && e.state != execTerminating {
 		first := e.queue[0]
-		if m.begin(first); !first.over {
+		m.begin(first)
+		if !first.over {
 			return first.begun
 		}
 	}

@@ -127,7 +127,8 @@ func (d driver) DeclineInverseOffers(f msg.Filters, ids ...msg.OfferID) error {
 func (d driver) SetHint(r role.Name, h *offer.Hint) error {
 	if h != nil {
 		own := *h
-		if own.Shapes = slices.Clone(h.Shapes); len(h.Shapes) > 0 && h.Unit.IsEmpty() {
+		own.Shapes = slices.Clone(h.Shapes)
+		if len(h.Shapes) > 0 && h.Unit.IsEmpty() {
 			own.Unit, own.Count = h.Shapes[0].Unit, h.Shapes[0].Count
 		}
 		if len(h.Shapes) > offer.MaxShapes {

@@ -105,7 +105,8 @@ func (m *Machine) boundCommand(c *msg.CommandInfo) error {
 		}
 	}
 	for _, u := range c.URIs {
-		if n += len(u.Value) + len(u.OutputFile); u.Value == "" {
+		n += len(u.Value) + len(u.OutputFile)
+		if u.Value == "" {
 			return fmt.Errorf("%w: a URI of the command is empty", ErrInvalid)
 		}
 	}

@@ -76,7 +76,8 @@ func (s *amounts) firstOrLast(agent offer.AgentID, e resource.Item, sign int) bo
 	}
 	v := sharedVolume{agent, e.Owner(), e.VolumeID(), e.Quantity()}
 	before := s.copies[v]
-	if s.copies[v] += sign; before+sign == 0 {
+	s.copies[v] += sign
+	if before+sign == 0 {
 		delete(s.copies, v)
 	}
 	return before == 0 || before+sign == 0

@@ -305,7 +305,8 @@ func (e InverseOfferEnded) apply(s *Snapshot) {
 
 func (e MachineUpdated) String() string { return "machine " + e.Machine.String() }
 func (e MachineUpdated) apply(s *Snapshot) {
-	if s.Machines = put(s.Machines, e.Machine, compareMachines); e.Machine.Mode == registry.Up {
+	s.Machines = put(s.Machines, e.Machine, compareMachines)
+	if e.Machine.Mode == registry.Up {
 		s.Machines = drop(s.Machines, e.Machine, compareMachines)
 	}
 }
@@ -318,7 +319,8 @@ func (e ScheduleChanged) apply(s *Snapshot) { s.Schedule = e.Windows }
 func (e WeightsChanged) String() string { return fmt.Sprintf("weights set: %v", e.Weights) }
 func (e WeightsChanged) apply(s *Snapshot) {
 	for _, w := range e.Weights {
-		if s.Weights = put(s.Weights, w, compareWeights); w.Weight == 1 {
+		s.Weights = put(s.Weights, w, compareWeights)
+		if w.Weight == 1 {
 			s.Weights = drop(s.Weights, w, compareWeights)
 		}
 	}
@@ -327,7 +329,8 @@ func (e WeightsChanged) apply(s *Snapshot) {
 func (e QuotaChanged) String() string { return fmt.Sprintf("quota set for %d roles", len(e.Configs)) }
 func (e QuotaChanged) apply(s *Snapshot) {
 	for _, q := range e.Configs {
-		if s.Quota = put(s.Quota, q, compareQuota); q.IsDefault() {
+		s.Quota = put(s.Quota, q, compareQuota)
+		if q.IsDefault() {
 			s.Quota = drop(s.Quota, q, compareQuota)
 		}
 	}

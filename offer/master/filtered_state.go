@@ -31,7 +31,8 @@ func (m *Machine) captureFor(only msg.TaskFilter) *moment {
 		agents = m.agentsOf(f.history, slices.Collect(maps.Keys(f.placed)))
 	}
 	if c, ok := m.completed.get(only.Framework); ok {
-		if b.completed = []completedFramework{*c}; only.Agent == "" {
+		b.completed = []completedFramework{*c}
+		if only.Agent == "" {
 			agents = m.agentsOf(c.tasks, nil)
 		}
 	}

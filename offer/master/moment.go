@@ -73,13 +73,15 @@ func (b *moment) addAgents(m *Machine, p parts, agents []*agent) {
 	for i, a := range agents {
 		x := &b.agents[i]
 		x.id = a.info.ID
-		if start := len(taskRows); p&withTasks != 0 {
+		if p&withTasks != 0 {
+			start := len(taskRows)
 			for _, t := range a.tasks { // any order: they are sorted outside the master's loop
 				taskRows = append(taskRows, t.show())
 			}
 			x.tasks = taskRows[start:]
 		}
-		if start := len(executorRows); p&withExecutors != 0 {
+		if p&withExecutors != 0 {
+			start := len(executorRows)
 			for _, e := range a.executors { // any order: they are sorted outside the master's loop
 				executorRows = append(executorRows, &e.ExecutorReport)
 			}

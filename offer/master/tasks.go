@@ -216,7 +216,8 @@ func (m *Machine) endParked(id offer.AgentID, tasks []taskKey, end func(*framewo
 			f.unreachable.remove(k.task)
 			if t.Unreachable != 0 {
 				counted := t.State.Terminal()
-				if end(f, t); !counted {
+				end(f, t)
+				if !counted {
 					m.countEnd(t.State)
 				}
 			}

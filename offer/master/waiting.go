@@ -41,7 +41,8 @@ func (m *Machine) readWaiting(c msg.GetWaiting, v *viewer, later bool) (Result, 
 	constraints := make([][]offer.ConstraintGroup, len(rows))
 	for i, w := range rows {
 		f := m.frameworks[w.Framework]
-		if constraints[i] = f.info.Constraints[w.Role]; w.Reason == "" {
+		constraints[i] = f.info.Constraints[w.Role]
+		if w.Reason == "" {
 			rows[i].Reason = m.ownReason(f, w)
 		}
 		if rows[i].Reason == "" && e.alloc == nil {

@@ -54,7 +54,8 @@ func CheckScheduler(t TB, start func(c *Cluster) (want func() error), opts ...Op
 		t.Fatalf("offertest: %v", errors.Join(cfg.errs...))
 		return
 	}
-	if cfg.trial = true; cfg.latency == 0 && cfg.jitter == 0 {
+	cfg.trial = true
+	if cfg.latency == 0 && cfg.jitter == 0 {
 		cfg.latency, cfg.jitter = 2*time.Millisecond, 3*time.Millisecond // without a delay, no fault could hit a message
 	}
 	s := &faultSearch{t: t, start: start, budget: defaultSteps, aims: cfg.replay == nil}
@@ -141,7 +142,8 @@ func (c *Cluster) AllowRestart(frameworkName string, next func() framework.Sched
 // much work.
 func WithRuns(n int) Option {
 	return func(c *config) {
-		if c.runs = n; n < 1 {
+		c.runs = n
+		if n < 1 {
 			c.errs = append(c.errs, fmt.Errorf("WithRuns(%d): the number must be at least 1", n))
 		}
 	}
@@ -163,7 +165,8 @@ func WithRuns(n int) Option {
 func WithFaults(lines string) Option {
 	return func(c *config) {
 		faults, err := inproc.ParseSchedule(lines)
-		if c.replay = &faults; err != nil {
+		c.replay = &faults
+		if err != nil {
 			c.errs = append(c.errs, fmt.Errorf("WithFaults: %w", err))
 		}
 	}
@@ -173,7 +176,8 @@ func WithFaults(lines string) Option {
 func WithoutChecks(accepted ...Mistake) Option {
 	return func(c *config) {
 		for _, m := range accepted {
-			if c.allowed = append(c.allowed, m); !slices.Contains(mistakes, m) {
+			c.allowed = append(c.allowed, m)
+			if !slices.Contains(mistakes, m) {
 				c.errs = append(c.errs, fmt.Errorf("WithoutChecks: there is no check %q; use one of %v", m, mistakes))
 			}
 		}

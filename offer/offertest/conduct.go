@@ -130,7 +130,8 @@ func (k *conduct) forget() framework.SchedulerConfig {
 }
 
 func (k *conduct) subscribed(id offer.FrameworkID) {
-	if k.mustReconcile = k.id == id; k.id != id { // a new framework has no tasks
+	k.mustReconcile = k.id == id
+	if k.id != id { // a new framework has no tasks
 		clear(k.usedIDs)
 		clear(k.tasks)
 	}
@@ -207,7 +208,8 @@ func (k *conduct) told(s msg.TaskStatus) {
 		b.changed = k.now()
 		b.returned = b.returned || s.State == msg.TaskRunning && (b.state == msg.TaskLost || b.state == msg.TaskUnreachable)
 	}
-	if b.state = s.State; s.Agent != "" {
+	b.state = s.State
+	if s.Agent != "" {
 		b.agent = s.Agent
 	}
 }

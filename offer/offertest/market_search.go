@@ -133,7 +133,8 @@ func enlarge(m market, check func(market) loss) (large market, grows bool) {
 		if 2*after.tasks < 3*before.tasks {
 			break
 		}
-		if m, grows = large, true; after.severity()*float64(int(1)<<(left-1)) < 1 {
+		m, grows = large, true
+		if after.severity()*float64(int(1)<<(left-1)) < 1 {
 			break
 		}
 	}

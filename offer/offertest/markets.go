@@ -170,7 +170,8 @@ func (m market) reshaped() (list []market) {
 	for i := range m.users {
 		for r := range m.total {
 			for _, need := range []int{2 * m.task[i][r], m.task[i][r] / 2} {
-				if x := m; 1 <= need && need <= 2*largeNeed {
+				if 1 <= need && need <= 2*largeNeed {
+					x := m
 					x.task[i][r] = need
 					list = append(list, x)
 				}

@@ -107,7 +107,8 @@ func WithMaster(adjust func(*master.Config)) Option {
 // leader is killed or deposed. They are named standby-1, standby-2, …
 func WithStandbys(n int) Option {
 	return func(c *config) {
-		if c.standbys = n; n < 0 {
+		c.standbys = n
+		if n < 0 {
 			c.errs = append(c.errs, fmt.Errorf("WithStandbys(%d): the number must not be negative", n))
 		}
 	}
@@ -116,7 +117,8 @@ func WithStandbys(n int) Option {
 // WithLatency delays every message by latency, and by a random time up to jitter. By default messages arrive at once.
 func WithLatency(latency, jitter time.Duration) Option {
 	return func(c *config) {
-		if c.latency, c.jitter = latency, jitter; latency < 0 || jitter < 0 {
+		c.latency, c.jitter = latency, jitter
+		if latency < 0 || jitter < 0 {
 			c.errs = append(c.errs, fmt.Errorf("WithLatency(%v, %v): delays must not be negative", latency, jitter))
 		}
 	}

@@ -103,7 +103,8 @@ func (s *story) isRoutine(x event) bool {
 	case host.LinkUp:
 		delete(s.refused, [2]msg.Node{x.node, w.Peer})
 	case host.LinkDown:
-		if pair := [2]msg.Node{x.node, w.Peer}; w.Link == 0 {
+		if w.Link == 0 {
+			pair := [2]msg.Node{x.node, w.Peer}
 			again := s.refused[pair]
 			s.refused[pair] = true
 			return again

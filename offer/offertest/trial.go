@@ -188,7 +188,8 @@ func (r *trial) conclude() {
 	for i, note := range r.notes {
 		r.notes[i] = r.c.events.brief(note)
 	}
-	if r.failure.text = r.c.events.brief(r.failure.text); r.dump == "" {
+	r.failure.text = r.c.events.brief(r.failure.text)
+	if r.dump == "" {
 		r.dump = r.c.Dump()
 	}
 }

@@ -125,7 +125,8 @@ func (q *Queue) file(e *entry) {
 	if e.view < emptyAgents {
 		e.Key = q.rankOf(g)
 	}
-	if n := len(g.size.total); e.Own == nil {
+	if e.Own == nil {
+		n := len(g.size.total)
 		values := make(vec, 2*n)
 		e.Own, e.Least = values[:n:n], values[n:]
 	}

@@ -12,7 +12,8 @@ func (q *Queue) isAllowed(l *lane) bool {
 	}
 	a := q.queryOfLane(l, obeysAll)
 	short, _ := q.refusal(&a)
-	if t := short.team; short.isLimit() {
+	if short.isLimit() {
+		t := short.team
 		l.refuser, l.refusedAt, t.refused = t, len(t.refused), append(t.refused, l)
 		l.leaf.live.Remove(l.class.id)
 		if l.class.witness != nil && l.class.witness.lane == l {

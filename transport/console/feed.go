@@ -91,7 +91,8 @@ func (f *feed) run(ctx context.Context) {
 				wait = readEvery
 			}
 		}
-		if endTurn(); err != nil {
+		endTurn()
+		if err != nil {
 			f.fail(err)
 		}
 		select {

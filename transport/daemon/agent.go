@@ -201,7 +201,8 @@ func (c *nodes) followMasters(addresses []string) (leader func() msg.Node, follo
 	for _, a := range addresses {
 		masters.Addresses = append(masters.Addresses, msg.Node(a))
 	}
-	if only := masters.Addresses[0]; len(addresses) == 1 {
+	if len(addresses) == 1 {
+		only := masters.Addresses[0]
 		return func() msg.Node { return only }, host.Leader(only)
 	}
 	d := &lastLeader{Detector: masters}

@@ -134,7 +134,8 @@ func logAgent(log *slog.Logger, leader func() msg.Node, report func(Status)) hos
 			case agent.EventDraining, agent.EventDrainEnded:
 				log.Info(e.Kind.String(), "cause", e.Text)
 			case agent.EventStopped:
-				if stopped = true; e.Text != "" { // else the daemon has closed it, and logs its own end
+				stopped = true
+				if e.Text != "" { // else the daemon has closed it, and logs its own end
 					log.Info(e.Kind.String(), "cause", e.Text)
 				}
 			}

@@ -87,7 +87,8 @@ func (s *server) openPort(wish int) (*net.TCPListener, error) {
 	at := *s.at
 	at.Port = cmp.Or(wish, at.Port)
 	l, err := net.ListenTCP("tcp", &at)
-	if at.Port = 0; err != nil && wish != 0 {
+	at.Port = 0
+	if err != nil && wish != 0 {
 		l, err = net.ListenTCP("tcp", &at)
 	}
 	if err != nil {
@@ -124,7 +125,8 @@ func (s *server) hostname() string {
 func (s *server) address(l net.Listener, advertise string) string {
 	at := l.Addr().(*net.TCPAddr)
 	host, port := reachable(at.IP).String(), strconv.Itoa(at.Port)
-	if c := s.certificate; advertise != "" {
+	c := s.certificate
+	if advertise != "" {
 		given := ""
 		if host, given, _ = net.SplitHostPort(advertise); strings.Trim(given, "0") != "" { // newServer has checked it
 			port = given

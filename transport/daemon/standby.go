@@ -66,7 +66,8 @@ func (d *Daemon) runMasters(cfg MasterConfig, e election) (err error) {
 		if d.asked.Err() != nil || !errors.Is(err, master.ErrResigned) || errors.Is(err, backup.ErrUnfinished) {
 			return err
 		}
-		if s.wait = afterLoss; errors.Is(err, errIsolated) {
+		s.wait = afterLoss
+		if errors.Is(err, errIsolated) {
 			s.wait = afterStepDown
 		}
 		if err.Error() != logged {
@@ -86,7 +87,8 @@ func (s *succession) startMaster(ctx context.Context, cfg MasterConfig, c *nodes
 	c.self = c.address(listener, c.Advertise)
 	self, url := msg.Node(c.self), c.url(c.self)
 	stop, err := s.Detect(ctx, self, func(leader msg.Node) {
-		if c.leader.Set(leader); leader != self && leader != "" {
+		c.leader.Set(leader)
+		if leader != self && leader != "" {
 			c.Log.Info("standby: another master leads", "leader", leader, "master", self)
 			c.daemon.report(Status{State: Standby, URL: url})
 		}

@@ -106,7 +106,8 @@ func (n *AgentNode) Run(ctx context.Context) error {
 	if n.lasting {
 		return err
 	}
-	if e := n.launcher.Close(); err == nil {
+	e := n.launcher.Close()
+	if err == nil {
 		err = e
 	}
 	return err

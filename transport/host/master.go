@@ -53,7 +53,8 @@ func OpenMaster(ctx context.Context, tr transport.Transport, cfg master.Config, 
 	if !o.hand {
 		n.m = &n.watch
 	}
-	if n.pauses.least = minPause; o.contender != nil {
+	n.pauses.least = minPause
+	if o.contender != nil {
 		n.pauses.least = minElectedPause
 	}
 	n.store = newKeeper(n, m.StoreTimeout())

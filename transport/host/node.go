@@ -153,7 +153,8 @@ func (n *node) turn(now offer.Time) bool {
 		return false
 	}
 	if n.ring != nil {
-		if n.now = now; n.ring(now) {
+		n.now = now
+		if n.ring(now) {
 			return true
 		}
 	}

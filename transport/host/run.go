@@ -24,7 +24,8 @@ func (n *node) run(ctx context.Context, stop func()) error {
 	var late <-chan time.Time
 	for {
 		busy := n.turn(c.now())
-		if n.finish(); n.isEnded() {
+		n.finish()
+		if n.isEnded() {
 			_, err := n.Ended()
 			return err
 		}

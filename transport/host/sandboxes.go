@@ -48,7 +48,8 @@ func (n *AgentNode) noteUser(s agent.Start) error {
 
 // noteEnd makes the end of a run the modification time of its sandbox.
 func (n *AgentNode) noteEnd(dir string) {
-	if now := time.Now(); n.hasSandboxes() {
+	if n.hasSandboxes() {
+		now := time.Now()
 		_ = os.Chtimes(filepath.FromSlash(dir), now, now) // an error: the time of the last sweep counts
 	}
 }

@@ -352,7 +352,8 @@ func (c *Cluster) Ask(call msg.OperatorCall) (master.Result, error) {
 	}
 	answer := master.Answer{Err: host.ErrEnded}
 	c.leading().SubmitAsk("", call, func(a master.Answer) { answer = a })
-	if c.Settle(); c.err != nil {
+	c.Settle()
+	if c.err != nil {
 		return nil, c.err
 	}
 	return answer.Result, answer.Err

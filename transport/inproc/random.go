@@ -28,7 +28,8 @@ func RandomSchedule(seed uint64, n int, t Targets) Schedule {
 	s := make(Schedule, 0, max(n, 0))
 	for misses := 0; len(s) < n && misses < maxMisses; {
 		g.missed = false
-		if f := g.fault(); g.missed {
+		f := g.fault()
+		if g.missed {
 			misses++
 		} else {
 			s, misses = append(s, f), 0
@@ -79,7 +80,8 @@ func (g *generator) fault() Fault {
 	case Clock:
 		f.A, f.By = g.mortal(), g.within(4*time.Minute)
 	case Blind:
-		if f.A = pick(g, g.Agents); g.rng.IntN(2) == 0 {
+		f.A = pick(g, g.Agents)
+		if g.rng.IntN(2) == 0 {
 			g.missed = false
 			f.A = pick(g, g.Schedulers)
 		}

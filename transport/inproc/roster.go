@@ -97,7 +97,8 @@ func (r *roster) has(name msg.Node) bool { return r.entries[name] != nil }
 func (r *roster) turn() *entry {
 	for len(r.this) > 0 {
 		e := heap.Pop(&r.this).(*entry)
-		if e.queued = false; !e.gone && e.pauses == 0 {
+		e.queued = false
+		if !e.gone && e.pauses == 0 {
 			r.at = e.name
 			return e
 		}

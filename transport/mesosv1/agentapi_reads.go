@@ -122,7 +122,8 @@ func agentExecutors(o *wire.Object, v *agentView) {
 func agentTasks(o *wire.Object, v *agentView) {
 	var launched, terminated []master.TaskReport
 	for _, t := range v.tasks {
-		if row := v.taskReport(t); t.State.Terminal() {
+		row := v.taskReport(t)
+		if t.State.Terminal() {
 			terminated = append(terminated, row)
 		} else {
 			launched = append(launched, row)

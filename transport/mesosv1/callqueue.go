@@ -70,7 +70,8 @@ func (q *callQueue) noteEvent(event msg.Message) {
 	if _, repeated := q.before[uuid]; repeated || uuid.IsZero() || len(q.before) >= maxCalls {
 		return
 	}
-	if q.before[uuid] = nil; len(q.others) > 0 {
+	q.before[uuid] = nil
+	if len(q.others) > 0 {
 		q.before[uuid] = q.others[len(q.others)-1]
 	}
 }
@@ -123,7 +124,8 @@ func (q *callQueue) join(c *queuedCall, t topic) {
 	}
 	if g == nil || t.company == alone || t.company != g.company {
 		before := g
-		if g = (&callGroup{topic: t, blocked: before != nil}); before != nil {
+		g = (&callGroup{topic: t, blocked: before != nil})
+		if before != nil {
 			before.next = g
 		}
 		q.latest[t.subject] = g

@@ -131,7 +131,8 @@ func (d freshConnections) Do(r *http.Request) (*http.Response, error) {
 	r = r.WithContext(httptrace.WithClientTrace(r.Context(), &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) {
 		secure, _ := c.Conn.(*tls.Conn)
 		shared := secure != nil && secure.ConnectionState().NegotiatedProtocol == "h2"
-		if stale.Store(c.IdleTime > maxIdle && !shared); stale.Load() {
+		stale.Store(c.IdleTime > maxIdle && !shared)
+		if stale.Load() {
 			c.Conn.Close()
 		}
 	}}))

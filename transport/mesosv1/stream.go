@@ -146,7 +146,8 @@ func (s *stream) allow(d time.Duration) {
 
 // take returns the queued events. If no more events will follow, the error says why.
 func (s *stream) take(old []event) ([]event, error) {
-	if clear(old); cap(old) > 1000 { // do not keep the memory of a burst
+	clear(old)
+	if cap(old) > 1000 { // do not keep the memory of a burst
 		old = nil
 	}
 	s.mu.Lock()

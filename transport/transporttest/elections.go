@@ -127,7 +127,8 @@ func deposed(p *poll) {
 	}
 	first.out = true
 	p.leader(all...)
-	if p.e.Depose(); count(all[0].isLost(), all[1].isLost()) != 2 {
+	p.e.Depose()
+	if count(all[0].isLost(), all[1].isLost()) != 2 {
 		p.until("the second leader hears that it was deposed", func() bool { return all[0].isLost() && all[1].isLost() })
 	}
 }

@@ -89,7 +89,8 @@ func withoutSecrets(uri string) string {
 	if strings.HasPrefix(uri, "/") || strings.EqualFold(scheme, "file") {
 		return uri
 	}
-	if scheme += "://"; !found { // a mistyped URL
+	scheme += "://"
+	if !found { // a mistyped URL
 		scheme, rest = "", uri
 	}
 	login := ""

@@ -106,7 +106,8 @@ func (x *executor) do(e builtin.Effect) {
 		if t == nil {
 			return // it has just ended
 		}
-		if x.inside.noteKill(); t.proc != nil {
+		x.inside.noteKill()
+		if t.proc != nil {
 			t.proc.Signal(e.Kill)
 		} else {
 			t.cancel()
@@ -118,7 +119,8 @@ func (x *executor) do(e builtin.Effect) {
 			x.step(func(m *builtin.Machine, now offer.Time) { m.CheckedBecause(now, e.Task, e.Health, result, cause) })
 		})
 	case builtin.Update:
-		if id := e.Status.Task; e.Status.State.Terminal() {
+		if e.Status.State.Terminal() {
+			id := e.Status.Task
 			x.traces[id].addTo(&e.Status)
 			blame(cmp.Or(x.traces[id].excess, cgroup.ExcessOf(x.group)), x.start.Command, &e.Status)
 			delete(x.traces, id)
@@ -157,7 +159,8 @@ func (x *executor) run(t *task) {
 		return
 	}
 	x.step(func(m *builtin.Machine, now offer.Time) {
-		if t.proc = p; x.left {
+		t.proc = p
+		if x.left {
 			p.Leave()
 		}
 		m.Started(now, id)
@@ -179,7 +182,8 @@ func (x *executor) await(t *task) {
 			explainCut(m, now, id, p.Cut())
 		}
 		x.traces[id] = readTraces(t, exit, hadImage)
-		if delete(x.tasks, id); err != nil {
+		delete(x.tasks, id)
+		if err != nil {
 			m.NotStarted(now, id, fmt.Sprintf("%v: %v", ErrCommand, err))
 		} else {
 			m.Exited(now, id, builtin.Exit(exit))

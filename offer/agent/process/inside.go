@@ -158,7 +158,8 @@ func (in *insider) Signal(kill bool) {
 func (in *insider) Leave() {
 	in.mu.Lock()
 	in.left = true
-	if in.alarm.Stop(); !in.ended {
+	in.alarm.Stop()
+	if !in.ended {
 		in.ended = true
 		close(in.over)
 	}

@@ -108,7 +108,8 @@ func (l *Launcher) startProgram(s agent.Start, exited func(host.Exit)) error {
 	if err := l.inImage(&c, m, s.Executor.Command.Env, s.Allowance.Resources.Add(s.Executor.Resources)); err != nil {
 		return err
 	}
-	if tell := exited; m.name != "" {
+	if m.name != "" {
+		tell := exited
 		exited = func(e host.Exit) { removeImageDir(c.Dir); tell(e) }
 	}
 	if !l.lasts(s) {

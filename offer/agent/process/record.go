@@ -85,7 +85,8 @@ func (l *Launcher) makeDir(c msg.ContainerID) error {
 	defer l.mu.Unlock()
 	if len(l.spare) > 0 {
 		old := l.lasting.dir(l.spare[0])
-		if l.spare = slices.Delete(l.spare, 0, 1); reaper.Clear(old) && os.Rename(old, l.lasting.dir(c)) == nil {
+		l.spare = slices.Delete(l.spare, 0, 1)
+		if reaper.Clear(old) && os.Rename(old, l.lasting.dir(c)) == nil {
 			return nil
 		}
 	}

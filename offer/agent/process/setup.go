@@ -62,7 +62,8 @@ func writeScript(dir, name string, text []byte) error {
 func interpreter(script string) []string {
 	line, _, _ := strings.Cut(script, "\n")
 	line, named := strings.CutPrefix(line, "#!")
-	if line = strings.Trim(line, " \t"); !named {
+	line = strings.Trim(line, " \t")
+	if !named {
 		line = ""
 	}
 	if end := strings.IndexAny(line, " \t"); end > 0 {

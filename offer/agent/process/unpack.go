@@ -193,7 +193,8 @@ func (f *fetcher) put(e entry) error {
 		if err := f.clear(name); err != nil {
 			return err
 		}
-		if f.links[name] = true; e.hard {
+		f.links[name] = true
+		if e.hard {
 			return f.box.Link(inside(e.link), name)
 		}
 		return f.box.Symlink(e.link, name)

@@ -27,7 +27,8 @@ func (w *Who) selects(c int32) bool {
 // This is the only place that decides who is next. In a large cluster most clients are known to take nothing. If few candidates are
 // left, Ask sorts just these. Otherwise it walks the order of roles, and the order of clients in each role.
 func (o *Order) Ask(w *Who, ask func(c int32) (more bool)) (shut bool) {
-	if c := o.alone; o.Listed == 1 && w.Open == nil && !o.rules.Foreign { // often only one framework has work (BenchmarkReviveInVain)
+	if o.Listed == 1 && w.Open == nil && !o.rules.Foreign { // often only one framework has work (BenchmarkReviveInVain)
+		c := o.alone
 		if w.selects(c) {
 			ask(c)
 		}
@@ -101,7 +102,8 @@ func (r *reader) role(slot drf.Client) bool {
 	if x.listed == 0 || r.who.Open != nil && !r.who.Open(int32(slot)) {
 		return true
 	}
-	if r.shut = false; x.order == nil {
+	r.shut = false
+	if x.order == nil {
 		return r.client(drf.Client(x.sole))
 	}
 	r.o.refresh(x)

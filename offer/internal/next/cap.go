@@ -41,7 +41,8 @@ func (o *Order) SetHinted(c int32, on bool) { o.clients[c].hinted = on }
 
 // SetWorking records that client c has used an offer, or with false that it has let one expire. It works until it does so.
 func (o *Order) SetWorking(c int32, on bool) {
-	if o.clients[c].lapsed = !on; on {
+	o.clients[c].lapsed = !on
+	if on {
 		o.working.Add(c)
 	} else {
 		o.working.Drop(c)

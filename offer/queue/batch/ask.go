@@ -64,7 +64,8 @@ func (s *Scheduler) ask(l *line) {
 	}
 	s.askForGPUs(l)
 	if h := s.hint(l); !known || outdated(a.hint, h) {
-		if a.hint = h; h.Count == 0 {
+		a.hint = h
+		if h.Count == 0 {
 			_ = s.driver.SetHint(l.role, nil)
 		} else {
 			_ = s.driver.SetHint(l.role, &h)
@@ -109,7 +110,8 @@ func (s *Scheduler) hint(l *line) (h offer.Hint) {
 			return offer.Hint{}
 		}
 		one := sh.hinted
-		if one.Count = sh.jobs.Len() * sh.like.Count; len(l.shapes) > 1 {
+		one.Count = sh.jobs.Len() * sh.like.Count
+		if len(l.shapes) > 1 {
 			one.Running = l.running[sh.like.shape]
 		}
 		h.Shapes = append(h.Shapes, one)
@@ -150,7 +152,8 @@ func hintFor(j *job) offer.Shape {
 	volumes := j.needs.PersistentVolumes()
 	named := amountsOf(volumes).Add(certainPorts(j.size))
 	h := offer.Shape{Unit: j.size.Filter(func(name string, _ resource.Scalar) bool { return named.Get(name) == 0 })}
-	if h.Constraints, h.Hosts, h.Avoid = forMaster(j.Constraints); len(j.Hosts) > 0 {
+	h.Constraints, h.Hosts, h.Avoid = forMaster(j.Constraints)
+	if len(j.Hosts) > 0 {
 		h.Hosts = j.Hosts
 	}
 	if e := j.task.Executor; j.Count > 1 && (j.Apart || e == nil || e.Resources.IsEmpty()) { // else its members differ in size

@@ -141,7 +141,8 @@ func New(cfg Config) (*Scheduler, error) {
 		s.found.waiting = nil
 	}
 	cfg.Queue.Share, cfg.Queue.HalfLife = nil, 0
-	if cfg.Queue.Reclaim &= queue.ForPriority; cfg.AtMostOnce {
+	cfg.Queue.Reclaim &= queue.ForPriority
+	if cfg.AtMostOnce {
 		cfg.Queue.Reclaim = 0
 	}
 	cfg.Queue.MaxJobs = math.MaxInt32 // a queue also has placeholders, so Submit checks the limit

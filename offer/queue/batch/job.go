@@ -289,7 +289,8 @@ func (s *Scheduler) endAttempt(a *attempt, t msg.TaskStatus) {
 	if (a.again || returned) && !j.cancelled {
 		j.line.requeue(s.now, j)
 		s.waitForKey(j)
-		if avoids := slices.Clone(j.avoids); returned {
+		if returned {
+			avoids := slices.Clone(j.avoids)
 			s.calls = append(s.calls, func() { s.cfg.Returned(j.ID, t, avoids) })
 		}
 		return

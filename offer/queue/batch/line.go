@@ -201,7 +201,8 @@ func (l *line) leave(now offer.Time, j *job) {
 		return
 	}
 	sh := l.shapes[j.shape]
-	if sh.jobs.Delete(j); sh.jobs.Len() == 0 {
+	sh.jobs.Delete(j)
+	if sh.jobs.Len() == 0 {
 		delete(l.shapes, j.shape)
 		delete(l.gangs, j.shape)
 		l.asked.reviveWithin(reviveForOthers)

@@ -29,7 +29,8 @@ const fullCall = 4 << 20
 func bytesOf(t msg.TaskInfo) int {
 	n := 1024 + 2*len(t.Data) + len(t.Container) + len(t.Discovery) + textBytes(t.Name)
 	for _, l := range t.Labels {
-		if n += textBytes(l.Key); l.Value != nil {
+		n += textBytes(l.Key)
+		if l.Value != nil {
 			n += textBytes(*l.Value)
 		}
 	}

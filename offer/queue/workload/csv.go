@@ -94,7 +94,8 @@ func readJobs(r io.Reader) (*Trace, error) {
 			continue
 		}
 		j := c.job(ran)
-		if j.Number = int64(i + 1); dated {
+		j.Number = int64(i + 1)
+		if dated {
 			dates++
 		}
 		switch {

@@ -46,7 +46,8 @@ func (t *table) noteSimilarNames(name string) {
 	for _, r := range t.rows {
 		text := (&cells{table: t, row: r}).text(name)
 		other, has := seen[fold(text)]
-		if s := spellingOf(text); !has {
+		if !has {
+			s := spellingOf(text)
 			spellings[s] = text
 			other, has = spellings[spelling{s.outline, !s.marks}]
 		}

@@ -165,7 +165,8 @@ func (t *table) splitParsable(text string, first int, add func(row) error) error
 			shaped = true
 		default:
 			repaired, length := l.repair(lines[i:])
-			if n = max(length, 1); repaired != nil {
+			n = max(length, 1)
+			if repaired != nil {
 				cells, shaped = repaired, true
 			} else if length > 0 || !blank && (extra != 0 || shaped && !l.fits(l.anchor, cells[l.anchor])) {
 				skipped = append(skipped, first+i)

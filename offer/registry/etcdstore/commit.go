@@ -219,7 +219,8 @@ func (s *Store) inspect(ctx context.Context) (int64, error) {
 			s.at, nonce = registry.Revision(kvs[0].ModRevision), string(kvs[0].Value)
 		}
 		if kvs := answer.Responses[1].GetResponseRange().Kvs; len(kvs) > 0 {
-			if s.pending = kvs[0].ModRevision; has(kvs[0], nonce) {
+			s.pending = kvs[0].ModRevision
+			if has(kvs[0], nonce) {
 				if err := s.copyParts(ctx, int64(s.at), func(i int) ([]registry.Op, error) { return s.readPart(ctx, i) }); err != nil {
 					return 0, err
 				}

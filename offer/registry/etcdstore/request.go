@@ -25,7 +25,8 @@ const (
 func again[A any](ctx context.Context, limit time.Duration, request func(ctx context.Context) (A, error)) (answer A, repeated bool, err error) {
 	for last := error(nil); ; last = err {
 		try, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), limit)
-		if answer, err = request(try); try.Err() != nil {
+		answer, err = request(try)
+		if try.Err() != nil {
 			limit *= 2
 		}
 		cancel()

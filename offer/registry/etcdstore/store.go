@@ -165,7 +165,8 @@ func (s *Store) Commit(ctx context.Context, at registry.Revision, ops []registry
 	}
 	s.at, s.pending = next, 0
 	for key, pieces := range resized {
-		if s.long[key] = pieces; pieces == 0 {
+		s.long[key] = pieces
+		if pieces == 0 {
 			delete(s.long, key)
 		}
 	}

@@ -103,7 +103,8 @@ func (s *Store) makeRoom(more int64) error {
 func (s *Store) compactIfRoom(put replacer) error {
 	err := s.compact(put)
 	if errors.Is(err, ErrFull) {
-		if err = nil; s.log == nil {
+		err = nil
+		if s.log == nil {
 			err = s.openLog(s.logSize)
 		}
 	}

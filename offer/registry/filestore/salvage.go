@@ -72,7 +72,8 @@ func (w *wreck) read() error {
 	snapshot, err := w.frames(snapshotName, snapshotMagic(w.kind), func(body []byte) bool {
 		r := reader{b: body}
 		if !known && len(entries) == 0 { // the first frame has the number of keys
-			if keys = r.number(); !r.bad && len(r.b) == 0 {
+			keys = r.number()
+			if !r.bad && len(r.b) == 0 {
 				known = true
 				return true
 			}

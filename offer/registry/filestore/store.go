@@ -289,7 +289,8 @@ func (s *Store) openLog(size int64) error {
 func (s *Store) newLog(put replacer) error {
 	if s.log != nil { // some systems cannot replace an open file by renaming
 		err := s.log.Close()
-		if s.log = nil; err != nil {
+		s.log = nil
+		if err != nil {
 			return fmt.Errorf("filestore: %w", err)
 		}
 	}

@@ -51,7 +51,8 @@ func (p *pauses) fault(f inproc.Fault, begins bool) {
 	if !begins {
 		return
 	}
-	if now := p.w.c.Now(); f.Kind == inproc.Pause {
+	now := p.w.c.Now()
+	if f.Kind == inproc.Pause {
 		follows := p.paused[f.A].Add(shortPause) > now
 		p.paused[f.A] = max(p.paused[f.A], now.Add(f.For))
 		p.any = max(p.any, now.Add(f.For+aftermath))

@@ -76,7 +76,8 @@ func (s *space) observe(o host.Observation) error {
 		switch e.Event.Kind {
 		case agent.EventExecutorStopping, agent.EventExecutorExited:
 			by := executorNode(o.Node, e.Event.Container)
-			if delete(s.told, by); e.Event.Kind == agent.EventExecutorStopping {
+			delete(s.told, by)
+			if e.Event.Kind == agent.EventExecutorStopping {
 				s.told[by] = true
 			}
 			s.drop(o.Node, func(u spaceUse) bool { return u.by == by })

@@ -85,7 +85,8 @@ func (w *world) maintain(d Work) {
 	}
 	windows := append(planned(m, d.Who), msg.MaintenanceWindow{Machines: []msg.MachineID{id}, Window: window})
 	w.order(msg.UpdateMaintenance{Windows: windows}, func() {
-		if w.lasting[d.Who] = d.For == 0; d.Number > 1 {
+		w.lasting[d.Who] = d.For == 0
+		if d.Number > 1 {
 			w.c.After(10*time.Second, func() { w.takeDown(d, id) })
 		}
 		if d.For > 0 {

@@ -53,7 +53,8 @@ func (c *Cluster) advance(d time.Duration, done func() bool) bool {
 			if wait = o.Leader() != "" && s.awaitsReturn(now) || now.Before(hurry) && s.awaitsCalls(now); wait {
 				return
 			}
-			if stride = min(2*stride, longStride); s.traffic != traffic && now.Before(hurry) {
+			stride = min(2*stride, longStride)
+			if s.traffic != traffic && now.Before(hurry) {
 				stride, traffic = shortStride, s.traffic
 			}
 			o.Advance(min(stride, d))

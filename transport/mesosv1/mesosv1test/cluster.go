@@ -138,7 +138,8 @@ func (c *Cluster) AwaitTask(id msg.TaskID, want msg.TaskState) {
 			return
 		case moved < longestAwait && c.hadClient():
 			d := max(moved/4, step)
-			if moved += d; c.advance(d, reached) {
+			moved += d
+			if c.advance(d, reached) {
 				return
 			}
 		}

@@ -162,7 +162,8 @@ func (c *codec) inner(t protoreflect.MessageDescriptor, b []byte, f func(*Object
 	switch {
 	case c.reading:
 		fields, members := len(c.openFields), len(c.openMembers)
-		if o.split(b); c.err == nil {
+		o.split(b)
+		if c.err == nil {
 			f(o)
 		}
 		c.openFields, c.openMembers = c.openFields[:fields], c.openMembers[:members]

@@ -142,7 +142,8 @@ func CallOf(call msg.OperatorCall) (OperatorCall, error) {
 
 func DecodeOperatorCall(content string, b []byte) (c OperatorCall, err error) {
 	err = DecodeRequest(content, "master.Call", b, func(o *Object) {
-		if Text(o, "type", &c.Kind, Must); o.err != nil {
+		Text(o, "type", &c.Kind, Must)
+		if o.err != nil {
 			return
 		}
 		known := false
@@ -223,7 +224,8 @@ func getWaiting() operatorKind {
 		Message(o, field, May, func(o *Object) {
 			ID(o, "framework_id", &c.Framework, May)
 			unit := *cmp.Or(c.Unit, &resource.Quantities{})
-			if amountsByName(o, "unit", !unit.IsEmpty(), &unit); !unit.IsEmpty() {
+			amountsByName(o, "unit", !unit.IsEmpty(), &unit)
+			if !unit.IsEmpty() {
 				c.Unit = &unit
 			}
 		})

@@ -295,7 +295,8 @@ func operation(o *Object, op *msg.Operation) {
 		do, _ := op.Do.(msg.LaunchGroup)
 		fits := false
 		Message(o, "launch_group", Must, func(o *Object) { fits = launchGroup(o, &do) })
-		if op.Do = do; !fits {
+		op.Do = do
+		if !fits {
 			op.Do = nil
 		}
 	default:

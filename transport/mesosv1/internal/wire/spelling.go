@@ -76,7 +76,8 @@ func (s *speller) unknown(t protoreflect.MessageDescriptor, name string, present
 	var all, meant []string
 	for i := range t.Fields().Len() {
 		right := string(t.Fields().Get(i).Name())
-		if all = append(all, right); !present[right] && alike(name, right) {
+		all = append(all, right)
+		if !present[right] && alike(name, right) {
 			meant = append(meant, right)
 		}
 	}

@@ -93,7 +93,8 @@ var checkKinds = []string{msg.CheckCommand.String(), msg.CheckHTTP.String(), msg
 
 // checkKind writes the kind of a check. It does not read it, because the fields that are set show the kind.
 func checkKind(o *Object, k msg.CheckKind) {
-	if name := k.String(); !o.reading && k != msg.CheckUnknown {
+	name := k.String()
+	if !o.reading && k != msg.CheckUnknown {
 		enum(o, "type", &name, checkKinds, May)
 	}
 }

@@ -22,6 +22,7 @@ import (
 
 // If a command cannot start, its status says so, the agent logs the cause, and proffer agents shows it until another command starts.
 func TestTroubleOfAnAgentIsShown(t *testing.T) {
+	t.Parallel()
 	c := startLasting(t)
 	end := func(id msg.TaskID, line string) (msg.TaskStatus, string) {
 		c.launch(t, id, line)
@@ -41,6 +42,7 @@ func TestTroubleOfAnAgentIsShown(t *testing.T) {
 
 // Readers of logs find the sandbox of an ended task in the agent's /state.
 func TestStateOfAnAgentListsEndedExecutors(t *testing.T) {
+	t.Parallel()
 	c := startLasting(t)
 	c.launch(t, "t", "exit 1")
 	c.until(t, func() bool { return c.states["t"].State.Terminal() })
@@ -107,6 +109,7 @@ func TestTasksKeepTheDevicesOfTheirAgent(t *testing.T) {
 
 // A script's proof that its command has not started also counts if the agent was restarted meanwhile.
 func TestUnstartedScriptAcrossARestart(t *testing.T) {
+	t.Parallel()
 	c := startLasting(t)
 	file := filepath.Join(c.dir, "pid")
 	c.launch(t, "t", "echo $$ >"+file+"; until test -e "+file+".end; do sleep 0.02; done; : >"+builtin.UnstartedFile+"; exit 2")

@@ -5,6 +5,7 @@ package command
 import (
 	"bufio"
 	"bytes"
+	"flag"
 	"fmt"
 	"io"
 	"net"
@@ -49,6 +50,10 @@ func TestMain(m *testing.M) {
 		exitWith(beWorker(os.Getenv(asWorker)))
 	default:
 		forgetSettings()
+		// These tests mostly wait, so more of them can run at once than there are processors. The flag -parallel overrides this.
+		if err := flag.Set("test.parallel", "8"); err != nil {
+			exitWith(err)
+		}
 		os.Exit(m.Run())
 	}
 }

@@ -115,19 +115,32 @@ func TestRunGivesWhatItsFlagsSay(t *testing.T) {
 		{"--here", []string{"./missing.sh"}, 127, "", "./missing.sh: not found"},
 		{"--here", []string{"sh", "-c", "umask; echo $PROFFER_HERE"}, 0, "0027\n\n", ""},
 		{"--mem 0.5G --time 1:00:00", []string{"true"}, 0, "", ""},
-		{"--time 2s", []string{"sh", "-c", "trap 'sleep 0.1; echo saved; exit 0' TERM; sleep 300 & wait"}, 1, "saved\n", "its time limit"},
 		{"", []string{"./local.sh"}, cli.ExitFail, "", "Add --here"},
 		{"", []string{"cat", "local.sh"}, 1, "", "Add --here"},
-		{"--time 1ms", []string{"sh", "-c", "trap '' TERM; exec sleep 300"}, -1, "", "its time limit, --time 1ms"},
 	} {
 		status, out, told := l.run(c.flags, c.command...)
-		require.True(t, status == c.status || c.status < 0 && status > 128, "%s: status %d: %s", c.flags, status, told)
+		require.Equal(t, c.status, status, "%s: %s", c.flags, told)
 		require.Equal(t, c.out, out, c.flags)
 		require.Contains(t, told, c.told)
 	}
 }
 
+func TestRunEndsACommandAtItsTimeLimit(t *testing.T) {
+	t.Parallel()
+	l := startRunLab(t)
+	status, out, told := l.run("--time 2s", "sh", "-c", "trap 'sleep 0.1; echo saved; exit 0' TERM; sleep 300 & wait")
+	require.Equal(t, cli.ExitFail, status, told)
+	require.Equal(t, "saved\n", out)
+	require.Contains(t, told, "its time limit")
+
+	status, out, told = l.run("--time 1ms", "sh", "-c", "trap '' TERM; exec sleep 300")
+	require.Greater(t, status, 128, told)
+	require.Empty(t, out)
+	require.Contains(t, told, "its time limit, --time 1ms")
+}
+
 func TestRunManyCommands(t *testing.T) {
+	t.Parallel()
 	l := startRunLab(t)
 	status, out, told := l.run("--array 8-13", "sh", "-c", `printf "$PROFFER_INDEX "; printf {}; test $PROFFER_INDEX -lt 12 -a $PROFFER_INDEX != 9`)
 	require.Equal(t, cli.ExitFail, status)
@@ -147,6 +160,7 @@ func TestRunManyCommands(t *testing.T) {
 }
 
 func TestRunInOrder(t *testing.T) {
+	t.Parallel()
 	l := startRunLab(t)
 	// Later commands end first, write more than a spool keeps in memory, and end without a newline.
 	line := `sleep 0.$((4 - PROFFER_INDEX)); head -c ${PROFFER_INDEX}00000 /dev/zero; printf $PROFFER_INDEX; test $PROFFER_INDEX != 3`
@@ -178,6 +192,7 @@ func TestRunHereTriesAnotherAgent(t *testing.T) {
 }
 
 func TestRunWarnsOfAListThatNobodyReads(t *testing.T) {
+	t.Parallel()
 	l, list := startRunLab(t), filepath.Join(t.TempDir(), "list")
 	require.NoError(t, os.WriteFile(list, []byte("a\n"), 0o600))
 	for arg, warns := range map[string]bool{"plain": true, "x{}": false, "$PROFFER_ITEM": false} {
@@ -187,6 +202,7 @@ func TestRunWarnsOfAListThatNobodyReads(t *testing.T) {
 }
 
 func TestRunPrintsTheLastWordsAfterAKill(t *testing.T) {
+	t.Parallel()
 	l := startRunLab(t)
 	end := l.start("ready", "--name job", `trap 'sleep 0.5; echo saved; exit' TERM; echo ready >&2; sleep 300 & wait`)
 	require.Zero(t, run([]string{"kill", "--master", l.url, "job"}, nil, new(bytes.Buffer), os.Stderr))
@@ -205,6 +221,7 @@ func TestTimeLimitsAndAmountsOfMemory(t *testing.T) {
 }
 
 func TestRunSaysWhoHasKilledIt(t *testing.T) {
+	t.Parallel()
 	l := startRunLab(t)
 	const line = "trap 'exit 0' TERM; echo ready >&2; while :; do sleep 0.1; done"
 	end := l.start("ready", "", line)

@@ -6,10 +6,8 @@ import (
 	"slices"
 
 	"github.com/proffer-go/proffer/offer"
-	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry"
-	"github.com/proffer-go/proffer/transport/host"
 )
 
 // orders: when an operator's call succeeds, its change is stored, and every later master keeps it until an operator changes it
@@ -60,21 +58,18 @@ func (x *orders) is(kind, about string) (value string, sure bool) {
 	return o.value, true
 }
 
-// observe: the orders about an agent end when the agent is removed and remembered nowhere. If it returns, it is a new agent with an
-// old name.
-func (x *orders) observe(o host.Observation) error {
-	e, ok := o.What.(host.MasterEvent)
-	if !ok || !x.w.leads(o.Node) {
-		return nil
-	}
-	if gone, ok := e.Event.(master.AgentRemoved); ok {
-		id, has := gone.Agent, x.w.store.has
-		if !has(registry.AgentKey(id)) && !has(registry.UnreachableKey(id)) && !has(registry.GoneKey(id)) {
-			delete(x.said, fact{factOff, string(id)})
-			delete(x.said, fact{factDrain, string(id)})
+// forgetRemoved ends the orders about agents that a commit has removed. If such an agent returns, it is a new agent with an old name.
+// The registry decides this, because the master of the commit may never hear that it succeeded.
+func (x *orders) forgetRemoved(ops []registry.Op) {
+	maps.DeleteFunc(x.said, func(f fact, _ *order) bool {
+		if f.kind != factOff && f.kind != factDrain {
+			return false
 		}
-	}
-	return nil
+		id := offer.AgentID(f.about)
+		keys := []string{registry.AgentKey(id), registry.UnreachableKey(id), registry.GoneKey(id)}
+		changed := slices.ContainsFunc(ops, func(o registry.Op) bool { return slices.Contains(keys, o.Key) })
+		return changed && !slices.ContainsFunc(keys, x.w.store.has)
+	})
 }
 
 func (x *orders) asked(n int, call msg.OperatorCall) {

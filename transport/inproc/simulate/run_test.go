@@ -66,6 +66,24 @@ func TestUnnoticedRestart(t *testing.T) {
 	require.Nil(t, p.Run(context.Background(), simulate.Options{CheckEvery: 100}).Violation)
 }
 
+// Maintenance removes a deactivated agent, but its master is cut off and cannot tell it. The agent returns as a new one, without orders.
+//
+// docs/failures.md §9
+func TestRemovalByDeposedMaster(t *testing.T) {
+	const ms = time.Millisecond
+	p := simulate.Plan{Seed: 7187209, Masters: 3, Duration: 5 * time.Minute, Quiet: 16 * time.Minute,
+		Agents:     []simulate.Agent{{Node: "agent-1", Resources: "cpus:6;mem:4096"}, {Node: "agent-2", Resources: "cpus:4;mem:3072"}},
+		Frameworks: []simulate.Framework{{Name: "f", Roles: []role.Name{"batch"}, Checkpoint: true, Failover: time.Hour, Impatient: true}},
+		Work: []simulate.Work{{At: 59861 * ms, Do: simulate.Deactivate, Who: "agent-2", Number: 3, For: 175341 * ms},
+			{At: 63677 * ms, Do: simulate.Maintain, Who: "agent-2", Number: 3, For: 77443 * ms}},
+		Faults: inproc.Schedule{{At: 66784 * ms, Kind: inproc.CommitLate, By: 16590 * ms, For: 49857 * ms},
+			{At: 77602 * ms, Kind: inproc.Isolate, For: 178865 * ms}}}
+	var trace strings.Builder
+	r := p.Run(context.Background(), simulate.Options{CheckEvery: 100, Trace: func(line string) { trace.WriteString(line + "\n") }})
+	require.Nil(t, r.Violation)
+	require.Regexp(t, `(?s)removed: its machine is down.*\(agent-2\) added.*agent-2: reregistered`, trace.String())
+}
+
 // Pauses cost no task, alone and among other faults. They leave the rest of a seed's plan as it is.
 //
 // docs/failures.md §7

@@ -9,13 +9,14 @@ import (
 // memory is a registry whose contents can be read.
 type memory struct {
 	*registry.Memory
-	data map[string][]byte
+	data      map[string][]byte
+	committed func([]registry.Op) // called after each successful commit
 }
 
 var _ registry.Store = (*memory)(nil)
 
-func newMemory() *memory {
-	return &memory{registry.NewMemory(), map[string][]byte{}}
+func newMemory(committed func([]registry.Op)) *memory {
+	return &memory{registry.NewMemory(), map[string][]byte{}, committed}
 }
 
 // Commit commits, and notes the stored keys.
@@ -23,6 +24,7 @@ func (s *memory) Commit(ctx context.Context, at registry.Revision, ops []registr
 	rev, err := s.Memory.Commit(ctx, at, ops)
 	if err == nil {
 		registry.Apply(s.data, ops)
+		s.committed(ops)
 	}
 	return rev, err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/registry"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/transport/host"
 	"github.com/proffer-go/proffer/transport/inproc"
@@ -52,7 +53,7 @@ func newWorld(p Plan, o Options) *world {
 	w := &world{plan: p, masters: p.masters(), lasting: map[string]bool{}, out: o.Trace, check: max(o.CheckEvery, 1), players: map[msg.Node]*player{}, hands: map[msg.Node]resource.Resources{},
 		checkpoints: map[offer.FrameworkID]bool{}, away: map[msg.Node]offer.Time{}, shaky: map[msg.Node]offer.Time{}, untold: map[msg.Node]bool{}}
 	w.report.Seed, w.report.Faults = p.Seed, map[inproc.Kind]int{}
-	w.store = newMemory()
+	w.store = newMemory(func(ops []registry.Op) { w.orders.forgetRemoved(ops) })
 	w.c = inproc.NewClusterOn(inproc.Config{Seed: p.Seed, Latency: time.Millisecond, Jitter: 3 * time.Millisecond})
 	w.c.SetStore(w.store)
 	w.election = w.c.HoldElections()

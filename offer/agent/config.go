@@ -31,6 +31,12 @@ type Config struct {
 	// keeps them over a restart. Commands find them in CUDA_VISIBLE_DEVICES; a task without a command has a label of that name. If GPUs
 	// is empty, the agent only counts gpus.
 	GPUs []string `json:",omitempty"`
+	// Cards says which card a name of a device means, for example by its PCI address. The checkpoint has the card, so a later run may
+	// give it another name. Cards may also have names that earlier runs have used for a card. A missing name stands for itself.
+	Cards map[string]string `json:",omitempty"`
+	// MixedCards means that an index in the checkpoint of a run without Cards may be any card. The agent then hands out no card until
+	// the tasks with such an index have ended.
+	MixedCards bool `json:",omitempty"`
 	// Timeouts and Bounds: every zero field means its default.
 	Timeouts Timeouts
 	Bounds   Bounds

@@ -65,6 +65,7 @@ func forgetSettings() {
 			os.Unsetenv(name)
 		}
 	}
+	os.Setenv("PROFFER_MASTER", "") // so that no command reads the developer's ~/.config/proffer/config
 }
 
 func exitWith(err error) {

@@ -189,7 +189,7 @@ func (l *Launcher) startLasting(s agent.Start, exited func(host.Exit)) error {
 	}
 	settings, err := json.Marshal(settings{Command: s.Command, Killing: s.Framework.Capabilities.TaskKillingState, ShutdownGrace: s.ShutdownGrace,
 		Env: l.opts.Env, FixedEnv: l.opts.FixedEnv, MaxFetch: l.opts.MaxFetch, SwitchUser: l.opts.SwitchUser, MaxOutput: l.opts.MaxOutput,
-		Group: l.opts.Limits.group(s.Container), TaskEnv: l.taskEnv(s), Apptainer: l.opts.Apptainer})
+		Group: l.opts.Limits.group(s.Container), TaskEnv: l.taskEnv(s), Apptainer: l.opts.Apptainer, MinUID: l.opts.MinUID})
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrCommand, err)
 	}

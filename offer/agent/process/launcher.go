@@ -33,6 +33,8 @@ type Options struct {
 	// SwitchUser runs commands without a user as their framework's user, like --switch_user of Mesos. It has no
 	// effect if this program does not run as root.
 	SwitchUser bool
+	// MinUID makes SwitchUser refuse commands, checks and executors whose user has a lower id. 0: it refuses none.
+	MinUID int
 	// MaxOutput limits the size of each of a command's files stdout and stderr, in bytes. A full file is renamed to stdout.1 or stderr.1,
 	// which replaces the previous one. 0: no limit.
 	MaxOutput int64

@@ -26,6 +26,7 @@ type settings struct {
 	FixedEnv      []msg.EnvVar
 	MaxFetch      int64
 	SwitchUser    bool
+	MinUID        int `json:",omitempty"`
 	MaxOutput     int64
 	Apptainer     []string
 }
@@ -46,7 +47,8 @@ func NewExecutor() (Executor, error) {
 	if err := json.Unmarshal([]byte(os.Getenv(settingsVariable)), &s); err != nil {
 		return Executor{}, fmt.Errorf("process: cannot read the environment variable %s, which the agent's launcher sets: %w", settingsVariable, err)
 	}
-	l := &Launcher{opts: Options{Env: s.Env, FixedEnv: s.FixedEnv, MaxFetch: s.MaxFetch, SwitchUser: s.SwitchUser, MaxOutput: s.MaxOutput, Apptainer: s.Apptainer}}
+	l := &Launcher{opts: Options{Env: s.Env, FixedEnv: s.FixedEnv, MaxFetch: s.MaxFetch, SwitchUser: s.SwitchUser, MinUID: s.MinUID,
+		MaxOutput: s.MaxOutput, Apptainer: s.Apptainer}}
 	f := msg.FrameworkInfo{Capabilities: msg.Capabilities{TaskKillingState: s.Killing}}
 	x := newExecutor(l, agent.Start{Command: s.Command, Framework: f, ShutdownGrace: s.ShutdownGrace}, os.Getenv("MESOS_DIRECTORY"))
 	x.group, x.env = s.Group, s.TaskEnv

@@ -39,6 +39,9 @@ func (l *Launcher) identify(named, frameworks string) (*reaper.User, *user.User,
 		return nil, nil, fmt.Errorf("%w: its user %q is not known here; create that user on the agent's machine, or name another one", ErrCommand, name)
 	case l.opts.SwitchUser && u.Username != name: // access control lists have the users' names
 		return nil, nil, fmt.Errorf("%w: its user %q is called %q here; use that name", ErrCommand, name, u.Username)
+	case l.opts.SwitchUser && isBelow(u.Uid, l.opts.MinUID):
+		return nil, nil, fmt.Errorf("%w: its user %q is a system account (uid %s, below %d); commands of this cluster run only as ordinary users",
+			ErrCommand, name, u.Uid, l.opts.MinUID)
 	case u.Uid == strconv.Itoa(me):
 		return nil, u, nil
 	case me != 0:
@@ -58,6 +61,11 @@ func (l *Launcher) identify(named, frameworks string) (*reaper.User, *user.User,
 		ids = append(ids, uint32(n))
 	}
 	return &reaper.User{UID: ids[0], GID: ids[1], Groups: ids[2:]}, u, nil
+}
+
+func isBelow(uid string, least int) bool {
+	n, err := strconv.ParseInt(uid, 10, 64)
+	return err == nil && n < int64(least)
 }
 
 // own makes a user the owner of a sandbox. Each directory changes its owner after its content, so that the user cannot change the content

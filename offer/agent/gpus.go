@@ -17,14 +17,15 @@ const visibleDevices = "CUDA_VISIBLE_DEVICES"
 // gpus tracks the devices of Config.GPUs. A master may give gpus away while their last task is still ending, for example after a teardown.
 // The next launch then waits for its devices.
 type gpus struct {
-	busy    map[string]bool
-	waiting bool // a launch has found too few free devices
-	freed   bool // devices were freed since then
+	busy    map[string]bool // by card
+	waiting bool            // a launch has found too few free devices
+	freed   bool            // devices were freed since then
 }
 
 func (c Config) checkGPUs() error {
+	cards := c.cards()
 	for i, name := range c.GPUs {
-		if name == "" || strings.ContainsAny(name, ",\x00") || !utf8.ValidString(name) || slices.Contains(c.GPUs[:i], name) {
+		if name == "" || strings.ContainsAny(name, ",\x00") || !utf8.ValidString(name+cards[i]) || slices.Contains(cards[:i], cards[i]) {
 			return fmt.Errorf("%w: GPUs has the device %q; name each device once, by its index or UUID", ErrConfig, name)
 		}
 	}
@@ -53,7 +54,7 @@ func (m *Machine) takeGPUs(l *launch) bool {
 		return true
 	}
 	free := m.freeFor(l.exec)
-	if len(free) < need {
+	if len(free) < need || m.anyCardMayBeBusy() {
 		m.gpus.waiting = true
 		return false
 	}
@@ -68,6 +69,11 @@ func (m *Machine) takeGPUs(l *launch) bool {
 	return true
 }
 
+// anyCardMayBeBusy reports whether a task of an earlier run has a device whose card is unknown.
+func (m *Machine) anyCardMayBeBusy() bool {
+	return slices.ContainsFunc(sortedKeys(m.gpus.busy), m.cfg.mayBeAnyCard)
+}
+
 // freeFor returns the free devices. An executor's environment cannot change, so e gets first those that it sees, and last those that other
 // executors see.
 func (m *Machine) freeFor(e *executor) []string {
@@ -80,7 +86,7 @@ func (m *Machine) freeFor(e *executor) []string {
 	for _, name := range e.visible {
 		rank[name] = -1
 	}
-	free := slices.DeleteFunc(slices.Clone(m.cfg.GPUs), func(name string) bool { return m.gpus.busy[name] })
+	free := slices.DeleteFunc(m.cfg.cards(), func(name string) bool { return m.gpus.busy[name] })
 	slices.SortStableFunc(free, func(a, b string) int { return cmp.Compare(rank[a], rank[b]) })
 	return free
 }
@@ -139,6 +145,7 @@ func (e *executor) allGPUs() []string {
 func (m *Machine) restoreGPUs() {
 	all := m.allExecutors()
 	for _, e := range all {
+		m.recordCards(e)
 		e.visible = e.allGPUs()
 		for _, name := range e.visible {
 			m.gpus.busy[name] = true
@@ -157,16 +164,31 @@ func (m *Machine) restoreGPUs() {
 	}
 }
 
+// recordCards replaces the names of devices that an earlier run has recorded for e and its tasks by their cards.
+func (m *Machine) recordCards(e *executor) {
+	if cards := m.cfg.restoredCards(e.devices); !slices.Equal(cards, e.devices) {
+		e.devices = cards
+		m.keepExecutor(e)
+	}
+	for _, id := range sortedKeys(e.live) {
+		t := e.live[id]
+		if cards := m.cfg.restoredCards(t.devices); !slices.Equal(cards, t.devices) {
+			t.devices = cards
+			m.keepTask(t)
+		}
+	}
+}
+
 // withGPUs returns a task as its executor gets it.
 func (m *Machine) withGPUs(t *task) msg.TaskInfo {
-	i := t.info
+	i, names := t.info, m.cfg.namesOf(t.devices)
 	switch {
 	case len(m.cfg.GPUs) == 0:
 	case i.Command != nil:
-		i.Command = seeing(*i.Command, t.devices)
+		i.Command = seeing(*i.Command, names)
 	default:
 		i.Labels = slices.DeleteFunc(slices.Clone(i.Labels), func(l resource.Label) bool { return l.Key == visibleDevices })
-		i.Labels = append(i.Labels, resource.Label{Key: visibleDevices, Value: new(strings.Join(t.devices, ","))})
+		i.Labels = append(i.Labels, resource.Label{Key: visibleDevices, Value: new(strings.Join(names, ","))})
 	}
 	return i
 }

@@ -31,7 +31,7 @@ func (m *Machine) restore(in msg.Restored) error {
 	if c.agent == nil {
 		c = checkpoint{saved: c.saved}
 	}
-	total, err := m.compatible(c)
+	total, err := m.compatible(m.cfg.withoutLostCards(c))
 	if err != nil {
 		m.halt(err)
 		return nil
@@ -267,7 +267,11 @@ func (m *Machine) recoverIfBack() {
 	}
 	m.recovering = false
 	if m.id != "" {
-		m.event(Event{Kind: EventRecovered, Text: fmt.Sprintf("%d executors, %d tasks", len(m.containers), m.tasks)})
+		text := fmt.Sprintf("%d executors, %d tasks", len(m.containers), m.tasks)
+		if m.anyCardMayBeBusy() {
+			text += "; new tasks wait for gpus until the gpu tasks of the older release have ended, because their cards are unknown"
+		}
+		m.event(Event{Kind: EventRecovered, Text: text})
 	}
 	m.dial()
 }

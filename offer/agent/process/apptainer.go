@@ -32,7 +32,11 @@ func (l *Launcher) inImage(c *reaper.Command, m image, own []msg.EnvVar, has res
 	if m.name == "" {
 		return nil
 	}
-	mounts, dirs := mountsOf(c, has)
+	home := valueOf(own, "HOME") // Apptainer ignores the variable
+	if len(home) < 2 || !plainPath.MatchString(home) {
+		home = ""
+	}
+	mounts, dirs := mountsOf(c, has, home)
 	private, err := makeImageDir(c.Dir, dirs)
 	if err != nil {
 		return fmt.Errorf("%w: its sandbox: %w", ErrCommand, err)
@@ -42,10 +46,8 @@ func (l *Launcher) inImage(c *reaper.Command, m image, own []msg.EnvVar, has res
 		verb, command = "run", command[1:]
 	}
 	flags := []string{"--contain", "--no-eval", "--workdir", filepath.Join(c.Dir, imageDir), "--pwd", cmp.Or(c.WorkDir, c.Dir)}
-	if has.Quantity("gpus") > 0 {
-		flags = append(flags, "--nv")
-	}
-	if home := valueOf(own, "HOME"); len(home) > 1 && plainPath.MatchString(home) { // Apptainer ignores the variable
+	flags = append(flags, deviceFlags(os.DirFS("/"), has.Quantity("gpus") > 0)...)
+	if home != "" {
 		flags = append(flags, "--home", private+"/home:"+home)
 	}
 	program := l.opts.Apptainer[0]
@@ -65,6 +67,24 @@ func (l *Launcher) inImage(c *reaper.Command, m image, own []msg.EnvVar, has res
 	return nil
 }
 
+// deviceFlags returns the flags that show a command the devices which --contain hides. An image for AMD's cards has its own libraries,
+// and those of --rocm may not fit them.
+func deviceFlags(root fs.FS, gpus bool) (flags []string) {
+	devices := []string{"dev/infiniband"}
+	if gpus {
+		flags = append(flags, "--nv")
+	}
+	if _, err := fs.Stat(root, "dev/kfd"); err == nil && gpus {
+		devices = append(devices, "dev/kfd", "dev/dri")
+	}
+	for _, name := range devices {
+		if _, err := fs.Stat(root, name); err == nil {
+			flags = append(flags, "--bind", "/"+name)
+		}
+	}
+	return flags
+}
+
 // notCopied matches Apptainer's own variables, and the variables that it protects.
 var notCopied = regexp.MustCompile(`^(APPTAINER.*|SINGULARITY.*|HOME|PWD|UID|EUID|GID)$`)
 
@@ -78,10 +98,17 @@ func valueOf(env []msg.EnvVar, name string) (value string) {
 }
 
 // mountsOf returns the flags that show a command its directory, its sandbox and its volumes, and the directories that they need in imageDir.
-func mountsOf(c *reaper.Command, has resource.Resources) (flags, dirs []string) {
+func mountsOf(c *reaper.Command, has resource.Resources, home string) (flags, dirs []string) {
 	mount := func(source, destination string) { // --bind could not quote commas and colons
 		quote := strings.NewReplacer(`"`, `""`).Replace
 		flags = append(flags, "--mount", `type=bind,"source=`+quote(source)+`","destination=`+quote(destination)+`"`)
+		// Apptainer makes this mount point in the home directory, and then covers that with its /tmp or /var/tmp.
+		_, inHome := within(home, destination)
+		for _, top := range []string{"tmp", "var/tmp"} {
+			if name, ok := within("/"+top, destination); ok && inHome {
+				dirs = append(dirs, filepath.Join(strings.ReplaceAll(top, "/", "_"), name))
+			}
+		}
 	}
 	visible := []string{c.Dir}
 	for v := range has.PersistentVolumes().All() {

@@ -27,7 +27,7 @@ func (m *Machine) startOf(e *executor) Start {
 		s.RecoveryTimeout = m.cfg.Timeouts.ExecutorRecovery
 	}
 	if len(m.cfg.GPUs) > 0 && s.Executor.Command != nil {
-		s.Executor.Command = seeing(*s.Executor.Command, e.visible)
+		s.Executor.Command = seeing(*s.Executor.Command, m.cfg.namesOf(e.visible))
 	}
 	return s
 }

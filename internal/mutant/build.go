@@ -14,22 +14,35 @@ import (
 // Overlay returns a flag for the go command that puts the changed files in place of those below root. An empty file is left out.
 func Overlay(t *testing.T, root string, changed map[string]string) string {
 	t.Helper()
-	root, err := filepath.Abs(root)
+	flag, err := writeOverlay(t.TempDir(), root, changed)
 	require.NoError(t, err)
-	dir, replace := t.TempDir(), map[string]string{}
+	return flag
+}
+
+// writeOverlay writes files into dir, and returns a flag for the go command that puts them in place of those below root. An empty file
+// is left out.
+func writeOverlay(dir, root string, changed map[string]string) (flag string, err error) {
+	root, err = filepath.Abs(root)
+	if err != nil {
+		return "", err
+	}
+	replace := map[string]string{}
 	for name, content := range changed {
 		instead := ""
 		if content != "" {
-			instead = filepath.Join(dir, strconv.Itoa(len(replace))+".go")
-			require.NoError(t, os.WriteFile(instead, []byte(content), 0o600))
+			instead = filepath.Join(dir, strconv.Itoa(len(replace))+"-"+filepath.Base(name))
+			if err := os.WriteFile(instead, []byte(content), 0o600); err != nil {
+				return "", err
+			}
 		}
 		replace[filepath.Join(root, name)] = instead
 	}
 	overlay, err := json.Marshal(map[string]any{"Replace": replace})
-	require.NoError(t, err)
+	if err != nil {
+		return "", err
+	}
 	file := filepath.Join(dir, "overlay.json")
-	require.NoError(t, os.WriteFile(file, overlay, 0o600))
-	return "-overlay=" + file
+	return "-overlay=" + file, os.WriteFile(file, overlay, 0o600)
 }
 
 // MustFail builds a package with an overlay, and requires that the tests whose names begin with test find the fault. It returns their

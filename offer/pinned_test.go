@@ -1,0 +1,194 @@
+package offer_test
+
+import (
+	"container/heap"
+	"flag"
+	"fmt"
+	"hash"
+	"hash/fnv"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
+)
+
+var (
+	repin   = flag.String("repin", "", "write this set of pinned decisions again: plain or hints")
+	showPin = flag.Int("showpin", -1, "print the decisions of this pinned history")
+)
+
+const pinnedHistories = 300 // in each set
+
+// The allocator decides as it did when the digests were written. The set "plain" has quota, sub-roles, refusals and frameworks
+// without hints. The set "hints" adds hints, gangs and kept room. To see how a history differs, compare the output of
+//
+//	go test ./offer -v -run TestPinnedDecisions/plain -showpin SEED
+//
+// before and after your change. If you mean to change decisions, run the test with -repin SET, and say in the commit why.
+func TestPinnedDecisions(t *testing.T) {
+	for _, set := range []string{"plain", "hints"} {
+		t.Run(set, func(t *testing.T) {
+			file := "testdata/decisions-" + set + ".txt"
+			play := func(seed int) string { return playPinned(t, seed, set == "hints") }
+			switch {
+			case *showPin >= 0:
+				play(*showPin)
+			case *repin == set:
+				var text strings.Builder
+				for seed := range pinnedHistories {
+					text.WriteString(play(seed) + "\n")
+				}
+				require.NoError(t, os.WriteFile(file, []byte(text.String()), 0o644))
+			default:
+				text, err := os.ReadFile(file)
+				require.NoError(t, err)
+				lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+				require.Len(t, lines, pinnedHistories)
+				for seed, want := range lines[:long.Or(t, pinnedHistories, 30)] {
+					require.Equal(t, strings.TrimSpace(want), play(seed))
+				}
+			}
+		})
+	}
+}
+
+// pinned is a random history. Its frameworks decide from their offers alone.
+type pinned struct {
+	*world
+	digest hash.Hash64
+	hints  bool
+	users  map[offer.FrameworkID]*pinnedUser
+}
+
+type pinnedUser struct {
+	id     offer.FrameworkID
+	role   role.Name
+	tasks  []resource.Resources // of each shape
+	hint   offer.Hint           // also counts the tasks of a framework that sends none
+	hinted bool
+	each   int // most tasks on one offer
+	refuse time.Duration
+	lasts  func() time.Duration
+}
+
+// playPinned returns the line of a history: its seed, its settings, and the digest of its decisions.
+func playPinned(t *testing.T, seed int, hints bool) string {
+	cfg, settings := offer.Config{Seed: uint64(seed), Rules: offer.DefaultRules(offer.V1)}, "v1"
+	switch seed % 10 {
+	case 2, 5, 8:
+		cfg.Rules, settings = offer.StrictDRF(), "mesos"
+		cfg.Rules.Hints, cfg.Rules.HintExact = hints, hints
+	case 6:
+		cfg.Policy, settings = offer.Pack(), "v1,pack"
+	}
+	if hints && seed%7 != 3 {
+		cfg.Rules.KeepWhole, settings = 20*time.Second, settings+",kept"
+	}
+	p := &pinned{world: newWorld(t, cfg), digest: fnv.New64a(), hints: hints, users: map[offer.FrameworkID]*pinnedUser{}}
+	n := p.random.IntN
+	p.latency = time.Duration(n(3)) * 100 * time.Millisecond
+	roles := []role.Name{"a", "b", "a/x", "a/y", "b/x", "*"}
+	for range 1 + n(5) {
+		p.agent(fmt.Sprintf("cpus:%d;mem:%d%s", 4+4*n(2), 4096<<n(3), []string{"", "", ";ports:[1-100]", ";cpus(a):2"}[n(4)]))
+	}
+	p.ok(p.a.SetWeights(0, []role.Weight{{Role: roles[n(5)], Weight: float64(1 + n(3))}}))
+	if n(2) == 0 {
+		q, err := quota.Parse(string(roles[n(2)]), []string{"", "cpus:4"}[n(2)], []string{"", "cpus:6"}[n(2)])
+		p.ok(err)
+		p.ok(p.a.SetQuota(0, []quota.Config{q}, true))
+		settings += ",quota"
+	}
+	for i := range 2 + n(4) {
+		u := p.newUser(offer.FrameworkID(fmt.Sprint("f", n(10), i)), roles[n(len(roles))])
+		p.after(time.Duration(n(2)*n(20))*time.Second, func() { p.join(u) })
+	}
+	p.play(offer.Time(time.Minute))
+	return fmt.Sprintf("%d %s %016x", seed, settings, p.digest.Sum64())
+}
+
+func (p *pinned) newUser(id offer.FrameworkID, r role.Name) *pinnedUser {
+	n := p.random.IntN
+	u := &pinnedUser{
+		id: id, role: r, hinted: p.hints && n(4) > 0, each: []int{0, 1, 1, 2, endless, endless}[n(6)],
+		refuse: []time.Duration{offer.NoRefusal, time.Second, 5 * time.Second}[n(3)],
+		lasts:  p.between(5*time.Second, time.Duration(5+10*n(2))*time.Second),
+	}
+	for range 1 + n(3) {
+		task := cpusWithMem([]int{1, 1, 2, 4}[n(4)])
+		s := offer.Shape{Unit: task.Quantities(), Count: []int{2, 6, 1000}[n(3)]}
+		if u.hinted && n(4) == 0 {
+			s.Members, s.Apart = 2, n(2) == 0
+		}
+		u.tasks, u.hint.Shapes = append(u.tasks, task), append(u.hint.Shapes, s)
+	}
+	u.hint.Uncut = n(6) == 0
+	return u
+}
+
+func (p *pinned) join(u *pinnedUser) {
+	p.users[u.id] = u
+	p.ok(p.a.AddFramework(p.now, offer.FrameworkSpec{ID: u.id, Roles: []role.Name{u.role}}))
+	p.sendHint(u)
+}
+
+func (p *pinned) sendHint(u *pinnedUser) {
+	if u.hinted {
+		p.ok(p.a.SetHint(p.now, u.id, u.role, &u.hint))
+	}
+}
+
+func (p *pinned) play(end offer.Time) {
+	var batch offer.Batch
+	for p.now < end {
+		due, _ := p.a.NextDeadline() // the rules have a timer
+		if len(p.events) > 0 && p.events[0].at <= due {
+			e := heap.Pop(&p.events).(event)
+			p.now = max(p.now, e.at)
+			e.do()
+			continue
+		}
+		p.now = max(p.now, due)
+		batch.Reset()
+		p.a.Poll(p.now, &batch)
+		for _, o := range batch.Offers {
+			line := fmt.Sprint(time.Duration(p.now), " ", o.Agent, " -> ", o.Framework, "/", o.Role, ": ", o.Resources)
+			p.digest.Write([]byte(line))
+			if *showPin >= 0 {
+				fmt.Println(line)
+			}
+			p.after(p.between(p.latency/2, p.latency)(), func() { p.reply(p.users[o.Framework], o) })
+		}
+	}
+	p.ok(p.a.Check())
+}
+
+func (p *pinned) reply(u *pinnedUser, o offer.Offer) {
+	reply, started := offer.Reply{RefuseFor: u.refuse}, []int(nil)
+	for i, task := range u.tasks {
+		for s := &u.hint.Shapes[i]; s.Count > 0 && len(started) < u.each && o.Resources.Contains(reply.Used.Add(task)); {
+			reply.Used, started = reply.Used.Add(task), append(started, i)
+			s.Count, s.Running = s.Count-1, s.Running+1
+		}
+	}
+	if len(started) == 0 {
+		reply.RefuseFor = max(reply.RefuseFor, time.Second)
+	}
+	al, err := p.a.Answer(p.now, reply, o.ID)
+	p.ok(err)
+	for _, i := range started {
+		p.after(u.lasts(), func() {
+			p.ok(p.a.Release(p.now, al, u.tasks[i]))
+			u.hint.Shapes[i].Running--
+			p.sendHint(u)
+		})
+	}
+	p.sendHint(u)
+}

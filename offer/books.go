@@ -184,14 +184,14 @@ type grantee struct {
 }
 
 // give grants c the resources that passed all gates: as an offer, or as a part of its offer from the first stage.
-func (r *run) give(c *client, g *agent, v *verdict) {
+func (r *run) give(c *client, g *agent, v *verdict, p purpose) {
 	a, b := r.a, v.Bundle
 	a.figures.grants++
 	if v.left {
 		r.again.Add(g.index)
 	}
 	if a.keeping.hinted.Has(c.index) {
-		r.noteGrant(c, g, b)
+		r.noteGrant(c, g, b, p)
 	}
 	a.takeFree(g, b)
 	byClient, byRole := a.hold(c, g, b, 1)
@@ -199,29 +199,16 @@ func (r *run) give(c *client, g *agent, v *verdict) {
 	if a.quota.Count > 0 {
 		r.quota.Grant(c.role.index, &v.Share, r.stage == guarantees)
 	}
-	if o := r.pieceOf(c, g); o != nil {
+	if o := r.pieceOf(c, g, p); o != nil {
 		a.order.Offer(c.index, &o.b.All, -1)
 		o.b = a.sizes.Bundle(o.b.Res.Add(b.Res))
 		a.order.Offer(c.index, &o.b.All, 1)
 	} else {
-		a.issue(c, g, b).gang = r.gang.shape != nil
+		a.issue(c, g, b).gang = p.isForGang()
 	}
-	if c.cut && c.waits() <= 0 { // if it waits again, it may get the rest of g
+	if c.isCut() && c.waits() <= 0 { // if it waits again, it may get the rest of g
 		a.order.Sate(c.index)
 	}
-}
-
-// pieceOf returns the offer that c got from g earlier in this run.
-func (r *run) pieceOf(c *client, g *agent) *offer {
-	if r.apart || r.a.cfg.Policy == nil && !r.dealing && (r.stage == guarantees || r.a.quota.Count == 0) {
-		return nil
-	}
-	for _, o := range g.offers {
-		if o.client == c && o.run == r.number {
-			return o
-		}
-	}
-	return nil
 }
 
 // flush tells the orders of the grants so far.

@@ -43,7 +43,7 @@ func (c *Cycle) grantNext(g Agent, hadTurn bool, done *amount.Set) bool {
 			continue
 		}
 		want := Want{Whole: true}
-		if cl.c.cut {
+		if cl.c.isCut() {
 			want = Want{Scalars: cl.c.hint.Unit, Members: -1}
 			if len(cl.c.shapes) > 1 {
 				want.Scalars = cmp.Or(cl.c.firstFit(g.g, c.View(g, cl).Resources), &cl.c.shapes[0]).Unit

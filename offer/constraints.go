@@ -288,21 +288,21 @@ func (gr *group) holds(g *agent) bool {
 	return true
 }
 
-// allow checks gate 2: whether the attributes of some group hold for g.
+// allow checks GateConstraints: whether the attributes of some group hold for g.
 func (k *constraints) allow(g *agent) bool {
 	return slices.ContainsFunc(k.groups, func(gr *group) bool { return gr.holds(g) })
 }
 
-// lookNarrowed continues after gate 7 for a client that limits the offered resources. The first of its groups that leads to an offer
+// lookNarrowed continues look for a client that limits the offered resources. The first of its groups that leads to an offer
 // decides. The rest may suit another group, so the next run looks at it. b has the resources that the client can handle.
-func (r *run) lookNarrowed(c *client, g *agent, b *amount.Bundle) (v verdict) {
+func (r *run) lookNarrowed(c *client, g *agent, b *amount.Bundle, p purpose) (v verdict) {
 	v.gate = GateConstraints
 	for i := range c.constraints.groups {
 		gr, found := c.constraints.groups[i], v.notes
 		if !gr.holds(g) {
 			continue
 		}
-		v = r.lookIn(gr, c, g, b)
+		v = r.lookIn(gr, c, g, b, p)
 		v.add(found)
 		if v.gate == 0 {
 			v.left = len(c.constraints.groups) > 1 && gr.filters()
@@ -313,13 +313,13 @@ func (r *run) lookNarrowed(c *client, g *agent, b *amount.Bundle) (v verdict) {
 }
 
 // lookIn is like lookNarrowed, for one group.
-func (r *run) lookIn(gr *group, c *client, g *agent, b *amount.Bundle) (v verdict) {
+func (r *run) lookIn(gr *group, c *client, g *agent, b *amount.Bundle, p purpose) (v verdict) {
 	if b = r.a.narrow(gr, b); b.Res.IsEmpty() {
 		v.gate = GateConstraints
 		return v
 	}
-	v = r.lookOn(c, g, b)
-	if v.gate == 0 && !gr.AtLeast.IsEmpty() && !r.withPiece(c, g, v.Bundle).ContainsQuantities(gr.AtLeast) {
+	v = r.lookOn(c, g, b, p)
+	if v.gate == 0 && !gr.AtLeast.IsEmpty() && !r.withPiece(c, g, v.Bundle, p).ContainsQuantities(gr.AtLeast) {
 		v.gate = GateConstraints
 	}
 	return v
@@ -328,7 +328,7 @@ func (r *run) lookIn(gr *group, c *client, g *agent, b *amount.Bundle) (v verdic
 // meets reports whether c's constraints allow b, a part of the resources that lookNarrowed would offer.
 func (r *run) meets(c *client, g *agent, b *amount.Bundle) bool {
 	return !c.constraints.narrows || slices.ContainsFunc(c.constraints.groups, func(gr *group) bool {
-		return gr.holds(g) && r.a.narrow(gr, b).Res.Equal(b.Res) && r.withPiece(c, g, b).ContainsQuantities(gr.AtLeast)
+		return gr.holds(g) && r.a.narrow(gr, b).Res.Equal(b.Res) && r.withPiece(c, g, b, purpose{}).ContainsQuantities(gr.AtLeast)
 	})
 }
 
@@ -343,8 +343,8 @@ func (a *Allocator) narrow(gr *group, b *amount.Bundle) *amount.Bundle {
 }
 
 // withPiece returns b together with the piece of g that c got in the first stage of this run: both make one offer.
-func (r *run) withPiece(c *client, g *agent, b *amount.Bundle) resource.Resources {
-	if o := r.pieceOf(c, g); o != nil {
+func (r *run) withPiece(c *client, g *agent, b *amount.Bundle, p purpose) resource.Resources {
+	if o := r.pieceOf(c, g, p); o != nil {
 		return b.Res.Add(o.b.Res)
 	}
 	return b.Res

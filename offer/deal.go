@@ -2,6 +2,7 @@ package offer
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/proffer-go/proffer/offer/internal/amount"
@@ -60,73 +61,72 @@ func (c *client) noteDecline(b *amount.Bundle) {
 
 // canDeal reports whether v may be cut to tasks of c. Hints and constraints shape offers themselves.
 func (r *run) canDeal(c *client, v *verdict) bool {
-	return (c.task != nil || c.bite != nil) && r.stage == fairShare && (c.hint == nil || c.hint.Uncut || c.cut != r.a.rules.Hints) && v.Kinds&^amount.Other == 0 &&
-		(c.constraints == nil || !c.constraints.narrows)
+	knowsTask := c.task != nil || c.bite != nil
+	shapedByConstraints := c.constraints != nil && c.constraints.narrows
+	onlyPlain := v.Kinds&^amount.Other == 0
+	return knowsTask && r.stage == fairShare && onlyPlain && !c.isCut() && !shapedByConstraints
 }
 
 // mustDeal reports whether v can and must be cut. It must if c has a bite and other clients compete, or if v would take c above its
 // fair share. Room for several hinted tasks is dealt whenever other clients are listed.
 func (r *run) mustDeal(c *client, v *verdict) bool {
-	if r.a.uncorrected() {
+	switch order := &r.a.order; {
+	case r.a.uncorrected():
 		return false
-	}
-	if v.several {
-		return r.stage == fairShare && r.a.order.Listed > 1
-	}
-	return r.canDeal(c, v) && (c.bite != nil && r.a.order.OthersWork(c.index) ||
-		c.task != nil && r.a.order.WouldExceed(c.index, &v.All, &c.task.All))
-}
-
-// serve gives v to c and returns true, unless g must be dealt.
-func (r *run) serve(c *client, g *agent, v *verdict) bool {
-	if r.mustDeal(c, v) {
-		r.dealing = true
+	case v.several:
+		return r.stage == fairShare && order.Listed > 1
+	case !r.canDeal(c, v):
 		return false
+	case c.bite != nil && order.OthersWork(c.index):
+		return true
+	default:
+		return c.task != nil && order.WouldExceed(c.index, &v.All, &c.task.All)
 	}
-	r.give(c, g, v)
-	return true
 }
 
 // deal gives the visited agent away task by task, each to the first client in the order. A client without a known task size gets all
 // that is left. The pieces of one client become one offer, unless it has a bite.
 func (r *run) deal() {
 	a, g := r.a, r.agent
-	who := next.Who{Run: r.number, Agent: g.hash, Only: r.who.Only, Open: r.who.Open}
-	who.Not[0] = r.who.Not[0]
-	done := &who.Not[1]
-	for more := true; more && !g.free.Res.IsEmpty() && !a.tooLittle(g); {
+	who := next.Who{Run: r.number, Agent: g.hash, Among: r.who.Among, Fresh: r.who.Fresh, Except: slices.Clone(r.who.Except), Open: r.who.Open}
+	for given := true; given && !a.isUsedUp(g); {
 		r.flush()
-		more = false
+		given = false
 		a.order.Ask(&who, func(i int32) bool {
-			c := a.clients.list[i]
-			if a.order.IsWorking(i) {
-				r.uncapped = c
+			var last bool
+			given, last = r.dealTo(a.clients.list[i], g)
+			if last {
+				who.Except.Add(i)
 			}
-			v := r.look(c, g)
-			r.uncapped = nil
-			r.note(c, g, &v)
-			if v.gate != 0 {
-				return true
-			}
-			r.apart = c.bite != nil && r.canDeal(c, &v)
-			if len(g.offers) >= mostDealt || !r.cutToTask(c, g, &v) {
-				done.Add(i)
-			}
-			r.give(c, g, &v)
-			r.apart = false
-			more = true
-			return false
+			return !given
 		})
 	}
 }
 
+// dealTo gives c one step of deal, if all gates pass. last means that it got all that it can have of g.
+func (r *run) dealTo(c *client, g *agent) (given, last bool) {
+	v := r.look(c, g, purpose{joining: joinAlways, uncapped: r.a.order.IsWorking(c.index)})
+	r.note(c, g, &v)
+	if v.gate != 0 {
+		return false, false
+	}
+	p := purpose{joining: joinAlways, step: true}
+	if c.bite != nil && r.canDeal(c, &v) {
+		p.joining = joinNever
+	}
+	last = true
+	if len(g.offers) < mostDealt {
+		last = !r.cutToTask(c, g, &v, p)
+	}
+	r.give(c, g, &v, p)
+	return true, last
+}
+
 // cutToTask cuts v to one step of deal, and reports whether it did. It also cuts the last piece. Otherwise spare resources would
 // count in the share of c, and c would lose its turn on the next agent.
-func (r *run) cutToTask(c *client, g *agent, v *verdict) bool {
+func (r *run) cutToTask(c *client, g *agent, v *verdict, p purpose) bool {
 	if v.several {
-		r.stepping = true
-		step := r.look(c, g)
-		r.stepping = false
+		step := r.look(c, g, p)
 		if step.gate == 0 {
 			*v = step
 		}
@@ -145,7 +145,11 @@ func (r *run) cutToTask(c *client, g *agent, v *verdict) bool {
 		n = max(fit/dealSteps, 1)
 	}
 	a.cutToUnits(&cut, unit, n)
-	if unitsIn(cut.Res, unit) == 0 || r.pieceOf(c, g) == nil && (!a.passesMinimum(c, g, cut.Bundle) || a.refusals.Refuses(g.index, c.index, cut.Bundle)) {
+	if unitsIn(cut.Res, unit) == 0 {
+		return false
+	}
+	standsAlone := r.pieceOf(c, g, p) == nil
+	if standsAlone && (!a.passesMinimum(c, g, cut.Bundle) || a.refusals.Refuses(g.index, c.index, cut.Bundle)) {
 		return false
 	}
 	*v = cut
@@ -154,7 +158,7 @@ func (r *run) cutToTask(c *client, g *agent, v *verdict) bool {
 
 // mustDeal is for ShareOut. Dealing changes the order, so it is not possible while the policy itself iterates over clients.
 func (c *Cycle) mustDeal(g Agent, cl Client) bool {
-	if cl.c.task == nil && cl.c.bite == nil && !cl.c.cut || c.r.plan.reading > 1 {
+	if cl.c.task == nil && cl.c.bite == nil && !cl.c.isCut() || c.r.plan.reading > 1 {
 		return false
 	}
 	v := c.r.lookFor(cl.c, g.g)
@@ -164,8 +168,7 @@ func (c *Cycle) mustDeal(g Agent, cl Client) bool {
 // deal deals g to the clients that have not had their turn on it.
 func (c *Cycle) deal(g Agent) {
 	r := c.r
-	r.agent, r.who = g.g, next.Who{}
-	r.who.Not[0] = r.plan.turns[g.g]
+	r.agent, r.who = g.g, next.Who{Except: r.plan.turns[g.g]}
 	r.plan.taken.Add(g.g.index)
 	r.deal()
 }

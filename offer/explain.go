@@ -124,7 +124,7 @@ func (a *Allocator) lookBoth(c *client, g *agent) verdict {
 	r := a.question()
 	if a.quota.Count > 0 && r.quota.WantsGuarantee(c.role.index) {
 		r.stage = guarantees
-		if v := r.look(c, g); v.gate == 0 {
+		if v := r.look(c, g, purpose{}); v.gate == 0 {
 			return v
 		}
 	}
@@ -145,7 +145,7 @@ func (a *Allocator) lookBoth(c *client, g *agent) verdict {
 // othersWant reports whether a client that has not had its turn on g would get something of it.
 func (r *run) othersWant(g *agent, had amount.Set) bool {
 	for c := range r.a.clients.all() {
-		if c.listed() && !had.Has(c.index) && r.look(c, g).gate == 0 {
+		if c.listed() && !had.Has(c.index) && r.look(c, g, purpose{}).gate == 0 {
 			return true
 		}
 	}

@@ -37,12 +37,12 @@ type client struct {
 	minimum     *[]resource.Quantities // replaces the rules' minimum; empty: no minimum; nil: the rules' minimum
 	constraints *constraints           // nil: none
 
-	hint   *Hint
-	shapes []shape // of the hint
-	cut    bool    // the hint cuts its offers
-	kept   bool    // room is kept for all its Shapes, also for gangs
-	gangs  bool    // the hint has gangs, and they are offered whole
-	unkept unkept  // why it had no claim at the last review
+	hint      *Hint
+	shapes    []shape  // of the hint
+	offering  offering // what the hint does to its offers
+	keepsRoom bool     // see Offer.KeepsRoom
+	gangs     bool     // the hint has gangs, and each is offered room for all its members at once
+	unkept    unkept   // why it had no claim at the last review
 
 	task   *amount.Bundle // one of its tasks that ended together; nil: none did (see deal)
 	took   *amount.Bundle // what it accepted when it last refused a rest of at least that size
@@ -61,7 +61,7 @@ type node struct {
 	clients []*client
 }
 
-// listed reports whether c passes gate 1 of docs/allocator.md §1.
+// listed reports whether c passes GateNotListed.
 func (c *client) listed() bool { return c.framework.active && c.subscribed && !c.suppressed }
 
 // framework returns the known framework id, and nil if there is none.

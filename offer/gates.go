@@ -60,7 +60,7 @@ func (n *notes) add(m notes) {
 }
 
 // look checks the gates, in their order, for one client and one agent. It changes nothing.
-func (r *run) look(c *client, g *agent) (v verdict) {
+func (r *run) look(c *client, g *agent, p purpose) (v verdict) {
 	a := r.a
 	if c.constraints != nil && !c.constraints.allow(g) {
 		v.gate = GateConstraints
@@ -87,15 +87,15 @@ func (r *run) look(c *client, g *agent) (v verdict) {
 	}
 	notes := v.notes
 	if c.constraints != nil && c.constraints.narrows {
-		v = r.lookNarrowed(c, g, b)
+		v = r.lookNarrowed(c, g, b, p)
 	} else {
-		v = r.lookOn(c, g, b)
+		v = r.lookOn(c, g, b, p)
 	}
 	v.add(notes)
 	return v
 }
 
-// hidden checks gates 5 and 6, which hide the whole agent.
+// hidden checks GateScarce and GateRegion, which hide the whole agent.
 func (a *Allocator) hidden(c *client, g *agent) Gate {
 	caps := c.framework.caps
 	if g.scarce && caps&GPUResources == 0 {
@@ -107,8 +107,8 @@ func (a *Allocator) hidden(c *client, g *agent) Gate {
 	return 0
 }
 
-// lookOn continues look after gate 7. b has the resources that the client can handle.
-func (r *run) lookOn(c *client, g *agent, b *amount.Bundle) (v verdict) {
+// lookOn continues look after GateStripped. b has the resources that the client can handle.
+func (r *run) lookOn(c *client, g *agent, b *amount.Bundle, p purpose) (v verdict) {
 	a, ok := r.a, true
 	switch {
 	case a.quota.Count == 0:
@@ -127,24 +127,24 @@ func (r *run) lookOn(c *client, g *agent, b *amount.Bundle) (v verdict) {
 		return v
 	}
 	if a.keeping.Holds(g.index) {
-		r.leaveKept(c, g, &v)
+		r.leaveKept(c, g, &v, p)
 	}
-	if v.gate == 0 && r.gang.shape != nil {
-		r.fitGang(&v)
-	} else if v.gate == 0 && c.cut {
-		r.fitHint(c, g, &v)
+	if v.gate == 0 && p.isForGang() {
+		r.fitGang(&v, p.gang)
+	} else if v.gate == 0 && c.isCut() {
+		r.fitHint(c, g, &v, p)
 	}
 	if v.gate == 0 && a.refusals.Refuses(g.index, c.index, nil) {
 		a.dropRefused(c, g, &v)
-		v.short = v.gate != 0 && c.cut && !a.uncorrected() // room for more units is not refused
+		v.short = v.gate != 0 && c.isCut() && !a.uncorrected() // room for more units is not refused
 	}
 	if v.gate == 0 {
-		r.capOffers(c, &v)
+		r.capOffers(c, &v, p)
 	}
 	return v
 }
 
-// dropRefused checks gate 10. If the rules apply refusals to the regular and the revocable part separately, it removes only the
+// dropRefused checks GateRefused. If the rules apply refusals to the regular and the revocable part separately, it removes only the
 // refused part.
 func (a *Allocator) dropRefused(c *client, g *agent, v *verdict) {
 	if !a.splits(v.Bundle) {
@@ -174,12 +174,12 @@ func (a *Allocator) splits(b *amount.Bundle) bool {
 	return a.rules.SplitRevocable && b.Kinds&amount.Revocable != 0
 }
 
-// capOffers checks gate 11 (docs/allocator.md §6). The cap does not apply to resources that fill a guarantee.
-func (r *run) capOffers(c *client, v *verdict) {
+// capOffers checks GateCap (docs/allocator.md §6). The cap does not apply to resources that fill a guarantee.
+func (r *run) capOffers(c *client, v *verdict, p purpose) {
 	switch a := r.a; {
 	case c.framework.out >= a.bounds.Offers:
 		v.gate = GateCap
-	case len(c.offers) > 0 && c != r.uncapped && v.Sure.IsZero() && a.order.IsSated(c.index):
+	case len(c.offers) > 0 && !p.uncapped && v.Sure.IsZero() && a.order.IsSated(c.index):
 		v.gate, v.sated = GateCap, true
 	}
 }
@@ -190,7 +190,7 @@ type seen struct {
 	role       *node
 }
 
-// ofRole checks gate 3. It returns the free resources on g that are unreserved, or reserved for n or a role above it.
+// ofRole checks GateNothingFree. It returns the free resources on g that are unreserved, or reserved for n or a role above it.
 func (r *run) ofRole(n *node, g *agent) *amount.Bundle {
 	b := g.free
 	if b.Kinds&amount.Reserved == 0 {
@@ -218,7 +218,7 @@ func (r *run) withoutShown(c *client, g *agent, b *amount.Bundle) (kept *amount.
 	return kept, again && c.framework.caps&SharedResources != 0
 }
 
-// strip checks gate 7. It returns b without the resources that a framework of these capabilities cannot handle.
+// strip checks GateStripped. It returns b without the resources that a framework of these capabilities cannot handle.
 func (r *run) strip(b *amount.Bundle, caps Capability) *amount.Bundle {
 	if lacks(b.Kinds, caps) == 0 {
 		return b
@@ -252,7 +252,7 @@ func (a *Allocator) setMinimum(c *client, own bool, minimum []resource.Quantitie
 	}
 }
 
-// passesMinimum checks gates 4 and 9 (docs/allocator.md §3).
+// passesMinimum checks GateTooLittle and GateCutTooSmall (docs/allocator.md §3).
 func (a *Allocator) passesMinimum(c *client, g *agent, b *amount.Bundle) bool {
 	switch {
 	case b.Res.IsEmpty():
@@ -268,9 +268,9 @@ func (a *Allocator) isEnough(g *agent, b *amount.Bundle) bool {
 	return b.Enough || a.rules.MinimumWaived && b.Kinds&amount.Reserved != 0 || a.rules.MinimumAsHad && a.sizes.EnoughAsHad(b, g.total)
 }
 
-// tooLittle reports whether the free part of g is below the minimum of every client, so that gate 4 would refuse them all. On a busy
-// cluster most agents keep such a rest, so this saves a look for each client (docs/allocator.md §9). With the rules of Mesos the
-// orders are read anyway.
+// tooLittle reports whether the free part of g is below the minimum of every client, so that GateTooLittle would refuse them all.
+// On a busy cluster most agents keep such a rest, so this saves a look for each client (docs/allocator.md §9). With the rules of
+// Mesos the orders are read anyway.
 func (a *Allocator) tooLittle(g *agent) bool {
 	return a.sched.ownMinimums == 0 && !a.rules.LateWeightLost && !a.isEnough(g, g.free)
 }

@@ -169,14 +169,35 @@ func (s *shape) membersIn(room resource.Resources) int {
 	return int(least)
 }
 
+// offering says what the hint of a client does to its offers.
+type offering uint8
+
+const (
+	unhinted   offering = iota // it has no hint, the rules ignore hints, or it asks for uncut offers
+	cutToHint                  // it is offered only what its waiting tasks need
+	collecting                 // it has gangs, but no room is kept for them: it is offered whole agents, and must collect them
+)
+
+func (c *client) isCut() bool { return c.offering == cutToHint }
+
+func (s *shape) isGang() bool { return s.Members > 1 }
+
 // setHint changes the hint of c.
 func (a *Allocator) setHint(c *client, h *Hint, shapes []shape) {
-	old, gangs := c.shapes, slices.ContainsFunc(shapes, func(s shape) bool { return s.Members > 1 })
+	old, hasGangs := c.shapes, slices.ContainsFunc(shapes, func(s shape) bool { return s.isGang() })
 	c.hint, c.shapes = h, shapes
-	c.kept = h != nil && len(h.Shapes) > 0 && a.rules.KeepWhole > 0 && a.cfg.Policy == nil
-	c.gangs = gangs && c.kept
-	c.cut = h != nil && a.rules.Hints && !h.Uncut && gangs == c.gangs // else it must collect offers for its gangs
-	a.order.SetHinted(c.index, (c.cut || gangs && a.rules.Hints) && !a.uncorrected())
+	c.keepsRoom = h != nil && len(h.Shapes) > 0 && a.rules.KeepWhole > 0 && a.cfg.Policy == nil
+	c.gangs = hasGangs && c.keepsRoom
+	switch {
+	case h == nil || !a.rules.Hints || h.Uncut:
+		c.offering = unhinted
+	case hasGangs && !c.keepsRoom:
+		c.offering = collecting
+	default:
+		c.offering = cutToHint
+	}
+	needsManyOffers := c.isCut() || hasGangs && a.rules.Hints
+	a.order.SetHinted(c.index, needsManyOffers && !a.uncorrected())
 	a.rehinted(c, old)
 }
 
@@ -185,7 +206,7 @@ func (a *Allocator) setHint(c *client, h *Hint, shapes []shape) {
 func (c *client) spend(wait *tasks, g *agent, room resource.Quantities, gangs bool) (sum, rest resource.Quantities) {
 	for i := range c.shapes {
 		s := &c.shapes[i]
-		if n := min(wait[i], amount.Units(room, s.Unit)); n > 0 && s.Members > 1 == gangs && s.allows(g) {
+		if n := min(wait[i], amount.Units(room, s.Unit)); n > 0 && s.isGang() == gangs && s.allows(g) {
 			took := amount.Times(s.Unit, n)
 			wait[i], sum, room = wait[i]-n, sum.Add(took), room.Sub(took)
 		}
@@ -203,7 +224,7 @@ func (c *client) waiting(but *offer) (wait tasks) {
 		case o == but:
 		case len(c.shapes) > 1:
 			c.spend(&wait, o.agent, o.b.Res.Quantities(), o.gang)
-		case s.Members > 1 == o.gang && s.allows(o.agent): // the same with less work: a client may have very many offers
+		case s.isGang() == o.gang && s.allows(o.agent): // the same with less work: a client may have very many offers
 			wait[0] = max(wait[0]-unitsIn(o.b.Res, s.Unit), 0)
 		}
 	}
@@ -226,10 +247,10 @@ func (c *client) firstFit(g *agent, room resource.Resources) *shape {
 	return nil
 }
 
-// fitHint checks gate 12. It refuses an agent on which no task fits. Of other agents it offers only the resources for waiting tasks
+// fitHint checks GateHint. It refuses an agent on which no task fits. Of other agents it offers only the resources for waiting tasks
 // that have no offer yet, the first shape first.
-func (r *run) fitHint(c *client, g *agent, v *verdict) {
-	a, earlier := r.a, r.pieceOf(c, g) // of the same agent and run: the two make one offer
+func (r *run) fitHint(c *client, g *agent, v *verdict, p purpose) {
+	a, earlier := r.a, r.pieceOf(c, g, p) // of the same agent and run: the two make one offer
 	wait := c.waiting(earlier)
 	var piece resource.Resources
 	if earlier != nil && a.rules.HintExact {
@@ -239,7 +260,7 @@ func (r *run) fitHint(c *client, g *agent, v *verdict) {
 		v.gate, v.sated = GateHint, true
 		return
 	}
-	sum, n, spare := r.tasksIn(c, g, wait, v.Res, piece)
+	sum, n, spare := r.tasksIn(c, g, wait, v.Res, piece, p.step)
 	switch {
 	case n == 0:
 		v.gate = GateHint
@@ -248,7 +269,7 @@ func (r *run) fitHint(c *client, g *agent, v *verdict) {
 		cut := a.needed(v.Res, piece, sum)
 		if regular := cut.NonRevocable(); a.splits(v.Bundle) && !regular.IsEmpty() && a.refusals.Refuses(g.index, c.index, a.sizes.Bundle(regular)) {
 			// The revocable part has refusals of its own: it is offered if tasks fit into it alone.
-			if sum, m, _ := r.tasksIn(c, g, wait, v.Res.Revocable(), piece); m > 0 {
+			if sum, m, _ := r.tasksIn(c, g, wait, v.Res.Revocable(), piece, p.step); m > 0 {
 				cut, n = a.needed(v.Res.Revocable(), piece, sum), m
 			}
 		}
@@ -264,9 +285,11 @@ func (r *run) fitHint(c *client, g *agent, v *verdict) {
 	}
 }
 
-// tasksIn returns the sum of the waiting tasks that fit into piece and room, how many of them need room, and what they leave. During a
+// tasksIn returns the sum of the waiting tasks that fit into piece and room, how many of them need room, and what they leave. For a
 // step of deal it takes only some tasks of one shape.
-func (r *run) tasksIn(c *client, g *agent, wait tasks, room, piece resource.Resources) (sum resource.Quantities, count int, spare resource.Quantities) {
+func (r *run) tasksIn(c *client, g *agent, wait tasks, room, piece resource.Resources, step bool) (
+	sum resource.Quantities, count int, spare resource.Quantities,
+) {
 	if piece.IsEmpty() && c.firstFit(g, room) == nil {
 		return sum, 0, spare
 	}
@@ -281,13 +304,13 @@ func (r *run) tasksIn(c *client, g *agent, wait tasks, room, piece resource.Reso
 		if fit == 0 && r.stage == guarantees && r.a.fits(c, g, s.Unit, g.free) {
 			break // the guarantee is too small for it; later shapes must not take its room before the second stage
 		}
-		if r.stepping && fit > 0 {
+		if step && fit > 0 {
 			fit = max(fit/dealSteps, 1)
 		}
 		if n := min(fit, wait[i]); n > 0 {
 			took := amount.Times(s.Unit, n)
 			sum, count, spare = sum.Add(took), count+n, spare.Sub(took)
-			if r.stepping {
+			if step {
 				break
 			}
 		}

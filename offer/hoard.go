@@ -11,9 +11,8 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Hoard lists the offers that one client has not answered yet ([docs/allocator.md §9], [docs/allocator.md §6]).
+// Hoard lists the offers that one client has not answered yet ([docs/allocator.md §6]).
 //
-// [docs/allocator.md §9]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md#9-speed-and-metrics
 // [docs/allocator.md §6]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md#6-hints-and-hoarding
 type Hoard struct {
 	Framework FrameworkID

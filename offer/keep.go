@@ -121,7 +121,7 @@ func (a *Allocator) planClaims() []*client {
 	if count == 0 {
 		return nil
 	}
-	who := next.Who{Run: a.figures.Runs, Only: [2]amount.Set{ks.hinted}}
+	who := next.Who{Run: a.figures.Runs, Among: ks.hinted}
 	if ks.stale = a.now < ks.sweep; ks.stale {
 		for _, k := range ks.Claims {
 			if k.Limit != keep.NoLimit || slices.ContainsFunc(k.On, func(p keep.Place) bool { return a.sched.marked.Has(p.Agent) }) {
@@ -133,7 +133,7 @@ func (a *Allocator) planClaims() []*client {
 				ks.dirty.Add(i)
 			}
 		}
-		who.Only[1] = append(ks.dirty, 0) // not nil
+		who.Fresh = append(ks.dirty, 0) // not nil
 	} else {
 		ks.sweep = a.now.Add(time.Duration(count/8) * sweepGap)
 	}

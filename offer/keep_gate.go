@@ -8,8 +8,8 @@ import (
 
 // This file says what claims and rests do to offers, and offers to them (docs/allocator.md §6).
 
-// leaveKept checks gate 13. It removes from v the room that is kept or rests for other jobs.
-func (r *run) leaveKept(c *client, g *agent, v *verdict) {
+// leaveKept checks GateKept. It removes from v the room that is kept or rests for other jobs.
+func (r *run) leaveKept(c *client, g *agent, v *verdict, p purpose) {
 	a, left := r.a, v.Res
 	var need resource.Quantities // so far, on g
 	leave := func(d *client, more resource.Quantities) {
@@ -19,7 +19,7 @@ func (r *run) leaveKept(c *client, g *agent, v *verdict) {
 			left = without(left, common, name, free.Quantity(name)-q)
 		}
 	}
-	if k := a.keeping.On(g.index); k != nil && r.mustLeave(c, g, v, k) {
+	if k := a.keeping.On(g.index); k != nil && r.mustLeave(c, g, v, k, p) {
 		d := a.clients.list[k.Client]
 		if cpus := d.shapes[k.Shape].Unit.Get("cpus"); g.free.Kinds&^amount.Other == 0 && cpus > 0 && g.free.Res.Quantity("cpus") <= cpus {
 			v.gate = GateKept // no task runs without cpus
@@ -33,7 +33,7 @@ func (r *run) leaveKept(c *client, g *agent, v *verdict) {
 		}
 	}
 	for _, k := range a.limitsOver(c) {
-		if !r.mustLeave(c, g, v, k) {
+		if !r.mustLeave(c, g, v, k, p) {
 			continue
 		}
 		d := a.clients.list[k.Client]
@@ -85,28 +85,28 @@ func (a *Allocator) limitsOver(c *client) (claims []*keep.Claim) {
 }
 
 // mustLeave reports whether v must leave the room of k free. A client's own claim is free only for its job.
-func (r *run) mustLeave(c *client, g *agent, v *verdict, k *keep.Claim) bool {
+func (r *run) mustLeave(c *client, g *agent, v *verdict, k *keep.Claim, p purpose) bool {
 	d := r.a.clients.list[k.Client]
 	switch s := &d.shapes[k.Shape]; {
 	case d != c:
 		return !r.a.isGuaranteedBeside(c, d, v) && !r.a.comesFirst(c, k)
-	case c.cut && r.gang.shape == nil && c.firstFit(g, v.Res) == nil:
+	case c.isCut() && p.gang.shape == nil && c.firstFit(g, v.Res) == nil:
 		return false // its hint refuses this room anyway
-	case s.Members > 1 || r.gang.shape != nil:
-		return r.gang.shape != s
+	case s.Members > 1 || p.gang.shape != nil:
+		return p.gang.shape != s
 	default:
 		return !v.Res.ContainsQuantities(s.Unit) || !s.allows(g)
 	}
 }
 
 // noteGrant is called before c, which has a hint, is offered b of g. This may serve its claim, or use its rests.
-func (r *run) noteGrant(c *client, g *agent, b *amount.Bundle) {
+func (r *run) noteGrant(c *client, g *agent, b *amount.Bundle, p purpose) {
 	ks := &r.a.keeping
 	if ks.dirty.Add(c.index); ks.Resting(c.index) > 0 {
 		ks.Wake(c.index, g.index, b.Res.Quantities())
 	}
 	k := ks.Of(c.index)
-	if k == nil || r.gang.shape != nil {
+	if k == nil || p.gang.shape != nil {
 		return
 	}
 	s := &c.shapes[k.Shape]

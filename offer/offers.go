@@ -171,7 +171,7 @@ func byID(list []*offer) []*offer {
 func (o *offer) public() Offer {
 	return Offer{
 		ID: o.id, Framework: o.client.framework.id, Role: o.client.role.name, Agent: o.agent.id, Resources: o.b.Res,
-		Deadline: o.deadline, Window: o.agent.window, KeepsRoom: o.client.kept,
+		Deadline: o.deadline, Window: o.agent.window, KeepsRoom: o.client.keepsRoom,
 	}
 }
 

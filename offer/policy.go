@@ -189,7 +189,7 @@ func (c *Cycle) Grant(g Agent, cl Client, w Want) Outcome {
 		switch {
 		case !a.passesMinimum(cl.c, g.g, v.Bundle):
 			return Outcome{Gate: GateCutTooSmall}
-		case cl.c.cut && cl.c.firstFit(g.g, r.withPiece(cl.c, g.g, v.Bundle)) == nil:
+		case cl.c.isCut() && cl.c.firstFit(g.g, r.withPiece(cl.c, g.g, v.Bundle, purpose{})) == nil:
 			return Outcome{Gate: GateHint}
 		case a.refusals.Refuses(g.g.index, cl.c.index, v.Bundle):
 			return Outcome{Gate: GateRefused}
@@ -200,7 +200,7 @@ func (c *Cycle) Grant(g Agent, cl Client, w Want) Outcome {
 	if !r.plan.turns[g.g].Has(cl.c.index) {
 		r.plan.taken.Add(g.g.index)
 	}
-	r.give(cl.c, g.g, &v)
+	r.give(cl.c, g.g, &v, purpose{})
 	return Outcome{Offered: v.Res}
 }
 

@@ -32,21 +32,17 @@ type run struct {
 	freshOnly bool       // unchanged agents are offered to fresh clients only
 	again     amount.Set // unchanged agents that the next run must visit
 
-	agent    *agent // that is visited
-	who      next.Who
-	closed   amount.Vec // names of which limits allow no client anything
-	ask      func(c int32) bool
-	served   []grantee
-	uncapped *client // the cap does not apply to this client now
-	dealing  bool    // the visited agent is given away task by task
-	stepping bool    // a look is for one step of that
-	gang     gang    // a look is for its members
-	apart    bool    // the next grant is an offer of its own
-	plan     plan
+	agent  *agent // that is visited
+	who    next.Who
+	closed amount.Vec // names of which limits allow no client anything
+	round  round
+	served []grantee
+	plan   plan
 }
 
 func (r *run) bind(a *Allocator) {
-	*r = run{a: a, ask: r.offer}
+	*r = run{a: a, round: round{r: r}}
+	r.round.ask = r.round.offer
 }
 
 // over is one allocation cycle (docs/allocator.md §2), everywhere or over the agents that changed. It
@@ -127,113 +123,6 @@ func (r *run) pass(s stage) {
 			return
 		}
 		r.visit(g)
-	}
-}
-
-// visit offers the free resources of g. Clients that had their turn on it come last. If no other client takes anything, all had
-// their turn and a new round begins. A guarantee does not change whose turn it is: the second stage still fills it.
-func (r *run) visit(g *agent) {
-	a := r.a
-	if g.free.Res.IsEmpty() {
-		return
-	}
-	a.figures.Visits++
-	r.agent = g
-	had, turns := a.refusals.Turns(g.index, g.free)
-	switch {
-	case a.tooLittle(g):
-		if r.stage == guarantees {
-			return
-		}
-		a.figures.whyNot[GateTooLittle] += uint64(a.order.Listed)
-		a.figures.passed++
-		if turns { // no client took anything
-			a.refusals.NewRound(g.index)
-		}
-	case !turns:
-		r.offerTo(nil, nil)
-	default:
-		r.offerTo(nil, had)
-		if r.stage == fairShare && !g.free.Res.IsEmpty() {
-			taken := len(r.served) > 0 || r.dealing
-			r.offerTo(had, nil)
-			if !taken {
-				a.refusals.NewRound(g.index)
-			}
-		}
-	}
-	r.flush()
-	r.dealing = false
-}
-
-// offerTo offers the free part of the agent to clients in their order: to clients in only (nil: all) that are not in not.
-func (r *run) offerTo(only, not amount.Set) {
-	a, g, w := r.a, r.agent, &r.who
-	w.Agent, w.Only[0], w.Not[0], w.Only[1] = g.hash, only, not, nil
-	if r.freshOnly && !a.sched.marked.Has(g.index) {
-		w.Only[1] = a.sched.fresh
-	}
-	if w.Open == nil {
-		w.Not[1] = a.order.AllSated()
-		a.figures.whyNot[GateCap] += uint64(a.order.Sated)
-		if a.order.Sated == a.order.Listed {
-			return
-		}
-	} else if g.free.Kinds == 0 && amount.Covers(&r.closed, &g.free.Unres) {
-		return
-	}
-	w.Not[2] = a.refusals.AllRefusers(g.index, g.free)
-	for _, word := range w.Not[2] {
-		a.figures.whyNot[GateRefused] += uint64(bits.OnesCount64(word))
-	}
-	if a.order.Ask(w, r.ask) && r.stage == fairShare { // limits also allow nothing of these names on later agents
-		r.closed = g.free.Unres
-	}
-	if r.dealing {
-		r.deal()
-	}
-}
-
-// isOpen reports whether quota allows the clients of role n anything of the agent.
-func (r *run) isOpen(n int32) bool {
-	free := r.agent.free
-	return (r.stage != guarantees || r.quota.WantsGuarantee(n)) && (free.Kinds != 0 || !r.quota.IsShut(n, &free.Unres))
-}
-
-// offer makes an offer to one client. It reports whether something may be left for the next one.
-func (r *run) offer(i int32) (more bool) {
-	a, g := r.a, r.agent
-	c := a.clients.list[i]
-	v := r.look(c, g)
-	r.note(c, g, &v)
-	if v.gate != 0 {
-		a.figures.tell(c, &v)
-		return true
-	}
-	if a.order.Sated > 0 && r.stage == fairShare && r.offerCapped(&r.who, c, g) {
-		if r.dealing {
-			return false
-		}
-		v = r.look(c, g)
-		r.note(c, g, &v)
-		if v.gate != 0 {
-			return !g.free.Res.IsEmpty() && !a.tooLittle(g)
-		}
-	}
-	return r.serve(c, g, &v) && !g.free.Res.IsEmpty() && !a.tooLittle(g)
-}
-
-// note records the remarks of a look.
-func (r *run) note(c *client, g *agent, v *verdict) {
-	if v.again {
-		r.again.Add(g.index)
-	}
-	if v.sated {
-		r.a.order.Sate(c.index)
-	}
-	c.short = c.short || v.short
-	if v.gate == GateRefused && v.Bundle == g.free && !r.a.splits(v.Bundle) {
-		r.a.refusals.NoteAll(g.index, c.index, g.free)
 	}
 }
 

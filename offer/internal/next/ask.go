@@ -9,8 +9,13 @@ import (
 
 // Who selects the candidates for an agent among the listed clients.
 type Who struct {
-	Only       [2]amount.Set      // a candidate is in both sets; a nil set excludes no client
-	Not        [3]amount.Set      // a candidate is in none of these
+	Among amount.Set // only these; nil: all
+	Fresh amount.Set // only these, which have a reason to look at an unchanged agent; nil: all
+
+	Except   amount.Set // not these
+	Sated    amount.Set // nor these, which may have no further offer
+	Refusers amount.Set // nor these, which have refused all that is free on the agent
+
 	Open       func(n int32) bool // whether to ask the clients of role n; nil: ask those of all roles
 	Run, Agent uint64             // inputs for random orders
 }
@@ -18,7 +23,7 @@ type Who struct {
 // selects reports whether the sets of w let client c be a candidate.
 func (w *Who) selects(c int32) bool {
 	excludes := func(only amount.Set) bool { return only != nil && !only.Has(c) }
-	return !excludes(w.Only[0]) && !excludes(w.Only[1]) && !w.Not[0].Has(c) && !w.Not[1].Has(c) && !w.Not[2].Has(c)
+	return !excludes(w.Among) && !excludes(w.Fresh) && !w.Except.Has(c) && !w.Sated.Has(c) && !w.Refusers.Has(c)
 }
 
 // Ask calls ask for each candidate, in the order of their shares, until it returns false. ask may call Ask again. The result is true if
@@ -39,7 +44,8 @@ func (o *Order) Ask(w *Who, ask func(c int32) (more bool)) (shut bool) {
 	if o.rules.Foreign { // a user's order must not be read again during a walk, so the walk only collects
 		r.ask = func(c int32) bool { r.few = append(r.few, c); return true }
 	}
-	if count := r.candidates.Select(o.listed, w.Only[:], w.Not[:]); o.sortsDirectly(w, count) {
+	count := r.candidates.Select(o.listed, []amount.Set{w.Among, w.Fresh}, []amount.Set{w.Except, w.Sated, w.Refusers})
+	if o.sortsDirectly(w, count) {
 		for c := range r.candidates.All() {
 			r.few = append(r.few, c)
 		}

@@ -66,27 +66,29 @@ func (o *Order) OthersWork(c int32) bool {
 func (o *Order) IsCapped(c int32) bool { return o.working.Has(c) && o.sated.Has(c) }
 
 // AskCapped calls ask for the working clients that are sated and come before client c, in their order, until it returns false. Of w
-// it uses the first set of Only and of Not.
+// it uses only Among and Except.
 func (o *Order) AskCapped(w *Who, c int32, ask func(c int32) (more bool)) {
 	if o.Sated == 0 || len(o.working) == 0 {
 		return
 	}
 	capped := Who{Run: w.Run, Agent: w.Agent}
-	if capped.Only[0].Select(o.sated, []amount.Set{o.working, w.Only[0]}, w.Not[:1]) == 0 {
+	count := capped.Among.Select(o.sated, []amount.Set{o.working, w.Among}, []amount.Set{w.Except})
+	if count == 0 {
 		return
 	}
-	capped.Only[0].Add(c)
+	capped.Among.Add(c)
 	o.Ask(&capped, func(d int32) bool { return d != c && ask(d) })
 }
 
 // AskBehind calls ask for the clients that are not sated and come after client c, in their order, until it returns false. Of w it uses
-// the first set of Only and of Not.
+// only Among and Except.
 func (o *Order) AskBehind(w *Who, c int32, ask func(c int32) (more bool)) {
 	rivals, behind := Who{Run: w.Run, Agent: w.Agent}, false
-	if rivals.Only[0].Select(o.listed, w.Only[:1], []amount.Set{w.Not[0], o.sated}) == 0 {
+	count := rivals.Among.Select(o.listed, []amount.Set{w.Among}, []amount.Set{w.Except, o.sated})
+	if count == 0 {
 		return
 	}
-	rivals.Only[0].Add(c)
+	rivals.Among.Add(c)
 	o.Ask(&rivals, func(d int32) bool {
 		if !behind {
 			behind = d == c

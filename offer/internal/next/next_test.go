@@ -175,9 +175,9 @@ func TestAskKeepsTheOrder(t *testing.T) {
 		})
 		everybody := next.Who{Run: 3, Agent: rapid.Uint64().Draw(t, "agent")}
 		w, open := everybody, set.Draw(t, "open")
-		w.Not[0], w.Not[2] = set.Draw(t, "not"), set.Draw(t, "nor")
+		w.Except, w.Refusers = set.Draw(t, "not"), set.Draw(t, "nor")
 		if rapid.Bool().Draw(t, "only some") {
-			w.Only[1] = append(amount.Set{}, set.Draw(t, "only")...)
+			w.Fresh = append(amount.Set{}, set.Draw(t, "only")...)
 		}
 		if rapid.Bool().Draw(t, "roles") {
 			w.Open = func(n int32) bool { return open.Has(n) }
@@ -185,7 +185,7 @@ func TestAskKeepsTheOrder(t *testing.T) {
 		got, all, want := c.asked(&w), c.asked(&everybody), []string(nil)
 		for _, name := range all {
 			i := c.client(name)
-			if !w.Not[0].Has(i) && !w.Not[2].Has(i) && (w.Only[1] == nil || w.Only[1].Has(i)) && (w.Open == nil || open.Has(c.role(name[2:]))) {
+			if !w.Except.Has(i) && !w.Refusers.Has(i) && (w.Fresh == nil || w.Fresh.Has(i)) && (w.Open == nil || open.Has(c.role(name[2:]))) {
 				want = append(want, name)
 			}
 		}
@@ -209,10 +209,10 @@ func TestAskSettlesWhomFirst(t *testing.T) {
 		for _, id := range clients {
 			c.client(string(id) + "@r")
 		}
-		w, asked := next.Who{Not: [3]amount.Set{{2}}}, 0
+		w, asked := next.Who{Except: amount.Set{2}}, 0
 		c.Ask(&w, func(i int32) bool {
 			require.NotEqual(t, "B@r", c.clients[i])
-			w.Not[0].Drop(1)
+			w.Except.Drop(1)
 			asked++
 			return true
 		})

@@ -1,0 +1,41 @@
+package offer
+
+// purpose says what a look is for, and how its grant becomes an offer. The zero value is the ordinary look of a stage.
+type purpose struct {
+	joining  joining
+	uncapped bool // Rules.CapOffers does not apply
+	step     bool // only some tasks of one shape, for one step of deal
+	gang     gang
+}
+
+// joining says whether a grant is added to an offer that the client got of the same agent earlier in the run.
+type joining uint8
+
+const (
+	joinStages joining = iota // the second stage adds to the offer of the first
+	joinAlways                // the agent is dealt, and the pieces of a client make one offer
+	joinNever                 // the grant is an offer of its own
+)
+
+// gang is the job whose members a look is for.
+type gang struct {
+	shape   *shape // nil: the look is for single tasks
+	members int    // that have no place yet
+}
+
+func (p purpose) isForGang() bool { return p.gang.shape != nil }
+
+// pieceOf returns the offer to which a grant of g to c would be added, or nil.
+func (r *run) pieceOf(c *client, g *agent, p purpose) *offer {
+	secondStage := r.stage == fairShare && r.a.quota.Count > 0
+	mayHavePiece := secondStage || p.joining == joinAlways || r.a.cfg.Policy != nil
+	if p.joining == joinNever || !mayHavePiece {
+		return nil
+	}
+	for _, o := range g.offers {
+		if o.client == c && o.run == r.number {
+			return o
+		}
+	}
+	return nil
+}

@@ -10,6 +10,8 @@ const (
 	LeastRecentlyServed TieBreak = iota
 	// Count puts the client first that was served least often, as Mesos does.
 	Count
+	// LongestWaiting is like LeastRecentlyServed, but a new client waits only since it was added. So newcomers do not win every tie.
+	LongestWaiting
 )
 
 // Bounds limits how large an [Orderer] can become.

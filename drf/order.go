@@ -111,7 +111,7 @@ func (s *Sorter) delist(id int32) {
 func (s *Sorter) charge(id int32, add, sub *Vec, service bool) {
 	place := uint64(1)
 	if service {
-		s.clock++
+		s.tick()
 		if s.tie != Count {
 			place = s.clock
 		}
@@ -129,6 +129,15 @@ func (s *Sorter) charge(id int32, add, sub *Vec, service bool) {
 			s.servedNow(n, place)
 		}
 		s.rekeyLater(id)
+	}
+}
+
+// tick advances the clock for a service. With LongestWaiting it leaves a gap, which is the place of the clients that were added since
+// the last service.
+func (s *Sorter) tick() {
+	s.clock++
+	if s.tie == LongestWaiting {
+		s.clock++
 	}
 }
 

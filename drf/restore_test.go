@@ -16,7 +16,7 @@ import (
 // docs/roles.md §2
 func TestRestoredOrderGoesOnAlike(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		tie := rapid.SampledFrom([]drf.TieBreak{drf.LeastRecentlyServed, drf.Count}).Draw(t, "tie")
+		tie := rapid.SampledFrom([]drf.TieBreak{drf.LeastRecentlyServed, drf.Count, drf.LongestWaiting}).Draw(t, "tie")
 		kept := drf.New(drf.WithFlat(), drf.WithTieBreak(tie))
 		totals := drf.Vec{N: [8]int64{100, 100}}
 		require.NoError(t, kept.SetTotals(&totals, 1))

@@ -171,7 +171,7 @@ func (s *Sorter) Restore(c Client, held *Vec, services uint64) error {
 	if s.tie == Count {
 		s.serve(s.clients[c], services)
 	} else {
-		s.clock++
+		s.tick()
 		s.serve(s.clients[c], s.clock)
 	}
 	return nil

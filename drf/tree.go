@@ -174,6 +174,9 @@ func (s *Sorter) newNode(parent int32, path string) int32 {
 	if w, ok := s.weights[path]; ok {
 		n.weight = w
 	}
+	if s.tie == LongestWaiting {
+		n.served = s.clock + 1
+	}
 	n.at = int32(len(p.kids))
 	p.kids = append(p.kids, id)
 	s.nodes[id] = n

@@ -2,6 +2,7 @@ package offer
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/proffer-go/proffer/drf"
 	"github.com/proffer-go/proffer/offer/internal/amount"
@@ -153,15 +154,21 @@ func (a *Allocator) orderRules() next.Rules {
 	opts := append(a.shareRules(), drf.WithBounds(drf.Bounds{
 		Clients: max(a.bounds.Roles, a.bounds.Frameworks), Weights: a.bounds.Roles, Depth: a.bounds.PerRole.Depth,
 	}))
+	tie := drf.LongestWaiting
 	if a.rules.CountTies {
-		opts = append(opts, drf.WithTieBreak(drf.Count))
+		tie = drf.Count
 	}
+	opts = append(opts, drf.WithTieBreak(tie))
 	if a.rules.LateWeightLost {
 		opts = append(opts, drf.WithLateWeightLost())
 	}
+	forClients := drf.WithFlat()
+	if rules.ByPrincipal = a.rules.ByPrincipal; rules.ByPrincipal {
+		forClients = drf.WithBounds(drf.Bounds{Depth: 2})
+	}
 	rules.Orderer = func(flat bool) drf.Orderer {
 		if flat {
-			return drf.New(append(opts[:len(opts):len(opts)], drf.WithFlat())...)
+			return drf.New(append(slices.Clip(opts), forClients)...)
 		}
 		return drf.New(opts...)
 	}

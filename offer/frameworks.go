@@ -15,15 +15,16 @@ import (
 
 // framework is the record of a framework.
 type framework struct {
-	id      FrameworkID
-	index   int32
-	known   bool // false: only its use was reported so far
-	active  bool
-	caps    Capability
-	clients []*client // one for each role that it is in or still uses, sorted by role
-	listed  int       // of clients
-	out     int       // outstanding offers
-	late    []*agent  // agents that reported its use before it was known (ChargeUnknownLate)
+	id        FrameworkID
+	index     int32
+	known     bool // false: only its use was reported so far
+	active    bool
+	caps      Capability
+	principal string
+	clients   []*client // one for each role that it is in or still uses, sorted by role
+	listed    int       // of clients
+	out       int       // outstanding offers
+	late      []*agent  // agents that reported its use before it was known (ChargeUnknownLate)
 }
 
 // client is a framework in one role. Offers are made to clients.
@@ -105,7 +106,7 @@ func (a *Allocator) ensureClient(f *framework, n role.Name) *client {
 	c.role.clients = append(c.role.clients, c)
 	f.clients = slices.Insert(f.clients, at, c)
 	a.refusals.Enter(c.index)
-	a.order.Join(c.index, c.role.index, string(f.id))
+	a.order.Join(c.index, c.role.index, string(f.id), f.principal)
 	return c
 }
 
@@ -258,8 +259,8 @@ func (a *Allocator) AddFramework(now Time, s FrameworkSpec) error {
 	return nil
 }
 
-// UpdateFramework replaces roles, suppressed roles, capabilities, minimums and constraints at once; it ignores s.Inactive. It rescinds
-// offers for roles that the framework leaves, but not for roles that are now suppressed (docs/allocator.md §7).
+// UpdateFramework replaces roles, suppressed roles, capabilities, principal, minimums and constraints at once; it ignores s.Inactive.
+// It rescinds offers for roles that the framework leaves, but not for roles that are now suppressed (docs/allocator.md §7).
 func (a *Allocator) UpdateFramework(now Time, s FrameworkSpec) error {
 	constraints, err := a.checkFramework(&s)
 	f := a.framework(s.ID)
@@ -333,6 +334,7 @@ func (s *FrameworkSpec) isIn(n role.Name) bool {
 // ties (docs/allocator.md §7).
 func (a *Allocator) subscribe(f *framework, s *FrameworkSpec) {
 	f.caps = s.Capabilities
+	a.setPrincipal(f, s.Principal)
 	old := slices.Clone(f.clients)
 	for _, n := range s.Roles {
 		c := a.ensureClient(f, n)
@@ -349,6 +351,20 @@ func (a *Allocator) subscribe(f *framework, s *FrameworkSpec) {
 		if c.subscribed && !s.isIn(c.role.name) {
 			a.leave(c)
 		}
+	}
+}
+
+// setPrincipal changes the principal of f. Agents may have reported its tasks before it was known.
+func (a *Allocator) setPrincipal(f *framework, principal string) {
+	if f.principal == principal {
+		return
+	}
+	f.principal = principal
+	for _, c := range f.clients {
+		a.order.SetPrincipal(c.index, principal)
+	}
+	if a.rules.ByPrincipal {
+		a.sharesMoved()
 	}
 }
 

@@ -32,6 +32,7 @@ type plain struct {
 	turns        turns                           // of roles
 	inner        map[role.Name]map[string]uint64 // of the frameworks of each role: when served last
 	clock        uint64
+	lastIn       map[role.Name]uint64 // when a framework of each role was served last
 	turn         map[offer.AgentID]*plainTurn
 	filling      map[offer.AgentID]*plainFilling
 	working      map[key]uint64 // clients that used an offer and let none expire since; the value is born
@@ -176,17 +177,17 @@ func (p *plain) settle() {
 	}
 	for _, r := range p.counted() {
 		if p.inner[r] == nil {
-			p.turns.join(string(r), p.inner)
+			p.turns.join(string(r), p.inner, p.newcomer(p.clock))
 			p.inner[r] = make(map[string]uint64)
 		}
 	}
 	for _, k := range now {
 		if p.inner[k.r] == nil {
-			p.turns.join(string(k.r), p.inner)
+			p.turns.join(string(k.r), p.inner, p.newcomer(p.clock))
 			p.inner[k.r] = make(map[string]uint64)
 		}
 		if _, ok := p.inner[k.r][string(k.f)]; !ok {
-			p.inner[k.r][string(k.f)] = 0
+			p.inner[k.r][string(k.f)] = p.newcomer(p.lastIn[k.r])
 			p.seq++
 			p.born[k] = p.seq
 		}
@@ -211,6 +212,14 @@ func (p *plain) settle() {
 	p.pending = nil
 }
 
+// newcomer returns the place among ties of one who joins after the service at last.
+func (p *plain) newcomer(last uint64) uint64 {
+	if p.rules.CountTies {
+		return 0
+	}
+	return last + 1
+}
+
 func below(top string, clients map[role.Name]map[string]uint64) bool {
 	for r := range clients {
 		if strings.HasPrefix(string(r), top+"/") {
@@ -220,7 +229,7 @@ func below(top string, clients map[role.Name]map[string]uint64) bool {
 	return false
 }
 
-func (t *turns) join(path string, clients map[role.Name]map[string]uint64) {
+func (t *turns) join(path string, clients map[role.Name]map[string]uint64, place uint64) {
 	for i := range path {
 		if path[i] != '/' {
 			continue
@@ -230,14 +239,14 @@ func (t *turns) join(path string, clients map[role.Name]map[string]uint64) {
 			t.virtual[up] = t.node[up]
 		}
 		if _, ok := t.node[up]; !ok {
-			t.node[up] = 0
+			t.node[up] = place
 		}
 	}
 	if below(path, clients) {
-		t.virtual[path] = 0
+		t.virtual[path] = place
 		return
 	}
-	t.node[path] = 0
+	t.node[path] = place
 }
 
 func (t *turns) leave(path string, clients map[role.Name]map[string]uint64) {
@@ -260,7 +269,11 @@ func (t *turns) leave(path string, clients map[role.Name]map[string]uint64) {
 }
 
 func (p *plain) serve(k key) {
-	p.clock++
+	p.clock += 2
+	if p.lastIn == nil {
+		p.lastIn = map[role.Name]uint64{}
+	}
+	p.lastIn[k.r] = p.clock
 	now := func(last uint64) uint64 {
 		if p.rules.CountTies {
 			return last + 1

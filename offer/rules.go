@@ -71,6 +71,9 @@ type Rules struct {
 	FilterFloor bool
 	// CountTies breaks ties of equal share by the number of grants. Without it, the client that waited longest comes first.
 	CountTies bool
+	// ByPrincipal shares a role equally among principals ([FrameworkSpec.Principal]), and the part of each among its frameworks. So a
+	// user gains nothing by starting many frameworks (docs/roles.md §2). It has no effect with Config.NewOrderer.
+	ByPrincipal bool `json:",omitempty"`
 	// DividedShares divides the operands of a share by 1000 first (docs/roles.md §2).
 	DividedShares bool
 	// LateWeightLost ignores a new weight if the role was already ordered and is only an internal node.

@@ -42,7 +42,7 @@ func (a *Allocator) standing(c, d *client, less *amount.Vec) float64 {
 	weight := 1.
 	switch n := c.role; {
 	case n == d.role:
-		held = a.order.Held(c.index).View()
+		held = a.order.HeldAgainst(c.index, d.index).View()
 	case d.role.name.IsWithin(n.name): // its own frameworks compete like a sub-role of weight 1
 		held = a.weighs(n) // with its reservations, if they count
 		for i := range a.order.Below(n.index) {

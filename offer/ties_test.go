@@ -32,7 +32,7 @@ func TestTies(t *testing.T) {
 	}
 	s = ours(t)
 	setUp(s)
-	for _, f := range []offer.FrameworkID{"F2", "F1", "F2", "F1"} {
+	for _, f := range []offer.FrameworkID{"F1", "F2", "F1", "F2"} {
 		round(s, f)
 	}
 }

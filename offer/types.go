@@ -165,6 +165,8 @@ type FrameworkSpec struct {
 	// offered every agent. An entry without groups is an error.
 	Constraints Constraints `json:"constraints,omitempty"`
 	Inactive    bool        `json:"inactive,omitempty"` // only AddFramework reads it
+	// Principal names the user of the framework, for [Rules.ByPrincipal]. Without one, the framework counts as a user of its own.
+	Principal string `json:"principal,omitempty"`
 }
 
 // Allocation names the framework, role and agent of accepted resources, for [Allocator.Charge] and [Allocator.Release].

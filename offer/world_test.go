@@ -28,15 +28,16 @@ type world struct {
 
 // tenant is a framework with a habit.
 type tenant struct {
-	id     offer.FrameworkID
-	role   role.Name
-	task   resource.Resources
-	each   int // most tasks on one offer; 0: it declines all offers
-	left   int // tasks that it has not started
-	hinted bool
-	refuse time.Duration
-	begins offer.Time // it declines all offers until then
-	lasts  func() time.Duration
+	id        offer.FrameworkID
+	role      role.Name
+	principal string
+	task      resource.Resources
+	each      int // most tasks on one offer; 0: it declines all offers
+	left      int // tasks that it has not started
+	hinted    bool
+	refuse    time.Duration
+	begins    offer.Time // it declines all offers until then
+	lasts     func() time.Duration
 
 	started []offer.Time
 	held    time.Duration // sum over its tasks
@@ -90,7 +91,7 @@ func (w *world) agent(total string) {
 func (w *world) add(f *tenant) *tenant {
 	f.id = offer.FrameworkID(fmt.Sprintf("f%04d", len(w.tenants)))
 	w.tenants[f.id] = f
-	w.ok(w.a.AddFramework(w.now, offer.FrameworkSpec{ID: f.id, Roles: []role.Name{f.role}}))
+	w.ok(w.a.AddFramework(w.now, offer.FrameworkSpec{ID: f.id, Roles: []role.Name{f.role}, Principal: f.principal}))
 	w.renewHint(f)
 	return f
 }

@@ -143,7 +143,7 @@ func (o *Order) Move() (woken amount.Set) {
 // fairShare returns the part of the cluster that the weights give client c among the listed clients.
 func (o *Order) fairShare(c int32) float64 {
 	n := o.clients[c].role
-	share := 1 / float64(max(o.roles[n].listed, 1)) / o.levelWeight(n)
+	share := 1 / o.partOfRole(c) / o.levelWeight(n)
 	for ; n != 0; n = o.roles[n].up {
 		share *= o.roles[n].weight / o.levelWeight(o.roles[n].up)
 	}

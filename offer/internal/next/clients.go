@@ -6,11 +6,12 @@ import (
 )
 
 // Join adds client c of framework id to role n. It is not listed yet.
-func (o *Order) Join(c, n int32, id string) {
+func (o *Order) Join(c, n int32, id, principal string) {
 	if int(c) == len(o.clients) {
 		o.clients = append(o.clients, client{})
 	}
 	o.clients[c] = client{role: n, id: id}
+	o.joinTeam(c, principal)
 	o.working.Drop(c)
 	r := &o.roles[n]
 	if r.members++; r.members == 1 {
@@ -26,18 +27,19 @@ func (o *Order) Join(c, n int32, id string) {
 	default: // tell the new order the holdings and the number of grants of the first client
 		first := &o.clients[r.sole]
 		made := o.withShare(o.rules.Orderer(true)).(*drf.Sorter)
-		must(made.Add(drf.Client(r.sole), first.id, o.listed.Has(r.sole)))
+		must(made.Add(drf.Client(r.sole), o.path(r.sole), o.listed.Has(r.sole)))
 		held := first.held.View()
 		must(made.Restore(drf.Client(r.sole), &held, first.services))
 		r.order, r.version = made, 0
 	}
-	must(r.order.Add(drf.Client(c), id, false))
+	must(r.order.Add(drf.Client(c), o.path(c), false))
 }
 
 // Part removes client c, which is not listed and holds nothing.
 func (o *Order) Part(c int32) {
 	n := o.clients[c].role
 	r := &o.roles[n]
+	o.leaveTeam(c)
 	if r.order != nil {
 		must(r.order.Remove(drf.Client(c)))
 	}
@@ -61,7 +63,7 @@ func (o *Order) List(c int32, on bool) {
 	}
 	o.Listed += int(change)
 	o.alone ^= c
-	o.roles[n].listed += change
+	o.countListed(&o.clients[c], change)
 	if r := &o.roles[n]; r.order != nil {
 		must(r.order.SetActive(drf.Client(c), on))
 	}
@@ -77,6 +79,9 @@ func (o *Order) IsListed(c int32) bool { return o.listed.Has(c) }
 func (o *Order) Hold(c int32, byClient, byRole *amount.Vec, sign int) {
 	x := &o.clients[c]
 	x.held.AddSigned(byClient, sign)
+	if x.team != nil {
+		x.team.held.AddSigned(byClient, sign)
+	}
 	o.roles[x.role].held.AddSigned(byRole, sign)
 }
 

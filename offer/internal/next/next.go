@@ -18,6 +18,8 @@ type Rules struct {
 	Orderer func(flat bool) drf.Orderer // makes the order of roles, or with flat the order of the clients of a role
 	Foreign bool                        // Orderer returns other orders than a drf.Sorter by share
 	Cap     bool                        // open offers count against the fair share of a client
+	// ByPrincipal says that the order of the clients of a role has two levels, and takes paths. It cannot be Foreign.
+	ByPrincipal bool
 	// CountReservations keeps a role in the order of roles for its reservations, also without a client.
 	CountReservations bool
 }
@@ -33,6 +35,7 @@ type Order struct {
 	byRole  drf.Orderer
 	roles   []role
 	clients []client
+	teams   map[teamKey]*team
 	pool    drf.Pool // the totals that shares are fractions of
 	totals  amount.Vec
 	listed  amount.Set
@@ -59,6 +62,7 @@ type role struct {
 	reserved int32       // agents with a reservation for just this role
 	ordered  bool        // is in the order of roles
 	members  int32       // clients
+	parties  int32       // principals with a listed client, and listed clients without a team
 	below    int32       // listed clients of the subtree
 
 	summed uint64  // value of moves when level was computed
@@ -66,19 +70,21 @@ type role struct {
 }
 
 type client struct {
-	id       string // of the framework
-	role     int32
-	out      int32 // number of outstanding offers
-	hinted   bool  // see SetHinted
-	lapsed   bool  // an offer has expired since it last used one
-	services uint64
-	held     amount.Slim // offered or used, a shared volume once per agent
-	offered  amount.Slim // the part of it that is offered, a shared volume once per offer
+	id        string // of the framework
+	principal string
+	team      *team // nil: it has no principal, or the rules ignore it
+	role      int32
+	out       int32 // number of outstanding offers
+	hinted    bool  // see SetHinted
+	lapsed    bool  // an offer has expired since it last used one
+	services  uint64
+	held      amount.Slim // offered or used, a shared volume once per agent
+	offered   amount.Slim // the part of it that is offered, a shared volume once per offer
 }
 
 // New returns an order that has only the root of the roles.
 func New(r Rules, pool drf.Pool) Order {
-	return Order{rules: r, byRole: r.Orderer(false), pool: pool, roles: make([]role, 1), moves: 1}
+	return Order{rules: r, byRole: r.Orderer(false), pool: pool, roles: make([]role, 1), teams: map[teamKey]*team{}, moves: 1}
 }
 
 // SetShare replaces the dominant share, in every order that supports it.
@@ -117,6 +123,7 @@ func (o *Order) Clone(pool drf.Pool) Order {
 	for i := range c.clients {
 		c.clients[i].held, c.clients[i].offered = c.clients[i].held.Clone(), c.clients[i].offered.Clone()
 	}
+	c.cloneTeams()
 	return c
 }
 

@@ -58,7 +58,7 @@ func (c *cluster) client(name string) int32 {
 		framework, role, _ := strings.Cut(name, "@")
 		i = int32(len(c.clients))
 		c.clients = append(c.clients, name)
-		c.Join(i, c.role(role), framework)
+		c.Join(i, c.role(role), framework, "")
 		c.list(name, true)
 	}
 	return i

@@ -4,25 +4,20 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/internal/runner"
+	"github.com/proffer-go/proffer/internal/taskenv"
 )
-
-// notPassed matches the variables that --env-all leaves out: those that describe the command's own task, user and directory, and those
-// that select gpus.
-var notPassed = regexp.MustCompile(`^(MESOS_.*|PROFFER_.*|PORT[0-9]+|USER|LOGNAME|PWD|` +
-	`.*_VISIBLE_DEVICES|CUDA_DEVICE_ORDER|GPU_DEVICE_ORDINAL|NV_GPU|ZE_AFFINITY_MASK|ONEAPI_DEVICE_SELECTOR|SYCL_DEVICE_FILTER)$`)
 
 // ownVariables returns the variables of --env-all.
 func ownVariables(c *cli.Call) (all []runner.Pair) {
 	for _, entry := range os.Environ() {
 		switch name, value, _ := strings.Cut(entry, "="); {
-		case name == "" || notPassed.MatchString(name):
+		case !taskenv.Travels(name):
 		case !utf8.ValidString(entry):
 			c.Tell(fmt.Sprintf("warning: --env-all leaves out %q, because it is not UTF-8", name))
 		default:
@@ -30,6 +25,11 @@ func ownVariables(c *cli.Call) (all []runner.Pair) {
 		}
 	}
 	return all
+}
+
+// forImage removes the variables of --env-all that would name files which an image does not have.
+func forImage(all []runner.Pair) []runner.Pair {
+	return slices.DeleteFunc(all, func(v runner.Pair) bool { return !taskenv.TravelsIntoImage(v.Name) })
 }
 
 // readVariables adds the variables of --env to all. Its errors show no value, because values may be secret.

@@ -30,6 +30,7 @@ const (
 	ordersFile
 	lifeFile // only for a lasting command
 	maxFiles
+	stdinFile = lifeFile // only for other commands, and they may lack it
 )
 
 // openLine returns the line on a descriptor. Child processes do not inherit it.

@@ -43,15 +43,17 @@ func init() {
 
 // guardian runs one command and kills its remaining processes.
 type guardian struct {
-	pid     int      // of the command's first process, which leads a session and a group
-	spared  []string // Command.Spared
+	pid     int            // of the command's first process, which leads a session and a group
+	spared  []string       // Command.Spared
+	first   syscall.Signal // of Command.Signal; 0: none
+	stdin   *os.File       // nil: none
 	tell    func(report)
 	lasting *Lasting // nil: the command ends with the program that started it
 	state   state    // of a lasting command
 	once    sync.Once
 
 	mu      sync.Mutex
-	asked   bool // to end: SIGTERM was sent
+	asked   bool // to end: SIGTERM or Command.Signal was sent
 	killing bool // SIGKILL is sent to all descendants from now on
 	retired bool // the command is over; other processes belong to the next command
 	ended   bool // the first process has
@@ -79,7 +81,10 @@ func serve() {
 			return // the program that started it has ended, or has no more jobs
 		}
 		setTitle(j.Command.Name)
-		g := &guardian{lasting: j.Lasting, spared: j.Command.Spared}
+		g := &guardian{lasting: j.Lasting, spared: j.Command.Spared, first: unix.SignalNum("SIG" + j.Command.Signal)}
+		if j.Lasting == nil && len(files) > stdinFile {
+			g.stdin = files[stdinFile]
+		}
 		g.tell = func(r report) {
 			if g.lasting != nil {
 				g.note(r)
@@ -166,7 +171,8 @@ func (g *guardian) begin(c Command, stdout, stderr *os.File) (finish func(), err
 		}
 		defer to[i].Close()
 	}
-	g.pid, err = c.start(to...)
+	g.pid, err = c.start(g.stdin, to...)
+	g.stdin.Close() // an error: there is none
 	return func() {
 		for _, o := range outputs {
 			o.finish()
@@ -187,6 +193,8 @@ func (g *guardian) obey(orders *os.File) {
 			return
 		case err == nil && order[0] == orderEnd:
 			g.end()
+		case err == nil && order[0] == orderHangUp:
+			g.hangUp()
 		case err != nil && g.lasting != nil:
 			if orders = g.await(orders); orders == nil {
 				return
@@ -195,26 +203,6 @@ func (g *guardian) obey(orders *os.File) {
 			g.kill()
 			orders.Close()
 			return
-		}
-	}
-}
-
-// end asks all processes of the command to end. It does so once, because many programs take a second SIGTERM as an order to hurry.
-func (g *guardian) end() {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.retired || g.asked {
-		return
-	}
-	g.asked = true
-	all := descendants() // before the first signal, so that processes which a handler starts do not get it
-	oneByOne := len(g.spared) > 0 && len(all) > 0
-	if !oneByOne {
-		g.signal(syscall.SIGTERM)
-	}
-	for _, p := range all {
-		if (p.group != g.pid || oneByOne) && !p.nested && !isNamed(p.pid, g.spared) {
-			_ = syscall.Kill(p.pid, syscall.SIGTERM)
 		}
 	}
 }
@@ -242,6 +230,9 @@ func (g *guardian) reap() {
 		g.mu.Lock()
 		if pid == g.pid {
 			g.ended, g.exit = true, exitOf(ws)
+			if g.asked && g.first != 0 {
+				g.signalAll(syscall.SIGTERM)
+			}
 		}
 		over = g.ended && !(g.asked && (len(descendants()) > 0 || g.lingers()))
 		g.mu.Unlock()

@@ -36,8 +36,8 @@ var pool struct {
 	idle []*parent
 }
 
-// assign gives a job to a parent process. life is only for lasting commands.
-func assign(j job, stdout, stderr, orders, life *os.File) (p *parent, err error) {
+// assign gives a job to a parent process. last is its lifeFile or stdinFile, or nil.
+func assign(j job, stdout, stderr, orders, last *os.File) (p *parent, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("start its parent process: %w", err)
@@ -50,8 +50,8 @@ func assign(j job, stdout, stderr, orders, life *os.File) (p *parent, err error)
 		return nil, err
 	}
 	files, uid := []*os.File{stdout, stderr, orders}, os.Geteuid()
-	if j.Lasting != nil {
-		files = append(files, life)
+	if last != nil {
+		files = append(files, last)
 	}
 	for i := range files {
 		if files[i] == nil {

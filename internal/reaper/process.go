@@ -32,8 +32,9 @@ type job struct {
 
 // The orders to a parent. Each is one byte and must never change, because a program may be newer than the parents that it adopts.
 const (
-	orderEnd  = 't' // SIGTERM
-	orderKill = 'k' // SIGKILL
+	orderEnd    = 't' // SIGTERM
+	orderKill   = 'k' // SIGKILL
+	orderHangUp = 'h' // SIGHUP; never sent to an adopted parent
 )
 
 // report is a message of a parent. It begins with an empty one. For each job, the first one says that the command runs, or why not. The
@@ -61,12 +62,17 @@ func Self() (string, error) {
 
 // Start starts a command. Its output goes to the files; nil discards it.
 func Start(c Command, stdout, stderr *os.File) (*Process, error) {
+	return StartWithInput(c, nil, stdout, stderr)
+}
+
+// StartWithInput is like Start, but the command reads stdin. nil: its input is empty.
+func StartWithInput(c Command, stdin, stdout, stderr *os.File) (*Process, error) {
 	theirs, orders, err := os.Pipe()
 	if err != nil {
 		return nil, fmt.Errorf("start its parent process: %w", err)
 	}
 	defer theirs.Close()
-	parent, err := assign(job{Command: c}, stdout, stderr, theirs, nil)
+	parent, err := assign(job{Command: c}, stdout, stderr, theirs, stdin)
 	if err != nil {
 		orders.Close()
 		return nil, err
@@ -111,6 +117,15 @@ func (p *Process) Signal(kill bool) {
 	defer p.mu.Unlock()
 	if !p.closed {
 		give(p.orders, kill)
+	}
+}
+
+// HangUp sends SIGHUP to all processes of the command. It does nothing if the command has ended.
+func (p *Process) HangUp() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.closed {
+		_, _ = p.orders.Write([]byte{orderHangUp}) // an error: the command has just ended
 	}
 }
 

@@ -18,6 +18,12 @@ var errSystem = errors.New("commands run on Unix systems only, and this is " + r
 // Start fails.
 func Start(Command, *os.File, *os.File) (*Process, error) { return nil, errSystem }
 
+// StartWithInput fails.
+func StartWithInput(Command, *os.File, *os.File, *os.File) (*Process, error) { return nil, errSystem }
+
+// HangUp does nothing.
+func (*Process) HangUp() {}
+
 // Self fails.
 func Self() (string, error) { return "", errSystem }
 

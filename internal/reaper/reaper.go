@@ -47,6 +47,11 @@ type Command struct {
 	Group    string // directory of the Linux control group that it starts in; "": this program's group
 	// Spared has the beginnings of the names of processes that get SIGKILL, but no SIGTERM before it. It works only on Linux.
 	Spared []string
+	// Signal, such as "USR1", is sent in place of SIGTERM, and only to the command's own program: its oldest process that is not Spared.
+	// When the first process has ended, the others get SIGTERM. "": all get SIGTERM at once.
+	Signal string
+	// Terminal means that the input of StartWithInput is a terminal. It becomes the controlling terminal of the command.
+	Terminal bool
 	// MaxOutput limits the size of each of the files stdout and stderr in Dir, in bytes. The output must go to these files. A full file is
 	// renamed to stdout.1 or stderr.1, which replaces the previous one. 0: no limit, and the output may go to other files.
 	MaxOutput int64

@@ -19,12 +19,15 @@ import (
 	"github.com/proffer-go/proffer/internal/cgroup"
 )
 
-// start starts the command in the working directory. files become its descriptors from 1 on.
-func (c *Command) start(files ...*os.File) (pid int, err error) {
+// start starts the command in the working directory. files become its descriptors from 1 on. stdin may be nil.
+func (c *Command) start(stdin *os.File, files ...*os.File) (pid int, err error) {
 	if mask, err := strconv.ParseInt(c.Umask, 8, 0); err == nil {
 		defer syscall.Umask(syscall.Umask(int(mask)))
 	}
 	attr := &syscall.ProcAttr{Dir: c.WorkDir, Env: c.Env, Files: []uintptr{0}, Sys: inherit()}
+	if stdin != nil {
+		attr.Files[0], attr.Sys.Setctty = stdin.Fd(), c.Terminal
+	}
 	for _, f := range files {
 		attr.Files = append(attr.Files, f.Fd())
 	}
@@ -32,7 +35,7 @@ func (c *Command) start(files ...*os.File) (pid int, err error) {
 		attr.Sys.Credential = &syscall.Credential{Uid: u.UID, Gid: u.GID, Groups: u.Groups}
 	}
 	outside, sys := *attr, *attr.Sys
-	outside.Sys = &sys
+	outside.Sys, sys.Setctty = &sys, false
 	defer func() {
 		if _, ofProgram := errors.AsType[programError](err); ofProgram && c.WorkDir != "" {
 			err = c.explainWorkDir(&outside, err)

@@ -12,11 +12,14 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/proffer-go/proffer/internal/taskenv"
 )
 
 // Exit statuses, as in a shell and in ssh.
@@ -82,14 +85,20 @@ func (l launch) serve(port net.Listener, rank int, command []string, slots int) 
 		}
 		return status
 	}
-	go (&server{secret: l.Secret, rank: rank, run: run, end: func() { finish(0, nil) }}).serve(port)
+	stop := catchStop()
+	go (&server{secret: l.Secret, rank: rank, run: run, end: func() { finish(0, nil) }, signal: stop.give}).serve(port)
 	if rank == 0 {
-		dir, err := os.MkdirTemp("", "proffer-mpi-") // others may have the right to read the sandbox
+		dir, err := l.makeDir()
 		if err != nil {
-			return 0, fmt.Errorf("set TMPDIR to a directory that the command may write to: %w", err)
+			return 0, fmt.Errorf("the files for mpiexec; TMPDIR must be a directory that the command may write to: %w", err)
 		}
-		defer os.RemoveAll(dir)
-		go func() { finish(l.lead(dir, command, slots)) }()
+		defer dir.remove()
+		go func() { finish(l.lead(stop, dir.path, command, slots)) }()
+	} else {
+		context.AfterFunc(stop, func() {
+			l.stopCommand()
+			finish(0, nil)
+		})
 	}
 	first := <-outcomes
 	return first.status, first.err
@@ -105,15 +114,15 @@ func listen(address string) (net.Listener, error) {
 }
 
 // lead runs the user's command, and then ends the other members.
-func (l launch) lead(dir string, command []string, slots int) (int, error) {
+func (l launch) lead(stop stopSignal, dir string, command []string, slots int) (int, error) {
 	// The agent sends SIGTERM to all processes of a task. The command gets its grace period, and its status counts.
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
-	defer stop()
+	ctx, release := signal.NotifyContext(stop, syscall.SIGTERM)
+	defer release()
 	env, err := l.prepare(dir, slots)
 	if err != nil {
 		return 0, err
 	}
-	if status, err := runCommand(command, env); status != 0 {
+	if status, err := runCommand(stop, command, env); status != 0 {
 		return status, err
 	}
 	errs := make([]error, len(l.Peers))
@@ -132,15 +141,15 @@ func (l launch) lead(dir string, command []string, slots int) (int, error) {
 }
 
 // runCommand starts the user's command as an agent would, and returns its status.
-func runCommand(command, env []string) (int, error) {
+func runCommand(stop stopSignal, command, env []string) (int, error) {
 	c := exec.Command(command[0], command[1:]...)
 	if errors.Is(c.Err, exec.ErrDot) { // the user's PATH says so
 		c.Err = nil
 	}
 	c.Env = env
-	status, err := statusOf(c)
+	status, err := statusOf(c, func() { context.AfterFunc(stop, func() { _ = c.Process.Signal(stop.signal) }) })
 	if errors.Is(err, syscall.ENOEXEC) { // a script without an interpreter line is for the shell
-		return runCommand(append([]string{"/bin/sh", c.Path}, command[1:]...), env)
+		return runCommand(stop, append([]string{"/bin/sh", c.Path}, command[1:]...), env)
 	}
 	return status, err
 }
@@ -148,25 +157,51 @@ func runCommand(command, env []string) (int, error) {
 // cleanUpTime is how long a line may still run after its caller has gone. MPI's daemons notice that by themselves, and end their ranks.
 const cleanUpTime = 3 * time.Second
 
-// runInShell runs a line as sshd does, but its output goes to the member's own.
-func runInShell(ctx context.Context, line string) int {
+// runInShell runs a line as sshd does, but its output goes to the member's own. See runWithVariables for text.
+func runInShell(ctx context.Context, text string) int {
+	line, variables, given := strings.Cut(text, "\x00")
 	overdue, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(cleanUpTime, cancel) })()
 	c := exec.CommandContext(overdue, "/bin/sh", "-c", line)
+	if given {
+		c.Env = rankVariables(os.Environ(), strings.Split(variables, "\x00"))
+	}
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }
-	status, err := statusOf(c)
+	status, err := statusOf(c, func() {})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "proffer --mpi:", err)
 	}
 	return status
 }
 
+// rankVariables returns the variables of mpiexec, with those of this member in place of the ones that cannot travel.
+func rankVariables(member, mpiexec []string) (all []string) {
+	keepTemp := slices.ContainsFunc(mpiexec, func(v string) bool { // a script may have made it on its own machine
+		dir, ok := strings.CutPrefix(v, "TMPDIR=")
+		return ok && !exists(dir)
+	})
+	travels := func(v string) bool {
+		name, _, _ := strings.Cut(v, "=")
+		return taskenv.Travels(name) && (name != "TMPDIR" || !keepTemp)
+	}
+	return append(slices.DeleteFunc(member, travels), slices.DeleteFunc(mpiexec, func(v string) bool { return !travels(v) })...)
+}
+
+func exists(name string) bool {
+	_, err := os.Stat(name)
+	return err == nil
+}
+
 // statusOf runs c, and returns its status as a shell does.
-func statusOf(c *exec.Cmd) (int, error) {
+func statusOf(c *exec.Cmd, started func()) (int, error) {
 	c.Stdout, c.Stderr = os.Stdout, os.Stderr
-	err := c.Run()
+	err := c.Start()
+	if err == nil {
+		started()
+		err = c.Wait()
+	}
 	if c.ProcessState == nil {
 		return notFound, err
 	}

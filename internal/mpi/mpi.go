@@ -16,6 +16,10 @@ import (
 // memberName is argument 0 of a member. It makes a program that imports this package act as one.
 const memberName = "proffer: member of an MPI command"
 
+// SignalVariable has the signal of proffer run --signal, such as USR1. The agent sends it to a member, and member 0 passes it on to the
+// user's command.
+const SignalVariable = "PROFFER_MPI_SIGNAL"
+
 // Member returns the program and the arguments of a member for the user's command. Only a process of this program may start it.
 func Member(command []string) (program string, args []string, err error) {
 	program, err = programOf("self")

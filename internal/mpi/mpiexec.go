@@ -5,6 +5,7 @@ package mpi
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -29,7 +30,7 @@ const (
 	openMPIPrefix = "member"
 )
 
-// prepare writes the files for mpiexec into a private directory, and returns the environment of the user's command.
+// prepare writes the files for mpiexec into the launchDir, and returns the environment of the user's command.
 func (l launch) prepare(dir string, slots int) ([]string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -40,8 +41,7 @@ func (l launch) prepare(dir string, slots int) ([]string, error) {
 		mpich = fmt.Appendf(mpich, "%s%d:%d\n", mpichPrefix, rank, slots)
 		openMPI = fmt.Appendf(openMPI, "%s%d slots=%d\n", openMPIPrefix, rank, slots)
 	}
-	shared, _ := json.Marshal(l)
-	for name, text := range map[string][]byte{launchFile: shared, "mpich.hosts": mpich, "openmpi.hosts": openMPI, "mpich.conf": l.mpichOptions()} {
+	for name, text := range map[string][]byte{"mpich.hosts": mpich, "openmpi.hosts": openMPI, "mpich.conf": l.mpichOptions()} {
 		if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {
 			return nil, err
 		}
@@ -58,13 +58,17 @@ func (l launch) prepare(dir string, slots int) ([]string, error) {
 	// Of variables with one name, the last counts. So the user may change these.
 	env := append([]string{
 		"HYDRA_CONFIG_FILE=" + filepath.Join(dir, "mpich.conf"),
-		"HYDRA_ENV=none", // each rank keeps the variables of its member, such as CUDA_VISIBLE_DEVICES
+		"HYDRA_ENV=none", // it would pass on all variables, also CUDA_VISIBLE_DEVICES; the stand-in passes those that can travel
+		"I_MPI_PIN=off",
 		"OMPI_MCA_hwloc_base_binding_policy=none", // else all commands on an agent bind their ranks to its first cores
 		"PRTE_MCA_hwloc_default_binding_policy=none",
 	}, os.Environ()...)
 	hosts := filepath.Join(dir, "openmpi.hosts")
 	return append(env, dirVariable+"="+dir,
 		"HYDRA_LAUNCHER=rsh", "HYDRA_LAUNCHER_EXEC="+rsh, "HYDRA_HOST_FILE="+filepath.Join(dir, "mpich.hosts"),
+		// Intel MPI
+		"I_MPI_HYDRA_BOOTSTRAP=rsh", "I_MPI_HYDRA_BOOTSTRAP_EXEC="+rsh, "I_MPI_HYDRA_HOST_FILE="+filepath.Join(dir, "mpich.hosts"),
+		"I_MPI_HYDRA_BRANCH_COUNT="+strconv.Itoa(len(l.Peers)+1), // only member 0 can start ranks
 		// Open MPI 4
 		"OMPI_MCA_plm=rsh", "OMPI_MCA_plm_rsh_agent="+rsh, "OMPI_MCA_plm_rsh_no_tree_spawn=1", "OMPI_MCA_orte_default_hostfile="+hosts,
 		"OMPI_MCA_if_base_do_not_resolve=1",
@@ -103,14 +107,35 @@ func standIn(args []string) (int, error) {
 	if len(args) < 2 {
 		return 0, fmt.Errorf("usage: %s MEMBER COMMAND…", standInName)
 	}
+	if err := l.checkIntel(args[1]); err != nil {
+		return 0, err
+	}
 	line := strings.Join(args[1:], " ")
 	if dir, err := os.Getwd(); err == nil {
 		line = "cd '" + strings.ReplaceAll(dir, "'", `'\''`) + "' 2>/dev/null; " + line
 	}
 	for rank := range l.Peers {
-		if n := strconv.Itoa(rank); args[0] == mpichPrefix+n || args[0] == openMPIPrefix+n {
+		switch n := strconv.Itoa(rank); args[0] {
+		case mpichPrefix + n:
+			return l.run(context.Background(), rank, line, os.Environ()...)
+		case openMPIPrefix + n: // it passes on only the variables of -x, as it does with ssh
 			return l.run(context.Background(), rank, line)
 		}
 	}
 	return 0, fmt.Errorf("%q is no member of this command; do not give hosts to mpiexec", args[0])
+}
+
+// checkIntel returns an error if daemon is that of Intel MPI, and its mpiexec would give all ranks the gpus of member 0. No variable can
+// prevent that.
+func (l launch) checkIntel(daemon string) error {
+	if filepath.Base(daemon) != "hydra_bstrap_proxy" || len(l.Peers) == 1 || os.Getenv("CUDA_VISIBLE_DEVICES") == "" {
+		return nil
+	}
+	args, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", os.Getppid())) // Intel MPI runs only on Linux
+	for arg := range strings.SplitSeq(string(args), "\x00") {
+		if option := strings.TrimLeft(arg, "-"); option == "genvnone" || option == "genvlist" {
+			return nil
+		}
+	}
+	return errors.New("with Intel MPI, all ranks would get the gpus of member 0; use mpiexec -genvnone. The ranks still get your variables")
 }

@@ -12,6 +12,8 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
+	"strings"
 	"time"
 )
 
@@ -37,7 +39,12 @@ type order uint8
 const (
 	runLine order = iota + 1
 	end
+	runWithVariables // the line is followed by variables, each after a zero byte
+	passSignal       // for member 0. The connection stays open until it ends
 )
+
+// knowsVariables is the value of the answer accepted from a member that knows runWithVariables. Older members answer with 0.
+const knowsVariables = 1
 
 type header struct {
 	Order  order
@@ -57,6 +64,7 @@ const (
 
 const (
 	maxLine       = 100_000          // Linux takes an argument of up to 128 KiB
+	maxText       = 8 << 20          // of a line with its variables
 	handshakeTime = 10 * time.Second // from the connection until the header is accepted
 	startTime     = 2 * time.Minute  // how much later than member 0 another member may start
 )
@@ -70,6 +78,7 @@ type session struct {
 	rank      int // of the member
 	challenge [32]byte
 	header    header
+	answer    byte // the value of accepted
 }
 
 // sign returns a value with its signature.
@@ -107,7 +116,8 @@ func (s *session) ask(o order, line string) error {
 	if err := errors.Join(binary.Write(s, binary.BigEndian, s.header), s.send(asked, 0)); err != nil {
 		return err
 	}
-	_, err := s.receive(accepted)
+	var err error
+	s.answer, err = s.receive(accepted)
 	return err
 }
 
@@ -125,7 +135,7 @@ func (s *session) verify() error {
 }
 
 func (s *session) readLine() (string, error) {
-	line := make([]byte, min(s.header.Length, maxLine))
+	line := make([]byte, min(s.header.Length, maxText))
 	if _, err := io.ReadFull(s, line); err != nil {
 		return "", err
 	}
@@ -157,18 +167,27 @@ func (l launch) call(ctx context.Context, rank int, o order, line string) (*sess
 	}
 }
 
-// run lets a member run a line, and returns its exit status.
-func (l launch) run(ctx context.Context, rank int, line string) (int, error) {
+// run lets a member run a line, and returns its exit status. If there are variables, they replace those of the member that can travel.
+func (l launch) run(ctx context.Context, rank int, line string, variables ...string) (int, error) {
 	if len(line) > maxLine {
 		return 0, fmt.Errorf("the command line has %d bytes, but at most %d are allowed", len(line), maxLine)
 	}
-	s, err := l.call(ctx, rank, runLine, line)
+	o, text := runLine, strings.Join(append([]string{line}, variables...), "\x00")
+	if len(variables) > 0 {
+		o = runWithVariables
+	}
+	s, err := l.call(ctx, rank, o, text)
 	if err != nil {
 		return 0, err
 	}
 	defer s.Close()
+	if o == runWithVariables && s.answer != knowsVariables {
+		s.Close()
+		fmt.Fprintf(os.Stderr, "proffer --mpi: warning: the ranks of member %d do not get exported variables; upgrade its agent\n", rank)
+		return l.run(ctx, rank, line)
+	}
 	defer context.AfterFunc(ctx, func() { s.Close() })()
-	_, _ = io.WriteString(s, line) // after an error, receive fails too
+	_, _ = io.WriteString(s, text) // after an error, receive fails too
 	status, err := s.receive(exited)
 	if err != nil {
 		return 0, fmt.Errorf("lost member %d at %s: %w", rank, l.Peers[rank], err)

@@ -20,8 +20,9 @@ const maxUnverified = 256
 type server struct {
 	secret string
 	rank   int
-	run    func(ctx context.Context, line string) (status int) // ctx ends when the caller hangs up
+	run    func(ctx context.Context, line string) (status int) // line may have variables. ctx ends when the caller hangs up
 	end    func()
+	signal func()
 
 	turn       sync.Mutex // one line runs at a time
 	mu         sync.Mutex
@@ -56,11 +57,16 @@ func (m *server) handle(s *session) {
 	m.mu.Lock()
 	m.unverified = slices.DeleteFunc(m.unverified, func(c net.Conn) bool { return c == s.Conn })
 	m.mu.Unlock()
-	if err != nil || s.SetDeadline(time.Time{}) != nil || s.send(accepted, 0) != nil {
+	if err != nil || s.SetDeadline(time.Time{}) != nil || s.send(accepted, knowsVariables) != nil {
 		return
 	}
-	if s.header.Order == end {
+	switch s.header.Order {
+	case end:
 		m.end()
+		return
+	case passSignal:
+		m.signal()
+		_, _ = io.CopyN(io.Discard, s, 1) // the caller sends nothing more
 		return
 	}
 	line, err := s.readLine()

@@ -13,10 +13,11 @@ import (
 // It travels as a shell command that wraps the user's command. Package process recognizes that form, and starts the user's command
 // itself. Older agents run the shell, which either does the same, or says that the agent is too old.
 type Setup struct {
-	Dir    string // where the command runs; "": in its sandbox
-	Umask  string // in octal digits; "": the agent's
-	Script bool   // the task's Data is a script, and the command's program is its name
-	MPI    bool   // the task is a member of a command with --mpi; see package mpi
+	Dir    string `json:"dir,omitempty"`    // where the command runs; "": in its sandbox
+	Umask  string `json:"umask,omitempty"`  // in octal digits; "": the agent's
+	Script bool   `json:"script,omitempty"` // the task's Data is a script, and the command's program is its name
+	MPI    bool   `json:"mpi,omitempty"`    // the task is a member of a command with --mpi; see package mpi
+	Options
 }
 
 // wrapperVariable holds the text for the shell, so that lists of tasks show the user's command.
@@ -45,7 +46,10 @@ func ShellDrops(name string) bool { return !shellName.MatchString(name) }
 
 // Wrap returns the command for a program with its arguments and variables.
 func (s Setup) Wrap(args []string, env []msg.EnvVar) *msg.CommandInfo {
-	if s.Dir != "" || s.Script || s.MPI {
+	if s.Options != (Options{}) {
+		env = append(slices.Clip(env), msg.EnvVar{Name: optionsVariable, Value: s.script()})
+		args = slices.Concat(optionsWrapper, args)
+	} else if s.Dir != "" || s.Script || s.MPI {
 		text := inDirectory
 		switch {
 		case s.MPI:
@@ -68,7 +72,12 @@ func (s Setup) Wrap(args []string, env []msg.EnvVar) *msg.CommandInfo {
 // Unwrap undoes Wrap for the command of a task. It returns any other command unchanged.
 func Unwrap(t msg.TaskInfo) (*msg.CommandInfo, Setup) {
 	c, n := t.Command, len(wrapper)
-	if c == nil || c.Shell || c.Value != wrapper[0] || len(c.Arguments) < n+2 || !slices.Equal(c.Arguments[:n], wrapper) {
+	switch {
+	case c == nil || c.Shell || c.Value != wrapper[0] || len(c.Arguments) <= n:
+		return c, Setup{}
+	case slices.Equal(c.Arguments[:n], optionsWrapper):
+		return unwrapOptions(c)
+	case len(c.Arguments) < n+2 || !slices.Equal(c.Arguments[:n], wrapper):
 		return c, Setup{}
 	}
 	s, inner := Setup{Dir: c.Arguments[n], Script: len(t.Data) > 0}, *c

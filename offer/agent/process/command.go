@@ -55,8 +55,14 @@ func (x *executor) launch(t *task) (process, error) {
 	if err := x.l.fetch(t.ctx, c, t.info.Command.URIs); err != nil {
 		return nil, err
 	}
+	if t.image.name == "" {
+		ensureTemp(t.ctx, &c)
+	}
 	if err := x.l.inImage(&c, t.image, t.info.Command.Env, volumes); err != nil {
 		return nil, err
+	}
+	if t.setup.Attach != "" {
+		return x.beginAttached(t, c)
 	}
 	if x.inside != nil {
 		return x.inside.begin(t, c)
@@ -94,6 +100,9 @@ func (l *Launcher) withOutput(ctx context.Context, c reaper.Command, start func(
 	}
 	if err := ctx.Err(); err != nil {
 		return err
+	}
+	if warning := migWarning(c); warning != "" {
+		_, _ = out[1].WriteString(warning) // an error: the disk is full
 	}
 	c.MaxOutput = l.opts.MaxOutput
 	return start(c, out[0], out[1])

@@ -14,7 +14,8 @@
 //
 // A command does not inherit the environment of this program. It gets PATH, HOME, USER, LOGNAME and the variables of Mesos, such as
 // MESOS_SANDBOX, MESOS_TASK_ID and MESOS_AGENT_ENDPOINT; then those of [Options.Env]; then those of the task; then [Options.FixedEnv]. Later ones
-// override earlier ones. If the agent has [agent.Config.GPUs], CUDA_VISIBLE_DEVICES names the task's own devices.
+// override earlier ones. If the agent has [agent.Config.GPUs], CUDA_VISIBLE_DEVICES names the task's own devices. If a task's
+// TMPDIR does not exist, the task's user creates it; if that fails, the variable is removed.
 //
 // A command runs as the user of this program. If that is root, CommandInfo.User can name another user. With [Options.SwitchUser], commands
 // without a user run as FrameworkInfo.User. The command gets the groups of its user, and the user owns the sandbox and the volumes. No
@@ -37,7 +38,7 @@
 // Its last status then has the label proffer/unstarted, so a scheduler can launch it elsewhere.
 //
 // proffer run sends a command with a directory or a script as a fixed line for /bin/sh. The launcher recognizes that line, and starts the
-// user's command without the shell.
+// user's command without the shell. Such a line also carries the flags --signal, --pty and --stdin; see [Launcher.ServeAttach].
 //
 // # Images
 //

@@ -124,7 +124,9 @@ func (l LastingLauncher) Adopt(keep []msg.ContainerID, exited func(msg.Container
 }
 
 // lasts reports whether an executor outlives this program.
-func (l *Launcher) lasts(s agent.Start) bool { return l.lasting != nil && s.RecoveryTimeout > 0 }
+func (l *Launcher) lasts(s agent.Start) bool {
+	return l.lasting != nil && s.RecoveryTimeout > 0 && !isAttached(s)
+}
 
 // stays reports whether p goes on when this program ends. The caller must hold the lock.
 func (l *Launcher) stays(p *program) bool { return l.leaving && p.lasting }

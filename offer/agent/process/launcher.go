@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/proffer-go/proffer/internal/attach"
 	"github.com/proffer-go/proffer/internal/cgroup"
 	"github.com/proffer-go/proffer/internal/reaper"
 	"github.com/proffer-go/proffer/offer/agent"
@@ -53,14 +54,15 @@ type Options struct {
 
 // Launcher runs the commands of one agent's tasks as processes of this host. Use [host.WithLauncher].
 type Launcher struct {
-	opts      Options
-	network   transport.Transport
-	sessions  []host.Option
-	builtin   *host.FunctionLauncher // executors of command tasks and of task groups
-	functions *host.FunctionLauncher // Options.Executors
-	lasting   *Lasting               // nil: all executors end with this program
-	live      sync.WaitGroup
-	closing   sync.Mutex // one Close at a time: a second one must not wait for live while the first adds to it
+	opts        Options
+	network     transport.Transport
+	sessions    []host.Option
+	builtin     *host.FunctionLauncher // executors of command tasks and of task groups
+	functions   *host.FunctionLauncher // Options.Executors
+	lasting     *Lasting               // nil: all executors end with this program
+	attachments attach.Server
+	live        sync.WaitGroup
+	closing     sync.Mutex // one Close at a time: a second one must not wait for live while the first adds to it
 
 	mu       sync.Mutex
 	runs     map[msg.ContainerID]*executor // starting or running
@@ -201,6 +203,7 @@ func (l *Launcher) Close() error {
 	}
 	l.mu.Unlock()
 	l.live.Wait()
+	l.attachments.Close()
 	reaper.EndIdle()
 	l.mu.Lock()
 	over := slices.Collect(maps.Keys(l.over))

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/internal/mpi"
 	"github.com/proffer-go/proffer/internal/reaper"
 	"github.com/proffer-go/proffer/internal/sandbox"
@@ -16,9 +17,12 @@ import (
 // scriptDir is the directory in a sandbox for the script of a command.
 const scriptDir = ".proffer-script"
 
-// applySetup gives a task's command its directory, its umask and its script. For MPI, a member takes its place.
+// applySetup gives a task's command its directory, umask, signal and script. For MPI, a member takes its place.
 func applySetup(c *reaper.Command, t *task) (err error) {
-	c.WorkDir, c.Umask = t.setup.Dir, t.setup.Umask
+	c.WorkDir, c.Umask, c.Signal = t.setup.Dir, t.setup.Umask, t.setup.Signal
+	if c.Signal != "" && !slices.Contains(builtin.Signals, c.Signal) {
+		return fmt.Errorf("%w: this agent cannot send the signal %q; upgrade it", ErrCommand, c.Signal)
+	}
 	if c.WorkDir != "" {
 		setVariable(c, "PWD", c.WorkDir)
 	}
@@ -27,6 +31,7 @@ func applySetup(c *reaper.Command, t *task) (err error) {
 	}
 	if t.setup.MPI && err == nil {
 		c.Program, c.Args, err = mpi.Member(c.Args)
+		setVariable(c, mpi.SignalVariable, c.Signal)
 	}
 	return err
 }

@@ -1,0 +1,87 @@
+package command
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/proffer-go/proffer/internal/attach"
+	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/runner"
+)
+
+// attachOptions has the flags --pty and --stdin of proffer run.
+type attachOptions struct {
+	flags      *cli.Flags
+	pty, stdin *bool
+}
+
+func attachFlags(f *cli.Flags) attachOptions {
+	return attachOptions{flags: f,
+		pty:   f.Bool("pty", false, "give the command a terminal, and connect yours to it. Without a command, your $SHELL runs. The output is not stored"),
+		stdin: f.Bool("stdin", false, "pass your standard input on to the command. The output is not stored"),
+	}
+}
+
+// client returns the client that the flags ask for, or nil. Call it before the other flags are read, because it may add the command.
+func (o attachOptions) client(c *cli.Call) (*attach.Client, error) {
+	if !*o.pty && !*o.stdin {
+		return nil, nil
+	}
+	if o.flags.Lookup("script").Value.String() == "-" {
+		return nil, errors.New("--script - reads standard input, which --pty and --stdin pass on to the command; name a file")
+	}
+	if err := o.checkOneCommand(); err != nil {
+		return nil, err
+	}
+	if !*o.pty {
+		return attach.NewClient(cmp.Or[io.Reader](c.Stdin, strings.NewReader(""))), nil
+	}
+	client, ok := attach.NewTerminalClient(c.Stdin)
+	if !ok {
+		return nil, errors.New("--pty: standard input is not a terminal; for a pipe or a file, use --stdin")
+	}
+	if len(c.Args) == 0 && !o.flags.Has("script") {
+		c.Args = []string{cmp.Or(os.Getenv("SHELL"), "/bin/sh")}
+	}
+	return client, nil
+}
+
+func (o attachOptions) checkOneCommand() error {
+	for _, name := range []string{"array", "each", "nodes"} {
+		if o.flags.Has(name) {
+			return fmt.Errorf("--%s does not work with --pty and --stdin, because only one command can have your input", name)
+		}
+	}
+	return nil
+}
+
+// complete prepares a run and its messages for the client. Call it after the other flags are read: a script may have added some.
+func (o attachOptions) complete(c *cli.Call, client *attach.Client, spec *runner.Spec) error {
+	if client == nil {
+		return nil
+	}
+	if client.HasTerminal() {
+		c.Stderr = terminalMessages{c.Stderr, client}
+		kind := os.Getenv("TERM")
+		if kind != "" && !slices.ContainsFunc(spec.Env, func(v runner.Pair) bool { return v.Name == "TERM" }) {
+			spec.Env = append(spec.Env, runner.Pair{Name: "TERM", Value: strings.ToValidUTF8(kind, "")})
+		}
+	}
+	return o.checkOneCommand()
+}
+
+// terminalMessages writes messages to a terminal that may be in raw mode.
+type terminalMessages struct {
+	to     io.Writer
+	client *attach.Client
+}
+
+func (w terminalMessages) Write(lines []byte) (int, error) {
+	_, err := w.to.Write(w.client.Message(lines))
+	return len(lines), err
+}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/proffer-go/proffer/internal/cgroup"
+	"github.com/proffer-go/proffer/internal/nvidia"
 )
 
 // procFS reads the files of a Linux host under /proc and /sys. Tests use other directories with the same structure.
@@ -103,13 +104,13 @@ func countCPUList(text string) (int, error) {
 	return n, nil
 }
 
-// nvidiaGPUs returns the number of devices that the NVIDIA driver has. Without the driver the number is unknown.
+// nvidiaGPUs returns the number of devices of the NVIDIA driver that this process can use. Without the driver it is unknown.
 func (p procFS) nvidiaGPUs() (int, error) {
-	devices, err := fs.ReadDir(p.tree, "proc/driver/nvidia/gpus")
+	cards, err := nvidia.Cards(p.tree)
 	if err != nil {
-		return 0, fmt.Errorf("gpus: no NVIDIA driver found: %w", err)
+		return 0, fmt.Errorf("gpus: %w", err)
 	}
-	return len(devices), nil
+	return len(nvidia.Usable(cards)), nil
 }
 
 func (p procFS) kernelRelease() (string, error) {

@@ -74,7 +74,7 @@ func TestRealGPUs(t *testing.T) {
 	entries, dirErr := os.ReadDir("/proc/driver/nvidia/gpus")
 	n, err := System().GPUs(t.Context())
 	require.Equal(t, dirErr == nil, err == nil)
-	require.Equal(t, len(entries), n)
+	require.LessOrEqual(t, n, len(entries)) // some may be excluded, or belong to another container
 }
 
 // docs/resources.md §6: on this host the limits of the control groups are possible values.

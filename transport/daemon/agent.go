@@ -25,6 +25,8 @@ import (
 // StartAgent starts an agent, and returns when it serves. It looks for the leading master until one answers; Notify tells when it has
 // joined. Tasks run as this program's user. If that is root, a command can name another user; see also
 // [Worker.SwitchUser].
+//
+// With [Detect.GPUs] it may return earlier, in the state [AwaitingGPUs]. Errors of the start then come from Wait.
 func StartAgent(ctx context.Context, cfg AgentConfig) (*Daemon, error) {
 	switch {
 	case len(cfg.Masters) == 0:
@@ -45,6 +47,9 @@ func (d *Daemon) SetSecret(secret string) {
 
 func (cfg AgentConfig) start(ctx context.Context, c *nodes) error {
 	c.daemon.links = c.network
+	if err := c.awaitDriver(ctx, systemDriver{}, cfg.Worker); err != nil {
+		return err
+	}
 	dir, shares, err := c.prepare(ctx, cfg.Worker, cfg.WorkDir, 1)
 	if err != nil {
 		return err
@@ -83,7 +88,13 @@ func (c *nodes) prepare(ctx context.Context, w Worker, dir string, n int) (strin
 	if err != nil {
 		return "", nil, &ConfigError{"WorkDir", err}
 	}
+	if w.Detect.GPUs && c.local { // other agents have waited for them
+		systemDriver{}.makeDevices(ctx)
+	}
 	shares, warnings, err := shareHost(ctx, detect.System(), n, w, dir)
+	if err == nil {
+		warnings = append(warnings, addCards(shares, systemDriver{}, w)...)
+	}
 	for _, text := range warnings {
 		c.Log.Warn(text)
 	}
@@ -126,9 +137,11 @@ func (c *nodes) startAgent(ctx context.Context, a *agentNode, l net.Listener, ob
 		Node: msg.Node(a.name),
 		Info: msg.AgentInfo{Hostname: c.hostname(), IP: reachable(at.IP).String(), Port: at.Port, TLS: c.certificate != nil,
 			Resources: a.share.resources, Attributes: a.share.attributes},
-		WorkDir:  filepath.ToSlash(a.dir),
-		GPUs:     a.share.gpus,
-		Timeouts: agent.Timeouts{RegistrationBackoff: a.backoff},
+		WorkDir:    filepath.ToSlash(a.dir),
+		GPUs:       a.share.gpus,
+		Cards:      a.share.cards.byName(a.share.gpus),
+		MixedCards: a.share.cards.mixed(),
+		Timeouts:   agent.Timeouts{RegistrationBackoff: a.backoff},
 	}
 	api, err := c.newLauncher(a, config.Info) // executors use the real address, not the advertised one
 	if err != nil {
@@ -153,7 +166,7 @@ func (c *nodes) startAgent(ctx context.Context, a *agentNode, l net.Listener, ob
 	}
 	c.agents = append(c.agents, a)
 	c.serveHTTP(c.certificate.listenForExecutors(l), c.certificate.protect(c.protect(api.Handler,
-		mesosv1.AgentAPI{Files: mesosv1.Sandboxes{WorkDir: a.dir}, Authorize: c.rules(), Do: a.node.Do})))
+		a.withAttach(mesosv1.AgentAPI{Files: mesosv1.Sandboxes{WorkDir: a.dir}, Authorize: c.rules(), Do: a.node.Do}))))
 	return nil
 }
 

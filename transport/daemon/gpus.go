@@ -41,14 +41,20 @@ func visibleGPUs() string {
 	return cmp.Or(strings.Join(indexes, ","), noDevices)
 }
 
-// gpuEnv returns the variables that keep tasks within the devices of their agent. With hide they see none.
-func gpuEnv(hide bool) (env []msg.EnvVar) {
-	for _, name := range []string{"CUDA_DEVICE_ORDER", rocrDevices, "GPU_DEVICE_ORDINAL"} { // they decide which device an index means
+// gpuEnv returns the variables that keep tasks within the devices of their agent. With hide, tasks of an agent without devices see none.
+//
+// Tasks get indexes, because common programs such as vLLM cannot read UUIDs. By default CUDA counts the fastest card first, so all
+// tasks must use one order.
+func gpuEnv(devices []string, hide bool) (env []msg.EnvVar) {
+	if len(devices) > 0 {
+		env = append(env, msg.EnvVar{Name: "CUDA_DEVICE_ORDER", Value: "PCI_BUS_ID"})
+	}
+	for _, name := range []string{rocrDevices, "GPU_DEVICE_ORDINAL"} { // they decide which device an index means
 		if value, set := os.LookupEnv(name); set {
 			env = append(env, msg.EnvVar{Name: name, Value: value})
 		}
 	}
-	if hide {
+	if hide && len(devices) == 0 {
 		env = append(env, msg.EnvVar{Name: cudaDevices})
 	}
 	return env

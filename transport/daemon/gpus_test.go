@@ -23,15 +23,15 @@ func TestTasksSeeNoMoreGPUsThanTheirAgent(t *testing.T) {
 		{"CUDA_VISIBLE_DEVICES=1", "", false, "[] CUDA_VISIBLE_DEVICES="},
 		{"CUDA_VISIBLE_DEVICES=", "", true, "[] CUDA_VISIBLE_DEVICES="},
 		{"CUDA_VISIBLE_DEVICES=", "gpus:1", false, "refused"},
-		{"CUDA_VISIBLE_DEVICES=2,3,0", "", true, "[2]"},
-		{"CUDA_VISIBLE_DEVICES=MIG-a,MIG-b,MIG-c,MIG-d", "", true, "[MIG-a MIG-b MIG-c MIG-d]"},
+		{"CUDA_VISIBLE_DEVICES=2,3,0", "", true, "[2] CUDA_DEVICE_ORDER=PCI_BUS_ID"},
+		{"CUDA_VISIBLE_DEVICES=MIG-a,MIG-b,MIG-c,MIG-d", "", true, "[MIG-a MIG-b MIG-c MIG-d] CUDA_DEVICE_ORDER=PCI_BUS_ID"},
 		{"CUDA_VISIBLE_DEVICES=5", "gpus:1", true, "refused"},
 		{"", "gpus:4", true, "refused"},
-		{"", "gpus:4", false, "[0 1 2 3]"},
-		{"CUDA_DEVICE_ORDER=PCI_BUS_ID", "gpus:1", false, "[0] CUDA_DEVICE_ORDER=PCI_BUS_ID"},
-		{"ROCR_VISIBLE_DEVICES=2,3", "gpus:2", false, "[0 1] ROCR_VISIBLE_DEVICES=2,3"},
+		{"", "gpus:4", false, "[0 1 2 3] CUDA_DEVICE_ORDER=PCI_BUS_ID"},
+		{"CUDA_DEVICE_ORDER=FASTEST_FIRST", "gpus:1", false, "[0] CUDA_DEVICE_ORDER=PCI_BUS_ID"},
+		{"ROCR_VISIBLE_DEVICES=2,3", "gpus:2", false, "[0 1] CUDA_DEVICE_ORDER=PCI_BUS_ID ROCR_VISIBLE_DEVICES=2,3"},
 		{"ROCR_VISIBLE_DEVICES=2,3", "gpus:3", false, "refused"},
-		{"HIP_VISIBLE_DEVICES=2,3", "gpus:2", false, "[2 3]"},
+		{"HIP_VISIBLE_DEVICES=2,3", "gpus:2", false, "[2 3] CUDA_DEVICE_ORDER=PCI_BUS_ID"},
 	} {
 		for _, name := range []string{cudaDevices, hipDevices, rocrDevices, "CUDA_DEVICE_ORDER", "GPU_DEVICE_ORDINAL"} {
 			t.Setenv(name, "")

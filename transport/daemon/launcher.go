@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"math"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 
+	"github.com/proffer-go/proffer/internal/attach"
 	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer/agent/process"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -46,6 +48,20 @@ func (c *nodes) newLauncher(a *agentNode, info msg.AgentInfo) (api *mesosv1.Exec
 		a.launcher = process.New(c.network, options)
 	}
 	return api, nil
+}
+
+// withAttach adds the route for proffer run --pty and --stdin, if the launcher serves it.
+func (a *agentNode) withAttach(next http.Handler) http.Handler {
+	l, serves := a.launcher.(interface {
+		ServeAttach(http.ResponseWriter, *http.Request, string)
+	})
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if serves && r.URL.Path == attach.Path {
+			l.ServeAttach(w, r, mesosv1.Principal(r.Context()))
+		} else {
+			next.ServeHTTP(w, r)
+		}
+	})
 }
 
 // offerImages finds the program of Worker.Apptainer, and gives the agent its attribute. It does not run it, because the agent may be root.

@@ -18,6 +18,7 @@ type hostShare struct {
 	attributes resource.Attributes
 	gpus       []string     // a device for each gpu in resources
 	gpuEnv     []msg.EnvVar // for all tasks
+	cards      cardList     // of the machine
 }
 
 // shareHost detects the resources of this machine and divides them among n agents. Stated resources are not divided: each agent has
@@ -105,7 +106,7 @@ func shareHost(ctx context.Context, p detect.Prober, n int, w Worker, dir string
 	told := w.Detect.GPUs || stated("gpus") || visible != ""
 	for i, s := range all {
 		all[i].gpus, devices = devices[:gpus(s):gpus(s)], devices[gpus(s):]
-		all[i].gpuEnv = gpuEnv(told && gpus(s) == 0)
+		all[i].gpuEnv = gpuEnv(all[i].gpus, told)
 	}
 	warnings = append(warnings, beyondCgroup(ctx, p, offered)...)
 	for _, f := range found.Failed {

@@ -64,6 +64,7 @@ func frameworkSpec(info msg.FrameworkInfo, suppressed []role.Name, active bool) 
 	return offer.FrameworkSpec{
 		ID: info.ID, Roles: info.Roles, Suppressed: suppressed, Capabilities: info.Capabilities.Offer(),
 		MinAllocatable: info.MinAllocatable, Constraints: info.Constraints, Inactive: !active,
+		Principal: cmp.Or(info.Principal, info.User),
 	}
 }
 

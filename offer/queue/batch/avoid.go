@@ -6,6 +6,7 @@ import (
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -41,13 +42,70 @@ func (j *job) blame(id offer.AgentID, t msg.TaskStatus) {
 	if !atFault || slices.Contains(j.avoids, id) {
 		return
 	}
-	elsewhere := OnAgent(id)
-	elsewhere.Is = offer.NotEquals
-	if j.avoids, j.Constraints = append(j.avoids, id), cloneGroups(j.Constraints); len(j.Constraints) == 0 {
-		j.Constraints = make([]offer.ConstraintGroup, 1)
+	if j.cornered = j.checkRoomToAvoid(len(j.avoids)+1) != nil; !j.cornered {
+		j.avoids, j.shuns = append(j.avoids, id), nil
 	}
-	for i := range j.Constraints {
-		j.Constraints[i].Attributes = append(j.Constraints[i].Attributes, elsewhere)
+}
+
+// Avoid keeps a waiting job off these agents, in addition to those that could not start it. It replaces the list of an earlier call. The
+// list is dropped when one more agent cannot start the job. Each agent counts as one constraint in each group of the job.
+func (s *Scheduler) Avoid(id queue.JobID, agents []offer.AgentID) error {
+	s.lock()
+	defer s.mu.Unlock()
+	j := s.jobs[id]
+	switch {
+	case j == nil:
+		return fmt.Errorf("avoid agents for job %q: %w", id, queue.ErrUnknownJob)
+	case j.attempt != nil:
+		return fmt.Errorf("avoid agents for job %q: it runs already: %w", id, queue.ErrJob)
+	case slices.Equal(j.shuns, agents):
+		return nil
 	}
-	j.shape = fmt.Sprint(j.shape, " not ", id)
+	was := j.shuns
+	j.line.leave(s.now, j)
+	j.shuns = slices.Clone(agents)
+	j.line.constrain(j)
+	err := j.line.queue.Update(s.now, j.Job)
+	if err != nil {
+		err, j.shuns = fmt.Errorf("avoid %d agents: %w", len(agents), err), was
+		j.line.constrain(j)
+	}
+	j.line.enter(s.now, j)
+	s.soon()
+	return err
+}
+
+// checkRoomToAvoid returns an error if j would have too many constraints with so many agents to avoid.
+func (j *job) checkRoomToAvoid(agents int) error {
+	_, err := offer.NewMatch(j.constraintsWithout(make([]offer.AgentID, agents)))
+	return err
+}
+
+// constraintsWithout returns the constraints that j was submitted with, and leaves out some agents.
+func (j *job) constraintsWithout(agents []offer.AgentID) []offer.ConstraintGroup {
+	groups := slices.Clone(j.Constraints)
+	if len(groups) == 0 {
+		groups = make([]offer.ConstraintGroup, 1)
+	}
+	for i := range groups {
+		g := &groups[i]
+		g.Attributes = slices.Clip(g.Attributes[:len(g.Attributes)-j.added])
+		for _, id := range agents {
+			elsewhere := OnAgent(id)
+			elsewhere.Is = offer.NotEquals
+			g.Attributes = append(g.Attributes, elsewhere)
+		}
+	}
+	if len(groups) == 1 && len(groups[0].Attributes) == 0 {
+		return nil
+	}
+	return groups
+}
+
+// constrain gives j the constraints and the shape for the agents that it avoids now. j must not be among the waiting jobs of its shape.
+func (l *line) constrain(j *job) {
+	agents := slices.Compact(slices.Sorted(slices.Values(slices.Concat(j.avoids, j.shuns))))
+	l.unshare(j)
+	j.Constraints, j.added = j.constraintsWithout(agents), len(agents)
+	l.share(j)
 }

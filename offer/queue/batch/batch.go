@@ -186,7 +186,12 @@ func (s *Scheduler) submit(spec queue.Job, task msg.TaskInfo) error {
 	} else if j.line, err = newLine(spec.Role, s.cfg.Queue); err != nil {
 		return err
 	}
-	if err := j.line.queue.Submit(s.now, j.Job); err != nil {
+	err = j.line.queue.Submit(s.now, j.Job)
+	if errors.Is(err, queue.ErrTooMany) && j.line.retired {
+		s.dropUnusedNames(j.line)
+		err = j.line.queue.Submit(s.now, j.Job)
+	}
+	if err != nil {
 		return cmp.Or(errors.Unwrap(err), err) // without the queue's own "submit job"
 	}
 	if !exists {

@@ -167,7 +167,9 @@ func (s *Scheduler) expire() {
 
 // step starts jobs, answers offers, tells the master what is needed, and sets the timer.
 func (s *Scheduler) step() {
-	if s.killFailed() || !s.connected {
+	calls := len(s.calls)
+	s.killFailed()
+	if len(s.calls) > calls || !s.connected { // the new calls of the program come first
 		return
 	}
 	for again := true; again; again = s.keys.moved { // a start in one role can give its key's turn to another role

@@ -42,13 +42,19 @@ func (s *Scheduler) collect(l *line) (wanted func(*agent) bool) {
 	if c.gang != nil && c.gang.jobs.Len() == 0 {
 		c.gang, c.outdated = nil, true
 	}
-	if c.outdated && (len(l.gangs) <= fewGangs || l.due(s.now, l.gangsSeen.Add(time.Second))) {
+	switch nextLook := l.gangsSeen.Add(time.Second); {
+	case !c.outdated:
+	case len(l.gangs) <= fewGangs || nextLook <= s.now:
 		c.gang, c.outdated, l.gangsSeen = l.possibleGang(), false, s.now
+	default:
+		l.wakeAt(s.now, nextLook)
 	}
 	switch {
 	case c.gang == nil || c.gang.hinted.Members > 1 && l.masterKeepsRoom() || s.host == nil || s.found.searching:
 		c.until = 0
-	case c.until != 0 && l.due(s.now, c.until):
+	case c.until != 0 && s.now < c.until:
+		l.wakeAt(s.now, c.until)
+	case c.until != 0:
 		c.until, c.quiet = 0, s.now.Add(leastQuiet)
 		if l.launched < c.began { // no other job of the line suffers
 			c.quiet = s.now.Add(s.random(l, leastQuiet, min(leastQuiet*time.Duration(c.round+2), mostQuiet)))
@@ -58,14 +64,16 @@ func (s *Scheduler) collect(l *line) (wanted func(*agent) bool) {
 			c.rested = s.now.Add(took / 2)
 		}
 		c.round++
-		l.due(s.now, c.rested)
-	case c.until == 0 && l.due(s.now, c.rested) && len(l.offered) > 0:
+		l.wakeAt(s.now, c.rested)
+	case s.now < c.rested:
+		l.wakeAt(s.now, c.rested)
+	case len(l.offered) > 0:
 		longest := shortRound
 		if c.round%2 == 0 {
 			longest <<= min(c.round/2, doublings)
 		}
 		c.began, c.until = s.now, s.now.Add(s.random(l, longest/2, longest))
-		l.due(s.now, c.until)
+		l.wakeAt(s.now, c.until)
 		l.asked.reviveWithin(0)
 	}
 	return func(g *agent) bool { return c.until != 0 && c.gang.room(g) > 0 }

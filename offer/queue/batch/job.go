@@ -28,6 +28,9 @@ type job struct {
 	starts   int
 	relaunch int             // starts that were repeated because an executor had just ended
 	avoids   []offer.AgentID // they could not start it
+	shuns    []offer.AgentID // see Scheduler.Avoid
+	added    int             // constraints at the end of each group, which leave these agents out
+	cornered bool            // it has no room for the constraint that avoids one more agent
 }
 
 // attempt is one start of a job.
@@ -86,9 +89,7 @@ func newJob(spec queue.Job, task msg.TaskInfo) (*job, error) {
 	if j.Needs, err = scalars(size); err != nil {
 		return nil, fmt.Errorf("%w: %w", queue.ErrJob, err)
 	}
-	j.Constraints, j.Prefer, j.Hold = cloneGroups(j.Constraints), cloneGroups(j.Prefer), j.Key != ""
-	j.Hosts, j.priority = slices.Clone(j.Hosts), j.Priority
-	j.shape = fmt.Sprint(size, j.Count, j.Constraints, j.Hosts, j.Apart)
+	j.Prefer, j.Hold, j.priority = cloneGroups(j.Prefer), j.Key != "", j.Priority
 	return j, nil
 }
 
@@ -142,7 +143,9 @@ func killedByOthers(t msg.TaskStatus) bool {
 func (s *Scheduler) update(t msg.TaskStatus) {
 	m := s.members[t.Task]
 	if m == nil {
-		if !s.sweepAnswered(t.Task) {
+		if t.Task == s.sweep.marker {
+			s.continueSweep()
+		} else {
 			s.strange(t)
 		}
 		return
@@ -264,14 +267,11 @@ func (s *Scheduler) countEnd(m *member, t msg.TaskStatus) {
 }
 
 // killFailed kills the other members of failed attempts. That waits for Config.MemberEnded, so that a program can store the cause first.
-// It reports whether more calls of the program are due.
-func (s *Scheduler) killFailed() bool {
-	calls := len(s.calls)
+func (s *Scheduler) killFailed() {
 	for _, a := range s.failed {
 		s.kill(a)
 	}
 	s.failed = nil
-	return len(s.calls) > calls
 }
 
 // endAttempt ends a job or lets it wait again. t is the status of the member that ended last.
@@ -285,7 +285,7 @@ func (s *Scheduler) endAttempt(a *attempt, t msg.TaskStatus) {
 	if a.last != nil {
 		t = *a.last
 	}
-	returned := s.cfg.Returned != nil && !a.started && !invalid(t)
+	returned := s.cfg.Returned != nil && !a.started && !invalid(t) && !j.cornered
 	if (a.again || returned) && !j.cancelled {
 		j.line.requeue(s.now, j)
 		s.waitForKey(j)

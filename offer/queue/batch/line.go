@@ -31,6 +31,9 @@ type line struct {
 	changed []*agent                 // those whose record in the queue is outdated
 	ageAt   offer.Time
 
+	common  map[string]*common // by job.shape, of all jobs
+	retired bool               // a shape has lost its last job, so some of names may be unused
+
 	running map[string]int  // members, by shape
 	ranAs   map[*job]string // the shape of each running job when it started
 
@@ -68,7 +71,7 @@ type executorUse struct {
 func newLine(r role.Name, cfg queue.Config) (*line, error) {
 	q, err := queue.New(cfg)
 	l := &line{
-		role: r, queue: q, names: map[string]bool{"cpus": true, "mem": true, "gpus": true},
+		role: r, queue: q, names: usualNames(), common: map[string]*common{},
 		agents: map[offer.AgentID]*agent{}, offered: map[offer.AgentID]*agent{},
 		running: map[string]int{}, ranAs: map[*job]string{}, shapes: map[string]*shape{}, gangs: map[string]*shape{},
 		executors: map[msg.ExecutorID]*executorUse{}, shared: map[msg.ExecutorID]*executorUse{},
@@ -77,28 +80,24 @@ func newLine(r role.Name, cfg queue.Config) (*line, error) {
 	return l, err
 }
 
-// due reports whether a time has come. If not, step runs again then.
-func (l *line) due(now, at offer.Time) bool {
+// wakeAt makes step run again at a time, unless that time has come.
+func (l *line) wakeAt(now, at offer.Time) {
 	if at > now {
 		l.next = min(l.next, at)
 	}
+}
+
+// due reports whether a time has come. If not, step runs again then.
+func (l *line) due(now, at offer.Time) bool {
+	l.wakeAt(now, at)
 	return at <= now
 }
 
 // add records a job that was submitted to the queue.
 func (l *line) add(now offer.Time, j *job) {
 	l.jobs++
-	for name := range j.size.All() {
-		if !l.names[name] {
-			l.names[name] = true
-			if _, isPort := portOf(name); isPort {
-				l.ports = append(l.ports, name)
-			}
-			for _, g := range l.sortedOffered() {
-				g.change()
-			}
-		}
-	}
+	l.share(j)
+	l.addNames(j.size)
 	l.enter(now, j)
 }
 
@@ -107,6 +106,7 @@ func (l *line) withdraw(now offer.Time, j *job) {
 	_ = l.queue.Cancel(now, j.ID)
 	l.jobs--
 	l.leave(now, j)
+	l.unshare(j)
 	l.fresh = true
 }
 
@@ -126,6 +126,7 @@ func (l *line) requeue(now offer.Time, j *job) {
 	_ = l.queue.Requeue(now, j.ID)
 	l.stopped(j)
 	if j.Hold = j.Key != ""; j.Hold || j.avoids != nil {
+		l.constrain(j)
 		_ = l.queue.Update(now, j.Job)
 	}
 	l.enter(now, j)
@@ -155,6 +156,7 @@ func (l *line) finish(now offer.Time, j *job) {
 	_ = l.queue.Finish(now, j.ID)
 	l.jobs--
 	l.stopped(j)
+	l.unshare(j)
 	l.fresh, l.asked.ended = true, now
 }
 

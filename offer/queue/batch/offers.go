@@ -20,7 +20,11 @@ const longestHold = 55 * time.Second
 // useOffers starts the jobs of a line, and answers its offers.
 func (s *Scheduler) useOffers(l *line) {
 	l.age(s.now)
-	if !s.found.searching && (s.mayStop(l) || l.fresh && l.members > 0 && len(l.offered) > 0) {
+	if !s.found.searching {
+		s.watchStops(l)
+	}
+	mayStart, mayStop := len(l.offered) > 0, s.cfg.Queue.Reclaim != 0
+	if !s.found.searching && l.fresh && l.members > 0 && (mayStart || mayStop) {
 		s.poll(l)
 		s.shareExecutors(l)
 		s.useUnkept(l)
@@ -40,7 +44,8 @@ func (s *Scheduler) useOffers(l *line) {
 			l.asked.refused = l.asked.refused || !g.free.IsEmpty()
 			g.launches, g.launchBytes = nil, 0
 		case wanted(g) || l.stopAt != 0:
-			if !l.due(s.now, g.oldest.Add(longestHold)) {
+			if end := g.oldest.Add(longestHold); s.now < end {
+				l.wakeAt(s.now, end)
 				continue
 			}
 			_ = framework.Answer(s.driver, framework.Reply{RefuseFor: offer.NoRefusal}, offers...)
@@ -85,7 +90,11 @@ func (s *Scheduler) poll(l *line) {
 	l.queue.Poll(s.now, &l.out)
 	var failed []queue.JobID
 	for _, start := range l.out.Start {
-		if j := s.jobs[start.Job]; s.keys.isFull(j) || !s.launch(j, start) {
+		j, launched := s.jobs[start.Job], false
+		if !s.keys.isFull(j) {
+			launched = s.launch(j, start)
+		}
+		if !launched {
 			failed = append(failed, start.Job)
 		}
 	}

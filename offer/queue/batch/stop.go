@@ -1,6 +1,10 @@
 package batch
 
-import "time"
+import (
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+)
 
 // The queue may stop jobs for one with a higher priority. But it does not see free room that is not offered just now. So
 // its first wish only makes the line ask for all offers and keep them. The jobs that it still names after that are killed.
@@ -8,16 +12,19 @@ import "time"
 // stopDelay is the time in which a master offers all that is free.
 const stopDelay = 2 * time.Second
 
-// mayStop reports whether the queue must be asked although no offer has come.
-func (s *Scheduler) mayStop(l *line) bool {
+// watchStops makes the line fresh when the queue must be asked for stops, although no offer has come.
+func (s *Scheduler) watchStops(l *line) {
 	if s.cfg.Queue.Reclaim == 0 || l.members == 0 {
 		l.stopAt = 0
-		return false
+		return
 	}
-	if l.stopAt != 0 && l.due(s.now, l.stopAt) || l.pollAt != 0 && l.due(s.now, l.pollAt) {
-		l.fresh = true
+	for _, at := range []offer.Time{l.stopAt, l.pollAt} {
+		if at != 0 && at <= s.now {
+			l.fresh = true
+			return
+		}
+		l.wakeAt(s.now, at)
 	}
-	return l.fresh
 }
 
 // stop handles the stops of the latest Poll.
@@ -42,12 +49,12 @@ func (s *Scheduler) stop(l *line) {
 		l.stopAt = 0
 	case len(l.out.Stop) > 0 && l.stopAt == 0:
 		l.stopAt = s.now.Add(stopDelay)
-		l.due(s.now, l.stopAt)
+		l.wakeAt(s.now, l.stopAt)
 		l.asked.reviveWithin(0)
 	}
 	l.pollAt = 0
 	if at, ok := l.queue.NextDeadline(); ok && s.cfg.Queue.MinRun > 0 {
 		l.pollAt = max(at, s.now.Add(time.Second))
-		l.due(s.now, l.pollAt)
+		l.wakeAt(s.now, l.pollAt)
 	}
 }

@@ -90,18 +90,14 @@ func (s *Scheduler) repeatSweep() {
 	}
 }
 
-// sweepAnswered reports whether id is the marker, and then continues the sweep.
-func (s *Scheduler) sweepAnswered(id msg.TaskID) bool {
-	switch w := &s.sweep; {
-	case id != w.marker:
-		return false
-	case !w.final:
+// continueSweep handles the answer about the marker.
+func (s *Scheduler) continueSweep() {
+	if !s.sweep.final {
 		s.askForAll(true)
-	default:
-		w.marker = ""
-		s.endSearch()
+		return
 	}
-	return true
+	s.sweep.marker = ""
+	s.endSearch()
 }
 
 // loseMembers handles the members on an agent that was lost. It asks for their states, because a new master never knew them.

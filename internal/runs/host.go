@@ -39,6 +39,8 @@ type Host struct {
 	Network   transport.Transport // reaches the master as Node
 	Node      msg.Node
 	Leader    func() string // returns the host:port of another master that leads, or ""
+	// PrincipalIsUser lets commands run as the Unix user with the name of their principal, whatever the request says.
+	PrincipalIsUser bool
 
 	current atomic.Pointer[Service] // nil: there is none
 	failing atomic.Bool

@@ -100,6 +100,9 @@ func (h *Host) serve(w http.ResponseWriter, r *http.Request, route func(*Service
 		http.Error(w, "the request is invalid: "+err.Error(), http.StatusBadRequest)
 		return
 	}
+	if h.PrincipalIsUser {
+		q.User = q.principal
+	}
 	result, err := h.call(r.Context(), func(s *Service) (any, error) { return route(s, q) })
 	if needed, ok := result.(listNeeded); ok && err == nil {
 		if q.list, err = h.loadList(r.Context(), needed); err == nil {

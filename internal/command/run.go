@@ -23,13 +23,14 @@ const runUsage = `usage: proffer run [flags] -- COMMAND [ARG…]
 Runs a command on a cluster, prints its output, and exits with its status. A status of 128 or more means that a signal ended the
 command. No command is started twice. An interrupt kills the command; a second one exits at once.
 
-The command runs in an empty directory of its own, unless you give --here. Its standard input is empty. Without --master or
-$PROFFER_MASTER, it runs on a temporary cluster on this machine.
+The command runs in an empty directory of its own, unless you give --here. Its standard input is empty, unless you give --stdin
+or --pty. Without --master or $PROFFER_MASTER, it runs on a temporary cluster on this machine.
 
 With --array or --each it runs many commands, as many at once as there is room for. Their lines are not mixed; for output that is
 not text, add --in-order. A summary names those that failed, and then the status is 1.
 
   proffer run --gpus 1 --time 2h --here -- python3 train.py
+  proffer run --gpus 1 --time 2h --here --pty
   proffer run --array 1-100 -- sh -c 'echo $PROFFER_INDEX'
   proffer run --each files.txt --here -- gzip {}
 
@@ -42,8 +43,15 @@ func runFlags(f *cli.Flags) (check, run cli.Action) {
 	var spec runner.Spec
 	checkRemote, checkSpec := to.flags(f, "start a temporary cluster"), specFlags(f, "run", &spec)
 	inOrder := f.Bool("in-order", false, "print the output of each command whole and unchanged, in the order of the indexes")
-	return func(c *cli.Call) error {
+	attached := attachFlags(f)
+	return func(c *cli.Call) (err error) {
+		if spec.Attach, err = attached.client(c); err != nil {
+			return err
+		}
 		if err := checkSpec(c); err != nil {
+			return err
+		}
+		if err := attached.complete(c, spec.Attach, &spec); err != nil {
 			return err
 		}
 		return checkRemote()

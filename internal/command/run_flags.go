@@ -38,12 +38,14 @@ func specFlags(f *cli.Flags, name string, spec *runner.Spec) (check cli.Action) 
 	f.StringVar(&spec.Name, "name", "", "`NAME` of the run (default: the command's name)")
 	on := repeated(f, "on", "use only agents with the attribute `NAME=VALUE`")
 	env := repeated(f, "env", "set the variable `NAME=VALUE` for the command, or pass on your own variable NAME")
-	envAll := f.Bool("env-all", false, "pass on your variables, with PATH. Those of Proffer, of your user name and those that select gpus are left out")
+	envAll := f.Bool("env-all", false, "pass on your variables, with PATH. Those that belong to your machine, user or task are left out")
 	script := f.String("script", "", "run the script in `FILE` (- is standard input), with the arguments after --. It is read now, so you may delete it then")
 	image := f.String("image", "", "run the command in this container `IMAGE`: a file that the agents can read, or a URI such as docker://python:3.13")
 	here := f.Bool("here", false, "run in your current directory, which the agents must have, too")
 	limit := f.String("time", "", "end the command after this `DURATION`, such as 90s, 2h30m or 1:30:00: with SIGTERM, and after --grace with SIGKILL")
-	grace := f.String("grace", "3s", "`DURATION` from SIGTERM to SIGKILL, in which the command can save its state; at most 1h")
+	grace := f.String("grace", "3s", "`DURATION` from SIGTERM to SIGKILL, in which the command can save its state; at most 1h. "+
+		"All its processes get SIGTERM, unless you give --signal")
+	signalFlag(f, &spec.Signal)
 	f.IntVar(&spec.Nodes, "nodes", 0, "run the command on this `NUMBER` of agents at once, each with these resources. It finds its place in $PROFFER_RANK and $PROFFER_PEERS")
 	f.BoolVar(&spec.MPI, "mpi", false, "with --nodes: only member 0 runs the command, and its mpiexec starts one rank for each whole cpu of each member")
 	f.IntVar(&spec.AtOnce, "at-once", 0, "run at most this `NUMBER` of commands at the same time (default: as many as there is room for)")
@@ -76,6 +78,9 @@ func specFlags(f *cli.Flags, name string, spec *runner.Spec) (check cli.Action) 
 		}
 		if *envAll {
 			spec.Env = ownVariables(c)
+		}
+		if f.Has("image") {
+			spec.Env = forImage(spec.Env)
 		}
 		if spec.Env, err = readVariables(spec.Env, *env); err != nil {
 			return err
@@ -121,7 +126,9 @@ func specFlags(f *cli.Flags, name string, spec *runner.Spec) (check cli.Action) 
 				return fmt.Errorf("--script %s: %w", *script, err)
 			}
 		}
-		warnOfInput(c, f, spec)
+		if spec.Attach == nil {
+			warnOfInput(c, f, spec)
+		}
 		spec.Many, err = many(c, spec.Script)
 		return err
 	}

@@ -77,6 +77,9 @@ func (s *session) follow(c *Command) *following {
 }
 
 func (s *session) followMember(ctx context.Context, m Member) *follower {
+	if s.cfg.Attach != nil {
+		return s.attachTo(ctx, s.cfg.Attach, m)
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	f := &follower{cancel: cancel, turn: make(chan struct{}), ended: make(chan struct{}), done: make(chan struct{})}
 	agent, noAgent := s.agent(m.On)

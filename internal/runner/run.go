@@ -66,6 +66,9 @@ func (s *Spec) Check() error {
 	if s.Grace < 0 || s.Grace > MaxGrace {
 		return fmt.Errorf("its grace period must be from 0 to %v", MaxGrace)
 	}
+	if s.Signal != "" && !slices.Contains(builtin.Signals, s.Signal) {
+		return fmt.Errorf("its signal must be one of %v", builtin.Signals)
+	}
 	if err := s.CheckNodes(); err != nil {
 		return err
 	}

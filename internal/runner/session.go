@@ -266,10 +266,12 @@ func (s *session) Changed(c *Command) {
 	if c.Status.State == msg.TaskUnreachable {
 		s.console.tell(fmt.Sprintf("%v: the master has lost the contact to %s. %s may still run there, and is not started again", c.Status.State, c.On.Hostname, s.cfg.Title(c.Position)))
 		s.checkAgent(c, &c.Members[c.Rank], c.Status.Time)
-	} else if s.cfg.Many == nil {
+	} else if s.cfg.Many == nil && (s.cfg.Attach == nil || c.Status.State != msg.TaskRunning) { // it would disturb a prompt
 		s.console.tell(fmt.Sprintf("%v on %s", c.Status.State, c.On.Hostname))
 	}
-	if c.Status.State == msg.TaskRunning {
+	if s.cfg.Attach != nil {
+		s.follow(c) // the command waits for that
+	} else if c.Status.State == msg.TaskRunning {
 		s.follow(c).members[c.Rank].ran = true
 	}
 	s.advance()

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/attach"
 	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -50,6 +51,9 @@ type Spec struct {
 	// OddNames is set if there is a Dir, and a shell would drop a variable of Env. An older master would start such a command through a
 	// shell. It does not know this field, so it refuses the run.
 	OddNames bool `json:"odd_names,omitempty"`
+
+	Signal string         `json:"signal,omitempty"` // see builtin.Options
+	Attach *attach.Client `json:"-"`                // has the input and output of the only command; nil: its output is in files
 
 	// Nodes is the number of agents on which each command runs at the same time. 0: one, without the port and the variables of a member.
 	Nodes int `json:"nodes,omitempty"`
@@ -162,5 +166,8 @@ func (s *Spec) commandInfo(position int, has resource.Resources) *msg.CommandInf
 	for n, port := range s.portsOf(has) {
 		env = append(env, msg.EnvVar{Name: "PORT" + strconv.Itoa(n), Value: port})
 	}
-	return builtin.Setup{Dir: s.Dir, Umask: s.Umask, Script: s.Script != "", MPI: s.MPI}.Wrap(s.arguments(position), env)
+	env = append(env, msg.EnvVar{Name: "PROFFER_CPUS", Value: s.Needs.Quantity("cpus").String()},
+		msg.EnvVar{Name: "PROFFER_MEM", Value: s.Needs.Quantity("mem").String()})
+	options := builtin.Options{Signal: s.Signal, Attach: digestOf(s.Attach)}
+	return builtin.Setup{Dir: s.Dir, Umask: s.Umask, Script: s.Script != "", MPI: s.MPI, Options: options}.Wrap(s.arguments(position), env)
 }

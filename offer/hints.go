@@ -24,12 +24,26 @@ type Hint struct {
 	// Shapes lists tasks of up to [MaxShapes] kinds, in the order in which they would start. It replaces Unit and Count. They should repeat
 	// the first shape, because older masters read only them.
 	Shapes []Shape `json:"shapes,omitempty"`
+	// More continues Shapes with up to three times as many. Then shapes that cannot start do not hide later ones. Older masters ignore it.
+	More []Shape `json:"more,omitempty"`
+	// Services lists what the running tasks hold that never end by themselves. No room is kept where a job would have to wait for them.
+	// Other tasks count as services only after they have run much longer than usual.
+	Services []Service `json:"services,omitempty"`
 	// Uncut asks for the same offers as without a hint, for example to choose among agents. Room is still kept for the tasks.
 	Uncut bool `json:"uncut,omitempty"`
 }
 
-// MaxShapes is the largest number of shapes in a [Hint].
+// MaxShapes is the largest number of [Hint.Shapes].
 const MaxShapes = 8
+
+// mostShapes includes those of Hint.More.
+const mostShapes = 4 * MaxShapes
+
+// A Service is the sum of the tasks on one agent that never end by themselves ([Hint.Services]).
+type Service struct {
+	Agent AgentID             `json:"agent"`
+	Holds resource.Quantities `json:"holds"`
+}
 
 // A Shape describes waiting tasks that fit into the same offers.
 type Shape struct {
@@ -46,6 +60,7 @@ type Shape struct {
 	Hosts       []AgentID         `json:"hosts,omitempty"`       // only these; empty: all
 	Avoid       []AgentID         `json:"avoid,omitempty"`       // not these
 	Volumes     []string          `json:"volumes,omitempty"`     // ids of persistent volumes that the agent must have
+	Ports       []uint16          `json:"ports,omitempty"`       // fixed ports that each task needs; Unit counts them, too
 }
 
 // shape is a checked Shape. Its lists are sorted, and Members is at least 1.

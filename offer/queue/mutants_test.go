@@ -1,8 +1,6 @@
 package queue_test
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -13,19 +11,13 @@ import (
 
 // The tests find each bug of testdata/mutants, without the help of the pinned decisions.
 func TestMutants(t *testing.T) {
-	files, err := filepath.Glob("testdata/mutants/*.txt")
-	require.NoError(t, err)
-	require.NotEmpty(t, files)
-	for _, file := range files {
-		t.Run(filepath.Base(file), func(t *testing.T) {
-			text, err := os.ReadFile(file)
-			require.NoError(t, err)
-			changed, err := mutant.Apply(string(text), os.ReadFile)
-			require.NoError(t, err)
-			long.Only(t, "builds the package with a bug")
+	faults := mutant.Load(t, ".")
+	long.Only(t, "builds the package with bugs")
+	for _, name := range faults.Names {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			long.IfTimeIsLeft(t)
-			mutant.MustFail(t, mutant.Overlay(t, ".", changed), ".", finders[filepath.Base(file)])
+			require.Contains(t, finders, name+".txt")
+			faults.MustFail(t, name, ".", finders[name+".txt"])
 		})
 	}
 }

@@ -132,18 +132,18 @@ func workerFlags(f *cli.Flags, cfg *daemon.Worker) (check func() error) {
 	}
 }
 
-// promptRules returns the rules v1 with a shorter wait for more changes. With the library's, the slots of very short commands are idle
-// for a third of the time.
+// promptRules returns the rules v1 with shares by user, and with a shorter wait for more changes. With the library's wait, the slots of
+// very short commands are idle for a third of the time.
 func promptRules() offer.Rules {
 	r := offer.DefaultRules(offer.V1)
-	r.Coalesce = 3 * time.Millisecond
+	r.Coalesce, r.ByPrincipal = 3*time.Millisecond, true
 	return r
 }
 
 // offerFlags adds the flags that say who gets offers. check completes cfg.
 func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault string) (check func() error) {
 	f.IntVar(subscriptions, "max-subscriptions", 1000, "largest `NUMBER` of frameworks that are subscribed at a time; each proffer run is one")
-	keep := f.String("keep-room", "1h", "longest `TIME` for which free resources stay idle for a large task that gets no closer to its start. They are kept so that small tasks cannot starve it; 0: never keep any")
+	keep := f.String("keep-room", "72h", "longest `TIME` for which free resources stay idle for a large task that gets no closer to its start. They are kept so that small tasks cannot starve it; 0: never keep any")
 	name := f.String("offer-rules", byDefault, "`RULES` for offers. v1: free resources are offered at once, an unanswered offer ends after a minute, and sub-roles can have quota. mesos: exactly the decisions of Mesos. mesos+hints: the same, but run and submit get their shares, too")
 	return func() error {
 		room, err := time.ParseDuration(*keep)

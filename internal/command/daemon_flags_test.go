@@ -23,7 +23,8 @@ func TestFlagsOfOffersAndAgents(t *testing.T) {
 		require.NoError(t, errors.Join(offers(), worker()))
 		return cfg
 	}
-	require.Equal(t, time.Hour, read("").Allocator.Rules.KeepWhole)
+	require.Equal(t, 72*time.Hour, read("").Allocator.Rules.KeepWhole)
+	require.True(t, read("").Allocator.Rules.ByPrincipal)
 	require.Equal(t, promptRules(), read("--keep-room 0").Allocator.Rules)
 	require.Equal(t, offer.StrictDRF(), read("--offer-rules mesos").Allocator.Rules)
 	hints := offer.StrictDRF()

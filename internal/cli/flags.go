@@ -16,6 +16,7 @@ type Flags struct {
 	// Rewrite may replace a value before its flag gets it. Instead returns what to use for an unknown flag, or "". Both may be nil.
 	Rewrite            func(g *flag.Flag, value string) (string, error)
 	Instead            func(name string) string
+	Separated          bool // the arguments came after --
 	aliases            []string
 	pairName, pairWant string
 	pair               *[]string
@@ -109,10 +110,12 @@ func (f *Flags) parse(args []string, where Args) (rest []string, err error) {
 			}
 			return nil, errors.New(text)
 		}
-		switch ended := len(args) - f.NArg() - 1; {
+		ended := len(args) - f.NArg() - 1
+		f.Separated = ended >= 0 && args[ended] == "--"
+		switch {
 		case f.NArg() > 0 && where == NoArgs:
 			return nil, fmt.Errorf("unexpected argument %q; %s takes flags only", f.Arg(0), f.Name())
-		case f.NArg() == 0 || where == ArgsLast || ended >= 0 && args[ended] == "--":
+		case f.NArg() == 0 || where == ArgsLast || f.Separated:
 			return append(rest, f.Args()...), nil
 		}
 		rest, args = append(rest, f.Arg(0)), f.Args()[1:]

@@ -15,8 +15,10 @@ import (
 
 var agentsCommand = operatorCommand{name: "agents", summary: "list the machines of the cluster", prints: true,
 	help: `Lists the agents with their used and total resources (mem and disk in MiB), and what is reserved for which role. An agent is active,
-draining, drained, disconnected, unreachable, or awaited by a new master. If an agent could not start its latest task, a line
-below the table gives the cause. An agent with the attribute proffer/images runs commands with --image.`,
+sick, draining, drained, disconnected, unreachable, or awaited by a new master. A line below the table gives the cause if an agent
+fails its health check, could not start its latest task, or has a process that survived SIGKILL.
+
+An agent with the attribute proffer/images runs commands with --image.`,
 	flags: noFlags(func(o *operator) error { return o.printAgents("") })}.command()
 
 // agentRow is an agent in any state but gone.
@@ -37,6 +39,7 @@ type agentRow struct {
 // The states of agents.
 const (
 	agentActive       = "active"
+	agentSick         = "sick"
 	agentDraining     = "draining"
 	agentDrained      = "drained"
 	agentDisconnected = "disconnected"
@@ -117,6 +120,8 @@ func agentState(a master.AgentRow) string {
 		return agentDraining
 	case !a.Connected:
 		return agentDisconnected
+	case a.Health.Sick != "":
+		return agentSick
 	}
 	return agentActive
 }

@@ -81,7 +81,7 @@ func (o *operator) drainGently(a agentRow) error {
 		switch {
 		case len(now) == 0 || now[0].State == agentUnreachable:
 			return false, fmt.Errorf("the master has lost agent %s, so it is unknown whether its tasks have finished", a.short)
-		case now[0].State == agentActive || now[0].State == agentDisconnected:
+		case now[0].State == agentActive || now[0].State == agentSick || now[0].State == agentDisconnected:
 			return false, fmt.Errorf("agent %s was put back into use meanwhile", a.short)
 		case now[0].State == agentDrained && !runs:
 			return true, nil

@@ -87,6 +87,7 @@ func (m *Machine) part(e *executor, t *task) {
 		delete(e.live, t.info.ID)
 		e.usage.remove(&t.info)
 		m.freeGPUs(&t.devices)
+		m.noteEnd(t.holder())
 		m.resize(e)
 	}
 }

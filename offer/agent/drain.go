@@ -20,6 +20,7 @@ func (m *Machine) startDrain(d msg.Drain) error {
 	m.must(keyDrain, msg.KeptDrain{Drain: d})
 	m.event(Event{Kind: EventDraining})
 	m.killAll()
+	m.drainLeftovers(d.MaxGrace)
 	return nil
 }
 

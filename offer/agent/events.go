@@ -53,11 +53,14 @@ const (
 	EventDrainEnded
 	// EventRefused: the master does not admit the agent; Text says why. The agent tries again.
 	EventRefused
+	// EventSurvivors: the result of Machine.Survivors has changed; Text describes it, and is empty if none is left.
+	EventSurvivors
 )
 
 var eventNames = [...]string{"none", "registered", "reregistered", "disconnected", "executor started", "executor subscribed",
 	"executor stopping", "executor exited", "task received", "task delivered", "task updated", "task forgotten", "task refused",
-	"operation applied", "operation failed", "framework removed", "recovered", "stopped", "draining", "drain ended", "refused"}
+	"operation applied", "operation failed", "framework removed", "recovered", "stopped", "draining", "drain ended", "refused",
+	"survivors"}
 
 // String returns the name of the kind.
 func (k EventKind) String() string {

@@ -244,6 +244,7 @@ func (m *Machine) terminated(e *executor, status int) {
 	e.link = 0
 	f := e.framework
 	m.freeGPUs(&e.devices)
+	m.noteEnd(e.holder())
 	delete(m.containers, e.container)
 	delete(f.executors, e.id)
 	if e.restored && !e.ever && m.cfg.Revision != 1 { // a delivery is recorded first, so no task has begun
@@ -344,6 +345,9 @@ func (m *Machine) containerExited(in msg.Exited) error {
 		return err
 	}
 	e.learn(in)
+	if in.Survivors != "" {
+		m.executorSurvives(e, in.Survivors)
+	}
 	m.terminated(e, in.Status)
 	return nil
 }

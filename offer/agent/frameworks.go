@@ -92,7 +92,7 @@ func (m *Machine) sweep(f *framework) {
 }
 
 // told returns the frameworks to report to a master, sorted by id. It omits frameworks without a description, and frameworks that
-// are being shut down: their end is not reported, so a new master would wait for it forever (docs/failures.md §5).
+// are being shut down: their tasks get no more updates, so they are reported as leftovers (docs/failures.md §8).
 func (m *Machine) told() []*framework {
 	var fs []*framework
 	for _, id := range sortedKeys(m.frameworks) {
@@ -120,7 +120,7 @@ func (m *Machine) Executors() []msg.ExecutorReport {
 	for _, f := range m.told() {
 		for _, id := range sortedKeys(f.executors) {
 			if e := f.executors[id]; !e.command {
-				es = append(es, msg.ExecutorReport{Info: e.info, Role: e.role})
+				es = append(es, e.report())
 			}
 		}
 	}

@@ -114,6 +114,7 @@ func (m *Machine) executorUpdate(e *executor, st msg.TaskStatus) error {
 	if t == nil || t.exec != e || t.launch != nil {
 		return fmt.Errorf("%w: executor %s reports %v of %s", ErrNoTask, e.id, st.State, st.Task)
 	}
+	st = m.takeSurvivorsLabel(t, st)
 	if t.state.Terminal() || t.stream.has(st.UUID) || e.framework.ending {
 		m.ackUpdate(e, st)
 		return nil

@@ -49,6 +49,9 @@ func (m *Machine) fromMaster(b msg.Message) error {
 	case msg.ShutdownFramework:
 		m.shutdownFramework(b.Framework)
 		return nil
+	case msg.AwaitRelease:
+		m.awaitRelease(b)
+		return nil
 	case msg.FrameworkUpdated:
 		return m.frameworkUpdated(b.Framework)
 	case msg.StatusAck:

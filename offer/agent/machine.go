@@ -62,6 +62,8 @@ type Machine struct {
 	history     []RunHistory          // runs that have ended, newest last
 	historySize int                   // the sum of their sizes
 	gpus        gpus
+	survivors   []msg.Survivor
+	sick        string // why the health check fails; "": it passes
 
 	work    map[uint64]*work // volume effects without an answer
 	ops     []*operation     // pending ones, in order of arrival
@@ -156,6 +158,7 @@ func (m *Machine) Step(now offer.Time, in msg.Input) error {
 	}
 	m.timers.fire(m.now)
 	m.passOnGPUs()
+	m.tellReleased()
 	m.recoverIfBack()
 	m.endIfEmpty()
 	m.seal()
@@ -194,6 +197,14 @@ func (m *Machine) input(in msg.Input) error {
 		return m.recorded(in)
 	case msg.SetRevocable:
 		return m.setRevocable(in)
+	case msg.SetSick:
+		m.setSick(in)
+		return nil
+	case msg.RestoreSurvivors:
+		return m.restoreSurvivors(in)
+	case msg.SurvivorsGone:
+		m.survivorsGone(in)
+		return nil
 	case msg.StopAgent:
 		m.end(nil)
 		return nil

@@ -31,6 +31,7 @@ type mastership struct {
 	exits      []msg.ExitedExecutor // since that registration, which lists them as running
 	putOff     []msg.RunTasks       // launches on this link that a closing agent has not refused yet
 	opsAsked   uint64               // operations that had arrived before that registration
+	releases   releases
 }
 
 // follow switches to another leader, or with "" waits for one. Executors keep running.
@@ -56,6 +57,7 @@ func (m *Machine) lost(why string) {
 	m.unregistered(why)
 	m.master.link, m.master.dialing, m.master.asked, m.master.served = 0, false, false, false
 	m.master.exits, m.master.report, m.master.putOff = nil, nil, nil
+	m.master.releases = releases{}
 	m.timers.stop(m.master.retry)
 }
 
@@ -147,7 +149,7 @@ func (m *Machine) register() {
 	m.master.asked, m.master.exits = true, nil
 	m.master.told, m.master.opsAsked = m.total, m.opsIn
 	if m.id == "" {
-		m.send(m.master.link, msg.RegisterAgent{Info: m.Info(), Total: m.total, Capabilities: capabilities()})
+		m.send(m.master.link, msg.RegisterAgent{Info: m.Info(), Total: m.total, Capabilities: capabilities(), Health: m.health()})
 		return
 	}
 	report := msg.ReregisterAgent{
@@ -157,7 +159,9 @@ func (m *Machine) register() {
 		Executors:  m.Executors(),
 		Tasks:      m.Tasks(),
 		Operations: m.Operations(), Capabilities: capabilities(),
+		Health: m.health(),
 	}
+	m.addLeftovers(&report)
 	m.master.report = report.Parts()
 	m.sendPart()
 }
@@ -231,7 +235,7 @@ func (m *Machine) tellTotal() {
 
 // pinged answers a ping. If the master considers the agent lost, the agent registers again (docs/failures.md §5).
 func (m *Machine) pinged(p msg.Ping) {
-	m.send(m.master.link, msg.Pong{})
+	m.send(m.master.link, msg.Pong{Health: m.health()})
 	if !m.master.registered {
 		return
 	}
@@ -256,6 +260,6 @@ func (m *Machine) tellExit(e msg.ExitedExecutor) {
 // toMaster sends b if the master has admitted the agent. Else b is dropped.
 func (m *Machine) toMaster(b msg.Message) {
 	if m.master.registered {
-		m.send(m.master.link, b)
+		m.send(m.master.link, m.markSurvivor(b))
 	}
 }

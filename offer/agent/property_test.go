@@ -2,6 +2,7 @@ package agent_test
 
 import (
 	"fmt"
+	"regexp"
 	"testing"
 	"time"
 
@@ -60,7 +61,7 @@ func (c *chaos) step(t require.TestingT, in msg.Input) {
 		require.Equal(t, before, c.state(), "refused %T %+v: %v", in, in, err)
 		require.False(t, any, "refused %T %+v has effects", in, in)
 	}
-	c.trace += fmt.Sprintf("%v\n", c.rd)
+	c.trace += address.ReplaceAllString(fmt.Sprintf("%v\n", c.rd), "&")
 	c.starts = append(c.starts, c.rd.Starts...)
 	for _, s := range c.rd.Stops {
 		require.False(t, c.stops[s.Container], "stopped twice")
@@ -281,3 +282,6 @@ func TestEveryAgentEnds(t *testing.T) {
 		require.Equal(t, agent.Stopped, c.m.State())
 	})
 }
+
+// address matches a printed pointer. Each agent makes its own descriptions of leftovers.
+var address = regexp.MustCompile(`0x[0-9a-f]+`)

@@ -24,7 +24,8 @@ type agent struct {
 
 	tasks     map[taskKey]*task // live ones, and terminal ones whose last update is not acknowledged
 	executors map[executorKey]*executor
-	ops       map[msg.UUID]*operation // those with an id, until their end is acknowledged
+	ops       map[msg.UUID]*operation  // those with an id, until their end is acknowledged
+	leftovers map[msg.Holder]*leftover // nil until the first
 
 	orders
 	drainSince offer.Time      // when this master started to drain it, or found it draining
@@ -37,13 +38,14 @@ type agent struct {
 	counted    countedAgent
 	recount    agentRecount
 	trouble    trouble
+	health     msg.AgentHealth // zero while it is disconnected
 }
 
 func (a *agent) report() AgentReport {
 	return AgentReport{
 		Info: a.info, Node: a.node, Total: a.total, Capabilities: a.capabilities,
 		Connected: a.link != nil, Registered: a.registered, Reregistered: a.returned,
-		Deactivated: a.deactivated, Drain: a.drain, DrainSince: a.drainSince, Window: a.window, Answers: a.answers,
+		Deactivated: a.deactivated, Drain: a.drain, DrainSince: a.drainSince, Window: a.window, Answers: a.answers, Health: a.health,
 	}
 }
 

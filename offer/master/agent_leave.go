@@ -21,7 +21,7 @@ func (m *Machine) unregisterAgent(a *agent, b msg.UnregisterAgent) error {
 // frameworks without checkpoints are lost at once, because they would not survive a restart of the agent. If this master's
 // own pause has ended the link, they stay: the agent's next report tells whether they still run.
 func (m *Machine) disconnectAgent(a *agent) {
-	a.link = nil
+	a.link, a.health = nil, msg.AgentHealth{}
 	m.noteFault(m.alloc.SetAgentActive(m.now, a.info.ID, false))
 	m.ringAfter(&a.reregister, m.cfg.ReregisterTimeout)
 	m.agentChanged(a)
@@ -32,13 +32,18 @@ func (m *Machine) disconnectAgent(a *agent) {
 		return
 	}
 	for _, t := range a.sortedTasks() {
-		if !m.frameworks[t.Framework].info.Checkpoint {
+		if f := m.frameworks[t.Framework]; !f.info.Checkpoint {
+			row, held := t.leftoverRow(t.State), t.holds()
 			m.loseTask(t, msg.TaskLost, msg.ReasonAgentDisconnected, "the link to its agent broke, and it is not checkpointed")
+			if held { // only the link may have failed
+				m.addLeftover(a, f.info, row)
+			}
 		}
 	}
 	for _, e := range a.sortedExecutors() {
-		if !m.frameworks[e.Info.Framework].info.Checkpoint {
+		if f := m.frameworks[e.Info.Framework]; !f.info.Checkpoint {
 			m.dropExecutor(a, e)
+			m.addLeftover(a, f.info, e.leftoverRow())
 		}
 	}
 }
@@ -88,6 +93,7 @@ func (m *Machine) dropAgent(a *agent, why string) {
 	for _, e := range a.sortedExecutors() {
 		m.dropExecutor(a, e)
 	}
+	m.dropLeftovers(a)
 	m.noteFault(m.alloc.RemoveAgent(m.now, a.info.ID))
 	m.alloc.GiveUp(m.now, 1) // the hold after a failover does not wait for it any more
 	m.alarms.stop(&a.ping)

@@ -131,9 +131,9 @@ func (m *Machine) applyOrders(a *agent, o orders) {
 	m.agentChanged(a)
 }
 
-// isOffered reports whether an agent may be offered: it is connected, and no operator has stopped offers of it.
+// isOffered reports whether an agent may be offered: it is connected and healthy, and no operator has stopped offers of it.
 func (m *Machine) isOffered(a *agent) bool {
-	return a.link != nil && !a.deactivated && !m.isDown(a.info)
+	return a.link != nil && !a.deactivated && !m.isDown(a.info) && a.health.Sick == ""
 }
 
 func (m *Machine) setActive(a *agent) {
@@ -162,8 +162,10 @@ func (m *Machine) noteMaybeDrained(a *agent) {
 // isDraining reports whether an agent still has to become empty, or has to be marked gone after that.
 func (a *agent) isDraining() bool { return a.drain != nil && (!a.drain.Drained || a.drain.MarkGone) }
 
-// isEmpty reports whether an agent is connected and has no tasks and no operations. Those with an unacknowledged update count.
-func (a *agent) isEmpty() bool { return a.link != nil && len(a.tasks)+len(a.pending)+len(a.ops) == 0 }
+// isEmpty reports whether an agent is connected and has no tasks, leftovers or operations. Unacknowledged ends count.
+func (a *agent) isEmpty() bool {
+	return a.link != nil && len(a.tasks)+len(a.leftovers)+len(a.pending)+len(a.ops) == 0
+}
 
 // finishDrains stores that empty agents are drained, and then marks them gone if the operator asked for this (docs/failures.md §9).
 // If another change of the agent is pending, the agent is checked again after it.

@@ -29,9 +29,10 @@ func (m *Machine) pingAgent(a *agent) {
 	m.ringAfter(&a.ping, m.cfg.PingTimeout)
 }
 
-// pong resets the count. The time of the next ping stays the same.
-func (m *Machine) pong(a *agent, _ msg.Pong) error {
+// pong resets the count, and notes the health. The time of the next ping stays the same.
+func (m *Machine) pong(a *agent, b msg.Pong) error {
 	a.missed = -1
+	m.setHealth(a, b.Health)
 	return nil
 }
 

@@ -46,6 +46,7 @@ func (m *Machine) admit(l *link, b msg.RegisterAgent) error {
 		return err
 	}
 	spec := agentSpec(b.Info, b.Total)
+	spec.Inactive = b.Health.Sick != ""
 	if err := m.roomForAgent(l, spec); err != nil {
 		return err
 	}
@@ -58,7 +59,7 @@ func (m *Machine) admit(l *link, b msg.RegisterAgent) error {
 			m.durably([]registry.Op{registry.Delete(registry.AgentKey(id))}, nil)
 			return
 		}
-		a := &agent{info: b.Info, total: b.Total, capabilities: b.Capabilities}
+		a := &agent{info: b.Info, total: b.Total, capabilities: b.Capabilities, health: cutHealth(b.Health)}
 		m.addAgent(l, a)
 		m.toAgent(a, msg.AgentRegistered{Agent: id, PingTimeout: m.pingPatience()})
 		m.startPings(a)

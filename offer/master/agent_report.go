@@ -21,7 +21,9 @@ type agentReport struct {
 	tasks        map[taskKey]*task
 	ops          map[msg.UUID]msg.OperationReport
 	capabilities msg.AgentCapabilities
-	completed    map[offer.FrameworkID]bool // frameworks that have ended; their executors and tasks are not in the report
+	completed    map[offer.FrameworkID]bool // frameworks that have ended; their executors and tasks are leftovers
+	leftovers    []reportedLeftover
+	health       msg.AgentHealth
 }
 
 func (r *agentReport) sortedTasks() []*task { return sortedValues(r.tasks, taskKey.compare) }
@@ -61,6 +63,7 @@ func (m *Machine) gather(l *link, b *msg.ReregisterAgent) (whole bool, err error
 		return false, err
 	}
 	b.Frameworks, b.Executors, b.Tasks, b.Operations = l.report.Frameworks, l.report.Executors, l.report.Tasks, l.report.Operations
+	b.LeftFrameworks, b.LeftExecutors, b.LeftTasks = l.report.LeftFrameworks, l.report.LeftExecutors, l.report.LeftTasks
 	l.report = nil
 	return true, nil
 }
@@ -88,6 +91,10 @@ func (m *Machine) join(l *link, b *msg.ReregisterAgent) error {
 	for _, t := range b.Tasks {
 		r.Tasks = append(r.Tasks, t.Brief())
 	}
+	r.LeftFrameworks, r.LeftExecutors = append(r.LeftFrameworks, b.LeftFrameworks...), append(r.LeftExecutors, b.LeftExecutors...)
+	for _, t := range b.LeftTasks {
+		r.LeftTasks = append(r.LeftTasks, t.Brief())
+	}
 	bounds := &m.cfg.Bounds
 	for _, part := range []struct {
 		what       string
@@ -97,6 +104,8 @@ func (m *Machine) join(l *link, b *msg.ReregisterAgent) error {
 		{"executors", len(r.Executors), bounds.AgentTasks},
 		{"tasks", len(r.Tasks), bounds.AgentTasks},
 		{"operations", len(r.Operations), bounds.PendingOperations},
+		{"frameworks with leftovers", len(r.LeftFrameworks), bounds.Frameworks},
+		{"leftovers", max(len(r.LeftExecutors), len(r.LeftTasks)), bounds.AgentTasks},
 	} {
 		if part.has > part.bound {
 			return fmt.Errorf("%w: report of agent %s with %d %s or more, %d are allowed", ErrTooLarge, b.Info.ID, part.has, part.what, part.bound)
@@ -108,8 +117,23 @@ func (m *Machine) join(l *link, b *msg.ReregisterAgent) error {
 
 // readReport checks a report. It changes nothing.
 func (m *Machine) readReport(b msg.ReregisterAgent) (*agentReport, error) {
+	r, err := m.readHolders(b)
+	if err != nil {
+		return nil, err
+	}
+	if err := m.readOperations(r, b.Operations); err != nil {
+		return nil, err
+	}
+	if err := m.readLeftovers(r, b); err != nil {
+		return nil, err
+	}
+	return r, m.boundRecovered(r)
+}
+
+// readHolders checks the frameworks, executors and tasks of a report.
+func (m *Machine) readHolders(b msg.ReregisterAgent) (*agentReport, error) {
 	r := &agentReport{info: b.Info, total: b.Total, listed: map[offer.FrameworkID]msg.FrameworkInfo{},
-		ops: map[msg.UUID]msg.OperationReport{}, capabilities: b.Capabilities,
+		ops: map[msg.UUID]msg.OperationReport{}, capabilities: b.Capabilities, health: cutHealth(b.Health),
 		executors: map[executorKey]*executor{}, tasks: map[taskKey]*task{}, completed: map[offer.FrameworkID]bool{}}
 	if len(b.Tasks) > m.cfg.Bounds.AgentTasks || len(b.Executors) > m.cfg.Bounds.AgentTasks {
 		return nil, fmt.Errorf("%w: %d tasks and %d executors; raise Bounds.AgentTasks", ErrTooLarge, len(b.Tasks), len(b.Executors))
@@ -129,10 +153,7 @@ func (m *Machine) readReport(b msg.ReregisterAgent) (*agentReport, error) {
 			return nil, err
 		}
 	}
-	if err := m.readOperations(r, b.Operations); err != nil {
-		return nil, err
-	}
-	return r, m.boundRecovered(r)
+	return r, nil
 }
 
 func (m *Machine) readFramework(r *agentReport, info msg.FrameworkInfo) error {
@@ -179,8 +200,11 @@ func (m *Machine) readExecutor(r *agentReport, e msg.ExecutorReport) error {
 		return fmt.Errorf("%w: executor %q of %s is listed twice", ErrInvalid, e.Info.ID, e.Info.Framework)
 	}
 	e.Info.Resources = e.Info.Resources.Unallocate()
-	if !r.completed[e.Info.Framework] {
-		r.executors[key] = &executor{ExecutorReport{Agent: r.info.ID, Info: e.Info, Role: e.Role}}
+	found := &executor{ExecutorReport{Agent: r.info.ID, Info: e.Info, Role: e.Role}}
+	if r.completed[e.Info.Framework] {
+		r.addLeftover(found.leftoverRow())
+	} else {
+		r.executors[key] = found
 	}
 	return nil
 }
@@ -220,8 +244,11 @@ func (m *Machine) readTask(r *agentReport, t msg.TaskReport) error {
 	if t.Info.Command != nil && t.Info.Executor == nil {
 		row.Executor = "" // executors of command tasks are not in the books
 	}
-	if !r.completed[t.Framework] {
-		r.tasks[key] = &task{TaskReport: &row}
+	switch found := (&task{TaskReport: &row}); {
+	case !r.completed[t.Framework]:
+		r.tasks[key] = found
+	case found.holds():
+		r.addLeftover(found.leftoverRow(msg.TaskKilling))
 	}
 	return nil
 }

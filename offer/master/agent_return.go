@@ -96,7 +96,7 @@ func (m *Machine) returnAgent(l *link, b msg.ReregisterAgent, r *agentReport) er
 
 func (m *Machine) returningSpec(r *agentReport, deactivated bool) offer.AgentSpec {
 	s := agentSpec(r.info, r.total)
-	s.Used, s.Inactive = r.uses(), deactivated
+	s.Used, s.Inactive = r.uses(), deactivated || r.health.Sick != ""
 	return s
 }
 
@@ -118,7 +118,7 @@ func (m *Machine) takeBack(l *link, r *agentReport) error {
 	}
 	delete(m.recovered, r.info.ID)
 	m.unreachable.remove(r.info.ID)
-	a := &agent{info: r.info, total: r.total, orders: was.orders, capabilities: r.capabilities, returned: m.now}
+	a := &agent{info: r.info, total: r.total, orders: was.orders, capabilities: r.capabilities, returned: m.now, health: r.health}
 	m.addAgent(l, a)
 	m.matchOperations(a, r)
 	for _, e := range r.sortedExecutors() {
@@ -258,6 +258,7 @@ func (m *Machine) resumeAgent(l *link, a *agent, r *agentReport) error {
 	m.noteFault(m.alloc.SetAttributes(m.now, a.info.ID, r.info.Attributes))
 	m.noteFault(m.alloc.SetHostname(m.now, a.info.ID, r.info.Hostname))
 	m.noteFault(m.alloc.SetDomain(m.now, a.info.ID, r.info.Domain.Region, r.info.Domain.Zone))
+	a.health = r.health
 	m.rebindAgent(l, a)
 	if !sameLink {
 		m.dropPending(a)
@@ -271,6 +272,7 @@ func (m *Machine) resumeAgent(l *link, a *agent, r *agentReport) error {
 	m.reregistrations++
 	m.agentChanged(a)
 
+	m.dropRevived(a, r)
 	missing, ops := m.unlistedTasks(a, r, sameLink), m.matchOperations(a, r)
 	for _, yes := range (msg.AgentReregistered{Agent: a.info.ID, PingTimeout: m.pingPatience(), Reconcile: missing, Operations: ops}).Parts() {
 		m.toAgent(a, yes)
@@ -370,7 +372,7 @@ func (m *Machine) charge(al offer.Allocation, r resources) bool {
 }
 
 // afterReturn tells a returning agent what it missed: first whether it has to drain, then frameworks that ended or changed, and
-// kills that are not confirmed. Then pings start.
+// kills that are not confirmed. Then it is asked about its leftovers, and pings start.
 func (m *Machine) afterReturn(a *agent, r *agentReport) {
 	m.tellDrain(a, nil)
 	m.noteMaybeDrained(a)
@@ -387,6 +389,7 @@ func (m *Machine) afterReturn(a *agent, r *agentReport) {
 			m.toAgent(a, msg.KillTask{Framework: t.Framework, Task: t.ID, Policy: t.policy})
 		}
 	}
+	m.adoptLeftovers(a, r)
 	m.stopDeferred(a)
 	m.startPings(a)
 }

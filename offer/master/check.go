@@ -63,12 +63,13 @@ type checker struct {
 	asks     []scratch.Entry[offer.OfferID, msg.InverseOffer]
 
 	// Sums over all agents and frameworks.
-	places     int // pairs of an agent and a framework with tasks or executors there
-	asked      int // inverse offers that frameworks know, minus those in the allocator
-	set        int // alarms that are set
-	subscribed map[role.Name]int
-	orphaned   map[offer.FrameworkID]int
-	recount    counters
+	places         int // pairs of an agent and a framework with tasks or executors there
+	leftoverPlaces int // the same with leftovers
+	asked          int // inverse offers that frameworks know, minus those in the allocator
+	set            int // alarms that are set
+	subscribed     map[role.Name]int
+	orphaned       map[offer.FrameworkID]int
+	recount        counters
 }
 
 // agentRecount holds the sums of a Check for one agent.
@@ -84,12 +85,12 @@ type frameworkRecount struct {
 var checks = [...]func(*checker) error{
 	(*checker).checkOffers, (*checker).checkAgents, (*checker).checkFrameworks, (*checker).checkSums, (*checker).checkLedger,
 	(*checker).checkLinks, (*checker).checkStreams, (*checker).checkAlarms, (*checker).checkAbsent, (*checker).checkSchedule,
-	(*checker).checkCounters,
+	(*checker).checkCounters, (*checker).checkLeftoverOwners,
 }
 
 func (c *checker) run(ordered bool) error {
 	c.ordered = ordered
-	c.places, c.asked, c.recount = 0, 0, counters{}
+	c.places, c.leftoverPlaces, c.asked, c.recount = 0, 0, 0, counters{}
 	c.set = countIf(c.ledger.alarm.isSet()) + countIf(c.sweep.isSet()) + countIf(c.gc.isSet()) + countIf(c.removals.alarm.isSet())
 	clear(c.subscribed)
 	clear(c.orphaned)

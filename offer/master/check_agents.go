@@ -31,8 +31,8 @@ func (c *checker) strangers() error {
 
 // agentChecks are the parts of a Check for each registered agent.
 var agentChecks = [...]func(*checker, offer.AgentID, *agent) error{
-	(*checker).checkAgent, (*checker).checkHeld, (*checker).checkAllocator, (*checker).checkPlaces, (*checker).checkOperations,
-	(*checker).checkWindow, (*checker).checkDrain,
+	(*checker).checkAgent, (*checker).checkHeld, (*checker).checkLeftovers, (*checker).checkAllocator, (*checker).checkPlaces,
+	(*checker).checkOperations, (*checker).checkWindow, (*checker).checkDrain,
 }
 
 func (c *checker) checkAgent(id offer.AgentID, a *agent) error {

@@ -2,6 +2,7 @@ package master
 
 import (
 	"fmt"
+	"math"
 	"reflect"
 	"slices"
 	"strings"
@@ -57,6 +58,9 @@ type Config struct {
 	Authorize func(Request) error
 	// RefuseRoot refuses frameworks whose user is root.
 	RefuseRoot bool
+	// AwaitProcesses keeps the resources of a task used, and the task listed, until its agent says that its processes are gone
+	// (docs/failures.md §8). Without it they are free as soon as the task or its framework has ended, as in Mesos.
+	AwaitProcesses bool `json:",omitempty"`
 
 	Bounds Bounds
 }
@@ -205,6 +209,9 @@ func (c *Config) boundAllocator() {
 	}
 	if b.Frameworks == 0 {
 		b.Frameworks = c.Bounds.Frameworks
+		if c.AwaitProcesses { // each may have leftovers, which the allocator counts as another framework
+			b.Frameworks += min(b.Frameworks, math.MaxInt-b.Frameworks)
+		}
 	}
 	if b.Minimums == 0 {
 		b.Minimums = c.Bounds.MinAllocatable

@@ -18,12 +18,13 @@ type counters struct {
 }
 
 // agentCounts counts agents by their state, and their pending operations.
-type agentCounts struct{ active, connected, draining, pending int }
+type agentCounts struct{ active, connected, draining, sick, pending int }
 
 func (c *agentCounts) add(x agentCounts, sign int) {
 	c.active += sign * x.active
 	c.connected += sign * x.connected
 	c.draining += sign * x.draining
+	c.sick += sign * x.sick
 	c.pending += sign * x.pending
 }
 
@@ -86,6 +87,7 @@ func (s *amounts) firstOrLast(agent offer.AgentID, e resource.Item, sign int) bo
 // countAgent updates the counters after an agent was added or has changed.
 func (m *Machine) countAgent(a *agent) {
 	m.uncountAgent(a)
+	m.knowsHealth = m.knowsHealth || a.capabilities.Leftovers
 	books, _ := m.alloc.Agent(a.info.ID)
 	a.counted = countedAgent{a.counts(books), a.total}
 	m.counters.agents.add(a.counted.agentCounts, 1)
@@ -93,7 +95,7 @@ func (m *Machine) countAgent(a *agent) {
 }
 
 func (a *agent) counts(books offer.AgentReport) agentCounts {
-	return agentCounts{countIf(books.Active), countIf(a.link != nil), countIf(a.drain != nil), len(a.pending)}
+	return agentCounts{countIf(books.Active), countIf(a.link != nil), countIf(a.drain != nil), countIf(a.health.Sick != ""), len(a.pending)}
 }
 
 func (m *Machine) uncountAgent(a *agent) {

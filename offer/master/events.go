@@ -1,6 +1,7 @@
 package master
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/proffer-go/proffer/offer"
@@ -95,6 +96,12 @@ type (
 	}
 	// TaskRemoved: a task left the books; Task is its last row.
 	TaskRemoved struct{ Task *TaskReport }
+	// LeftoverChanged: a task or an executor has ended for its framework, but still holds its resources; or with Gone, it has freed
+	// them. For an executor, Task has no ID. A Snapshot has no leftovers, but reads of tasks list them.
+	LeftoverChanged struct {
+		Task *TaskReport
+		Gone bool
+	}
 	// TaskRefused: a task was not launched. Status is the answer to the framework.
 	TaskRefused struct {
 		Framework offer.FrameworkID
@@ -228,6 +235,12 @@ func (e TaskUpdated) apply(s *Snapshot) { s.Tasks = put(s.Tasks, *e.Task, compar
 
 func (e TaskRemoved) String() string    { return "task " + e.Task.String() + " removed" }
 func (e TaskRemoved) apply(s *Snapshot) { s.Tasks = drop(s.Tasks, *e.Task, compareTasks) }
+
+func (e LeftoverChanged) String() string {
+	return fmt.Sprintf("leftover %s of %s on %s%s", cmp.Or(string(e.Task.ID), string(e.Task.Executor)), e.Task.Framework, e.Task.Agent,
+		notes(note{e.Gone, "gone"}))
+}
+func (LeftoverChanged) apply(*Snapshot) {}
 
 func (e TaskRefused) String() string {
 	return fmt.Sprintf("task %s of %s refused: %s %s: %s", e.Status.Task, e.Framework, e.Status.State, e.Status.Reason, e.Status.Message)

@@ -65,6 +65,9 @@ func (m *Machine) exitedExecutor(a *agent, b msg.ExitedExecutor) error {
 		return nil
 	}
 	m.dropExecutor(a, e)
+	if b.Survives {
+		m.keepSurvivor(a, m.frameworks[b.Framework], e.leftoverRow())
+	}
 	m.toFramework(m.frameworks[b.Framework], msg.Failure{Agent: a.info.ID, Executor: b.Executor, Status: b.Status})
 	return nil
 }

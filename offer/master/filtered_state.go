@@ -36,6 +36,10 @@ func (m *Machine) captureFor(only msg.TaskFilter) *moment {
 			agents = m.agentsOf(c.tasks, nil)
 		}
 	}
+	if owner := m.leftoverOwners[only.Framework]; owner != nil && only.Agent == "" {
+		ids := mapped(agents, func(a *agent) offer.AgentID { return a.info.ID })
+		agents = m.agentsOf(nil, slices.AppendSeq(ids, maps.Keys(owner.agents)))
+	}
 	b.addAgents(m, p, agents)
 	if f != nil {
 		b.addFramework(f, p)
@@ -48,6 +52,7 @@ func (m *Machine) captureFor(only msg.TaskFilter) *moment {
 			b.completed = append(b.completed, *c)
 		}
 	}
+	b.addLeftoverOwners(m, only.Framework)
 	return b
 }
 
@@ -93,7 +98,8 @@ func (b *moment) filteredState(only msg.TaskFilter, v *viewer) (r StateResult) {
 	} else {
 		ended = b.endedTasks()
 	}
-	r.Tasks = tasksResult(filtered(b.liveTasks(), passes), filtered(ended, passes))
+	live, ended := b.withLeftovers(b.liveTasks(), ended)
+	r.Tasks = tasksResult(filtered(live, passes), filtered(ended, passes))
 	if only.Agent != "" {
 		r.Agents = b.agentRows()
 		return r

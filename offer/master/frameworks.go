@@ -182,11 +182,13 @@ func (m *Machine) teardownByScheduler(f *framework, _ msg.Teardown) error {
 }
 
 // teardown removes a framework with all its tasks and executors (docs/frameworks.md §1). The books show its tasks as killed. The
-// framework gets no updates, because its stream ends.
+// framework gets no updates, because its stream ends. What it holds may stay used as leftovers.
 func (m *Machine) teardown(f *framework, why string) {
+	var left []*TaskReport
 	for _, a := range m.sortedAgents() {
 		m.toAgent(a, msg.ShutdownFramework{Framework: f.info.ID})
 		if f.placed[a.info.ID] > 0 {
+			left = append(left, m.leftoversOf(a, f)...)
 			m.dropFrameworkFrom(a, f)
 		}
 		m.leaveOperations(a, f)
@@ -197,6 +199,7 @@ func (m *Machine) teardown(f *framework, why string) {
 	}
 	m.forgetOffers(f)
 	m.noteFault(m.alloc.RemoveFramework(m.now, f.info.ID))
+	m.keepLeftovers(f, left)
 	m.alarms.stop(&f.answering)
 	m.alarms.stop(&f.heartbeat)
 	m.alarms.stop(&f.failover)

@@ -64,6 +64,8 @@ type Machine struct {
 	orphans    map[offer.FrameworkID]int // number of operations that wait for each framework
 	deferred   bool                      // some framework has deferred kills
 
+	leftoverOwners map[offer.FrameworkID]*leftoverOwner
+
 	lastTasks int    // older completed frameworks stay for so many of the tasks that ended last
 	ended     uint64 // number of tasks that have left the books
 
@@ -80,6 +82,7 @@ type Machine struct {
 	dropped                                uint64                  // messages that were refused
 	registrations, reregistrations, losses uint64                  // of agents
 	taskEnds                               [msg.TaskUnknown]uint64 // by terminal state
+	knowsHealth                            bool                    // an agent that reports its health has registered
 
 	alarms alarms
 	fault  error    // the first error of the allocator that correct books exclude
@@ -116,6 +119,8 @@ func New(cfg Config) (*Machine, error) {
 		moving:       map[offer.AgentID]bool{},
 		arriving:     map[msg.Node]bool{},
 		messages:     map[reflect.Type]messageCount{},
+
+		leftoverOwners: map[offer.FrameworkID]*leftoverOwner{},
 	}
 	if byDefault && !m.uncorrected() {
 		m.lastTasks = cfg.Bounds.CompletedTasks

@@ -24,6 +24,7 @@ type agentMoment struct {
 	row       *AgentRow // its resources are still allocated to roles
 	tasks     []*TaskReport
 	executors []*ExecutorReport
+	leftovers []*TaskReport // without those of executors
 }
 
 type frameworkMoment struct {
@@ -54,6 +55,9 @@ func (m *Machine) capture(p parts) *moment {
 	for _, c := range m.completed.all {
 		b.completed = append(b.completed, *c)
 	}
+	if p&withTasks != 0 {
+		b.addLeftoverOwners(m, "")
+	}
 	if p&withAgents != 0 {
 		b.absent = m.unsortedAbsent()
 	}
@@ -79,6 +83,11 @@ func (b *moment) addAgents(m *Machine, p parts, agents []*agent) {
 				taskRows = append(taskRows, t.show())
 			}
 			x.tasks = taskRows[start:]
+			for h, l := range a.leftovers { // any order: they are sorted outside the master's loop
+				if h.Task != "" {
+					x.leftovers = append(x.leftovers, l.row)
+				}
+			}
 		}
 		if p&withExecutors != 0 {
 			start := len(executorRows)
@@ -156,7 +165,9 @@ func (b *moment) endedTasks() (ended []*TaskReport) {
 	return ended
 }
 
-func (b *moment) tasks() TasksResult { return tasksResult(b.liveTasks(), b.endedTasks()) }
+func (b *moment) tasks() TasksResult {
+	return tasksResult(b.withLeftovers(b.liveTasks(), b.endedTasks()))
+}
 
 func tasksResult(live, ended []*TaskReport) TasksResult {
 	return TasksResult{
@@ -224,6 +235,7 @@ func (b *moment) agentRows() AgentsResult {
 	r := b.absent
 	r.Agents = mapped(b.agents, func(a agentMoment) AgentRow {
 		row := *a.row
+		row.Trouble = troubleText(row.Health, row.Trouble)
 		row.Allocated, row.Offered = row.Allocated.Unallocate(), row.Offered.Unallocate()
 		return row
 	})

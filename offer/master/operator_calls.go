@@ -92,6 +92,8 @@ func (m *Machine) operatorCall(in msg.Operate) (c operatorCall) {
 		ask.Action, ask.Framework = TeardownFramework, b.Framework
 		if f := m.frameworks[b.Framework]; f != nil {
 			ask.Owner = f.info.Principal
+		} else if owner := m.leftoverOwners[b.Framework]; owner != nil {
+			ask.Owner = owner.info.Principal
 		}
 		c.write = func() (bool, error) { return false, m.teardownByOperator(in.Principal, b) }
 	case msg.ChangeAgent:

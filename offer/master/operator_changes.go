@@ -12,8 +12,25 @@ import (
 
 func (m *Machine) teardownByOperator(principal string, c msg.TeardownFramework) error {
 	f := m.frameworks[c.Framework]
-	if f == nil {
+	if f == nil && m.leftoverOwners[c.Framework] == nil {
 		return fmt.Errorf("%w: %q", ErrNoFramework, c.Framework)
+	}
+	if f != nil {
+		m.removeByOperator(principal, f, c.Now)
+	}
+	if c.Now {
+		m.cancelGrace(c.Framework)
+	}
+	return nil
+}
+
+func (m *Machine) removeByOperator(principal string, f *framework, now bool) {
+	if now { // for agents whose leftovers the master does not keep
+		for _, t := range f.sortedTasks() {
+			if a := m.agents[t.Agent]; t.holds() && !m.keepsLeftovers(a) {
+				m.toAgent(a, msg.KillTask{Framework: f.info.ID, Task: t.ID, Policy: msg.KillPolicy{Grace: 1}})
+			}
+		}
 	}
 	if !m.uncorrected() {
 		f.farewell = removedText + " by an operator"
@@ -23,7 +40,6 @@ func (m *Machine) teardownByOperator(principal string, c msg.TeardownFramework) 
 		m.toFramework(f, msg.Error{Message: f.farewell, Code: msg.ErrFrameworkRemoved})
 	}
 	m.teardown(f, "torn down by an operator")
-	return nil
 }
 
 func (m *Machine) updateWeights(c msg.UpdateWeights) error {

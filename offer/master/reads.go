@@ -209,6 +209,8 @@ func (m *Machine) whyAgentIsNotOffered(a *agent) string {
 		return "is " + a.drain.String()
 	case a.deactivated:
 		return "was deactivated by an operator"
+	case a.health.Sick != "":
+		return "fails its health check: " + a.health.Sick
 	}
 	return ""
 }

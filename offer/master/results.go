@@ -96,7 +96,7 @@ type (
 	AgentRow struct {
 		AgentReport
 		Allocated, Offered resource.Resources
-		// Trouble says why the agent could not start a task. It is "" if the agent has started one since.
+		// Trouble has the texts of Health, and says why the agent could not start a task, unless it has started one since.
 		Trouble string `digest:"-"`
 	}
 	// RecoveredRow is an agent that this master only knows from the registry.

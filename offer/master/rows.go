@@ -29,12 +29,13 @@ type AgentReport struct {
 	DrainSince   offer.Time      // when this master was asked to drain it, or found it draining; 0: not draining
 	Window       offer.Window    // time in which its machine will be unavailable; zero: none is planned
 	Answers      []InverseAnswer // answers of frameworks that were asked to leave before Window, sorted by framework
+	Health       msg.AgentHealth // zero while it is disconnected
 }
 
 // String names the agent with its state.
 func (a AgentReport) String() string {
 	return fmt.Sprintf("%s (%s)%s", a.Info.ID, a.Info.Hostname, notes(note{!a.Connected, "disconnected"}, note{a.Deactivated, "deactivated"},
-		note{a.Drain != nil, a.Drain.String()}, note{!a.Window.IsZero(), "to be maintained"}))
+		note{a.Drain != nil, a.Drain.String()}, note{!a.Window.IsZero(), "to be maintained"}, note{a.Health.Sick != "", "sick"}))
 }
 
 // MachineReport is the row of a machine of the maintenance schedule. Machines that are UP have no row.
@@ -161,6 +162,8 @@ type TaskReport struct {
 	// Command is the beginning of its command line, without variables. Reads leave it out unless AccessSandbox is allowed for User.
 	// Events always have it.
 	Command string `digest:"-"`
+	// Leftover means that the task has ended for its framework, but its processes may still run. See [Config.AwaitProcesses].
+	Leftover bool
 }
 
 // TaskDetails are parts of a task's description that few tasks have. They are read-only.

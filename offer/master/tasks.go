@@ -72,7 +72,11 @@ func (m *Machine) statusUpdate(a *agent, b msg.StatusUpdate) error {
 	if b.Status.UUID != t.Forwarded.UUID {
 		a.noteTrouble(t, b.Status)
 	}
+	held := t.holds()
 	m.record(t, b)
+	if b.Survives && held && !t.holds() {
+		m.keepSurvivor(a, f, t.leftoverRow(msg.TaskKilling))
+	}
 	if t.State.Terminal() && t.Forwarded.UUID.IsZero() {
 		m.endTask(t) // no framework will acknowledge it
 	}

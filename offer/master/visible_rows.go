@@ -69,6 +69,7 @@ func (v *viewer) askAhead(b *moment) {
 	}
 	for _, a := range b.agents {
 		tasks(a.tasks)
+		tasks(a.leftovers)
 		for _, e := range a.executors {
 			if isNew(owner{e.Info.Framework, e.user(), 2}) {
 				v.seesExecutor(*e)

@@ -17,6 +17,7 @@ type (
 		Info         AgentInfo
 		Total        resource.Resources
 		Capabilities AgentCapabilities
+		Health       AgentHealth
 	}
 	// ReregisterAgent reports an agent that has an id, with all its tasks and executors, and its operations with an id that are
 	// pending or not acknowledged (docs/failures.md §3). If the report is too long for one message, it comes in several; More is
@@ -30,18 +31,24 @@ type (
 		Operations   []OperationReport
 		Capabilities AgentCapabilities
 		More         bool
+		Health       AgentHealth
+		// The leftovers (see [AwaitRelease]) with their frameworks: all of frameworks that are being shut down, and survivors.
+		LeftFrameworks []FrameworkInfo  `digest:"-"`
+		LeftExecutors  []ExecutorReport `digest:"-"`
+		LeftTasks      []TaskReport     `digest:"-"`
 	}
 	// UpdateAgent reports the agent's total. It does not include operations that the agent has not answered yet.
 	UpdateAgent struct{ Total resource.Resources }
 	// UnregisterAgent says that the agent stops cleanly.
 	UnregisterAgent struct{ Agent offer.AgentID }
-	// Pong answers Ping.
-	Pong struct{}
+	// Pong answers Ping. An agent also sends one when its health changes.
+	Pong struct{ Health AgentHealth }
 	// StatusUpdate has the first unacknowledged update of a task. Latest is the task's newest state.
 	StatusUpdate struct {
 		Framework offer.FrameworkID
 		Status    TaskStatus
 		Latest    TaskState
+		Survives  bool // the task has ended, but it is a Survivor
 	}
 	// OperationUpdate reports the end of an operation. If Status.UUID is set, it is repeated until that is acknowledged
 	// (docs/failures.md §3).
@@ -55,6 +62,7 @@ type (
 		Framework offer.FrameworkID
 		Executor  ExecutorID
 		Status    int
+		Survives  bool // it is a Survivor
 	}
 )
 
@@ -199,6 +207,8 @@ type (
 		Message   string
 		// Limitation is a pointer so that Exited values are comparable.
 		Limitation *resource.Quantities
+		// Survivors names the processes that have survived SIGKILL; "": none. Operators see the part before the first semicolon.
+		Survivors string
 	}
 	// StopAgent asks the agent to end its executors, to tell the master, and to stop.
 	StopAgent struct{}

@@ -114,12 +114,12 @@ var (
 		ExitedExecutor{}, AgentRegistered{}, AgentReregistered{}, Ping{}, ShutdownAgent{}, RunTasks{}, KillTask{}, StopExecutor{},
 		ShutdownFramework{}, FrameworkUpdated{}, StatusAck{}, ApplyOperation{}, SubscribeExecutor{}, ExecutorUpdate{},
 		ExecutorMessage{}, ExecutorSubscribed{}, LaunchOnExecutor{}, KillOnExecutor{}, UpdateAcked{}, ExecutorShutdown{},
-		ReadFile{}, FileData{},
+		ReadFile{}, FileData{}, AwaitRelease{}, Released{},
 	)
 	inputs = setOf[Input](
 		Envelope{}, LinkUp{}, LinkDown{}, Tick{}, Leader{}, Call{}, StopDriver{}, AbortDriver{}, Operate{}, Loaded{}, Committed{},
 		VolumeDone{}, Started{}, StartFailed{}, Exited{}, StopAgent{}, SetRevocable{}, Restored{}, Recorded{}, Deposed{},
-		CloseAgent{},
+		CloseAgent{}, SetSick{}, RestoreSurvivors{}, SurvivorsGone{},
 	)
 	kept          = setOf[Kept](KeptAgent{}, KeptTotal{}, KeptDrain{}, KeptFramework{}, KeptExecutor{}, KeptTask{}, KeptUpdate{}, KeptOperation{})
 	actions       = setOf[Action](LaunchTasks{}, LaunchGroup{}, Change{}, Unsupported{})

@@ -257,7 +257,7 @@ func plain(in msg.Input) any {
 		return []any{in.Entries, text(in.Err)}
 	case msg.Recorded:
 		return []any{in.Seq, text(in.Err)}
-	case msg.Envelope, msg.Call, msg.Operate, msg.Exited:
+	case msg.Envelope, msg.Call, msg.Operate, msg.Exited, msg.RestoreSurvivors:
 		return reflect.TypeOf(in).Name()
 	}
 	return in

@@ -82,6 +82,8 @@ type AgentCapabilities struct {
 	ResourceProvider   bool // RESOURCE_PROVIDER
 	OperationFeedback  bool // AGENT_OPERATION_FEEDBACK
 	TaskResourceLimits bool // TASK_RESOURCE_LIMITS
+	// Leftovers means that the agent answers AwaitRelease, and reports its health.
+	Leftovers bool `digest:"-"`
 }
 
 // Feedback reports whether operations may have ids.

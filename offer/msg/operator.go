@@ -48,7 +48,11 @@ type (
 		Wait bool
 	}
 	// TeardownFramework removes a framework and kills its tasks.
-	TeardownFramework struct{ Framework offer.FrameworkID }
+	TeardownFramework struct {
+		Framework offer.FrameworkID
+		// Now kills them without a grace period. It also works for a removed framework whose tasks still have processes.
+		Now bool
+	}
 	// DeactivateAgent stops offers of an agent. Its tasks keep running.
 	DeactivateAgent struct{ Agent offer.AgentID }
 	// ReactivateAgent allows offers of an agent again. It also ends a drain, but only when the agent is empty.

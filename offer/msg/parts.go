@@ -20,6 +20,7 @@ func (r ReregisterAgent) Parts() []ReregisterAgent {
 	parts := split(r, ReregisterAgent{Info: AgentInfo{ID: r.Info.ID}, More: true})
 	last := &parts[len(parts)-1]
 	last.Info, last.Total, last.Capabilities, last.More = r.Info, r.Total, r.Capabilities, false
+	last.Health = r.Health
 	return parts
 }
 

@@ -177,6 +177,7 @@ msg.OperationReport UUID Framework Op Status
 msg.OperationStatus Operation State Message Agent UUID
 msg.OperationUpdate UUID Error Status
 msg.Ping Connected
+msg.Pong (none)
 msg.Reconcile Tasks
 msg.ReconcileOperations Operations
 msg.RegisterAgent Info Total Capabilities

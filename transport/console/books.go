@@ -29,9 +29,10 @@ type taskKey struct {
 	framework offer.FrameworkID
 	agent     offer.AgentID
 	task      msg.TaskID
+	leftover  bool // its framework may have another task with the id
 }
 
-func keyOf(t *master.TaskReport) taskKey { return taskKey{t.Framework, t.Agent, t.ID} }
+func keyOf(t *master.TaskReport) taskKey { return taskKey{t.Framework, t.Agent, t.ID, t.Leftover} }
 
 func newBooks(s master.StateResult) *books {
 	b := &books{agents: map[offer.AgentID]master.AgentReport{}, away: map[offer.AgentID]string{}, frameworks: map[offer.FrameworkID]master.FrameworkReport{},
@@ -146,6 +147,8 @@ func (b *books) apply(e master.Event) {
 		if b.ended = append(b.ended, e.Task); len(b.ended) >= 2*maxEnded {
 			b.ended = append([]*master.TaskReport(nil), b.ended[maxEnded:]...)
 		}
+	case master.LeftoverChanged:
+		b.changeLeftover(e)
 	case master.OfferMade:
 		b.offers[e.Offer.ID] = e.Offer
 		at(b.offered, e.Offer.Agent).add(e.Offer.Resources, 1)
@@ -159,13 +162,40 @@ func (b *books) apply(e master.Event) {
 	}
 }
 
+// changeLeftover lists a task as live while its processes may run. The leftover of an executor only uses resources.
+func (b *books) changeLeftover(e master.LeftoverChanged) {
+	switch t := e.Task; {
+	case t.ID == "" && e.Gone:
+		b.hold("", t.Agent, t.Resources, -1)
+	case t.ID == "":
+		b.hold("", t.Agent, t.Resources, 1)
+	case e.Gone:
+		b.drop(keyOf(t))
+	default:
+		b.put(t)
+	}
+}
+
+// hasLeftover reports whether a task that has ended is listed as a leftover instead.
+func (b *books) hasLeftover(t *master.TaskReport) bool {
+	return !holds(t) && b.tasks[taskKey{t.Framework, t.Agent, t.ID, true}] != nil
+}
+
+// owner returns the framework that a task's resources count for; "" for a leftover.
+func owner(t *master.TaskReport) offer.FrameworkID {
+	if t.Leftover {
+		return ""
+	}
+	return t.Framework
+}
+
 // put replaces the row of a task.
 func (b *books) put(t *master.TaskReport) {
 	b.drop(keyOf(t))
 	b.tasks[keyOf(t)] = t
 	if holds(t) {
 		b.running[t.Agent]++
-		b.hold(t.Framework, t.Agent, t.Resources, 1)
+		b.hold(owner(t), t.Agent, t.Resources, 1)
 	}
 }
 
@@ -177,12 +207,14 @@ func (b *books) drop(k taskKey) {
 	delete(b.tasks, k)
 	if holds(t) {
 		b.running[t.Agent]--
-		b.hold(t.Framework, t.Agent, t.Resources, -1)
+		b.hold(owner(t), t.Agent, t.Resources, -1)
 	}
 }
 
 // hold records that a framework starts (n = 1) or stops (n = -1) to use resources of an agent.
 func (b *books) hold(f offer.FrameworkID, a offer.AgentID, r resource.Resources, n resource.Scalar) {
 	at(b.used, a).add(r, n)
-	at(b.held, f).add(r, n)
+	if f != "" {
+		at(b.held, f).add(r, n)
+	}
 }

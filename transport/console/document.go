@@ -221,12 +221,12 @@ func (b *books) countTasks() map[string]int {
 func (b *books) allTasks() func(yield func(*master.TaskReport) bool) {
 	return func(yield func(*master.TaskReport) bool) {
 		for _, t := range b.tasks {
-			if !yield(t) {
+			if !b.hasLeftover(t) && !yield(t) {
 				return
 			}
 		}
 		for _, t := range b.ended[max(0, len(b.ended)-maxEnded):] {
-			if !yield(t) {
+			if !b.hasLeftover(t) && !yield(t) {
 				return
 			}
 		}

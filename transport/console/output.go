@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -42,7 +43,7 @@ func (c *Console) output(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer c.leave(f)
-	k := taskKey{offer.FrameworkID(v.Get("framework")), offer.AgentID(v.Get("agent")), msg.TaskID(v.Get("task"))}
+	k := taskKey{framework: offer.FrameworkID(v.Get("framework")), agent: offer.AgentID(v.Get("agent")), task: msg.TaskID(v.Get("task"))}
 	t, node := f.find(k)
 	if t == nil {
 		http.Error(w, "This task is not known any more.", http.StatusNotFound)
@@ -106,7 +107,7 @@ func (f *feed) find(k taskKey) (*master.TaskReport, msg.Node) {
 		return nil, ""
 	}
 	node := f.books.agents[k.agent].Node
-	if t := f.books.tasks[k]; t != nil {
+	if t := cmp.Or(f.books.tasks[k], f.books.tasks[taskKey{k.framework, k.agent, k.task, true}]); t != nil {
 		return t, node
 	}
 	for _, t := range f.books.ended {

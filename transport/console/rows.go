@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
@@ -16,6 +17,7 @@ type agentRow struct {
 	ID         string             `json:"id"`
 	Host       string             `json:"host"`
 	State      string             `json:"state"` // "" it is offered
+	Trouble    string             `json:"trouble,omitempty"`
 	Total      map[string]float64 `json:"total"`
 	Used       map[string]float64 `json:"used"`
 	Offered    map[string]float64 `json:"offered"`
@@ -51,7 +53,8 @@ func (b *books) agentRows(q query) list[agentRow] {
 		a, s := b.agents[id], b.sums(id)
 		return agentRow{ID: e.id, Host: e.host, State: agentState(a), Total: s.total.all.numbers(), Used: s.used.all.numbers(),
 			Offered: s.offered.all.numbers(), Reserved: s.total.reserved.numbers(), Idle: s.idle.numbers(), Tasks: b.running[id],
-			ForRoles: reservedRows(a.Total), Attributes: a.Info.Attributes.String(), Since: millis(a.Registered)}
+			ForRoles: reservedRows(a.Total), Attributes: a.Info.Attributes.String(), Since: millis(a.Registered),
+			Trouble: strings.Trim(a.Health.Sick+"\n"+a.Health.Trouble, "\n")}
 	})
 }
 
@@ -83,6 +86,8 @@ func agentState(a master.AgentReport) string {
 		return a.Drain.String()
 	case a.Deactivated:
 		return "deactivated"
+	case a.Health.Sick != "":
+		return "sick"
 	case !a.Window.IsZero():
 		return "to be maintained"
 	}

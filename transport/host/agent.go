@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -26,7 +27,8 @@ type AgentNode struct {
 	records   *recorder                              // nil without a checkpoint
 	lasting   bool                                   // the launcher outlives the node
 	workDir   string
-	sandboxes *sandboxes // nil: the node removes none
+	sandboxes *sandboxes      // nil: the node removes none
+	watched   map[string]bool // surviving processes that a goroutine waits for
 }
 
 // OpenAgent makes an agent, reads its checkpoint ([WithCheckpoint]) and opens its node. The node's name comes from cfg.Node, the option
@@ -53,7 +55,7 @@ func OpenAgent(ctx context.Context, tr transport.Transport, cfg agent.Config, ex
 		return nil, fmt.Errorf("host: %w", err)
 	}
 	n := &AgentNode{node: newNode(o, m), machine: m, volumes: o.volumes, launcher: o.launcher, workDir: cfg.WorkDir,
-		preparing: map[msg.ContainerID]context.CancelFunc{}}
+		preparing: map[msg.ContainerID]context.CancelFunc{}, watched: map[string]bool{}}
 	n.pauses.least = minAgentPause
 	if n.volumes == nil {
 		n.volumes = volumesFor(cfg.WorkDir)
@@ -71,7 +73,7 @@ func OpenAgent(ctx context.Context, tr transport.Transport, cfg agent.Config, ex
 	if cfg.Checkpoint {
 		n.records = newRecorder(n, m.RecordTimeout())
 		n.alarm, n.ring = n.nextOfBoth, n.ringBoth
-		if err := n.records.load(ctx); err != nil {
+		if err := cmp.Or(n.records.load(ctx), n.loadSurvivors()); err != nil {
 			n.tape.close()
 			return nil, err
 		}
@@ -152,6 +154,10 @@ func (n *AgentNode) SetRevocable(r resource.Resources) error {
 	return nil
 }
 
+// SetSick gives the result of the machine's health check: why it failed, or "" if it passed. The master offers nothing of a sick agent,
+// and shows the first 200 bytes of why. Running tasks go on.
+func (n *AgentNode) SetSick(why string) { n.push(item{in: msg.SetSick{Why: recordable(why)}}) }
+
 // Machine returns the machine of a node that is run by hand, for reading between two Polls. For a live node use Do.
 func (n *AgentNode) Machine() *agent.Machine { return n.machine }
 
@@ -168,6 +174,9 @@ func (n *AgentNode) carryOut() bool {
 	}
 	for _, e := range rd.Events {
 		tell(n.node, AgentEvent{e})
+	}
+	if slices.ContainsFunc(rd.Events, func(e agent.Event) bool { return e.Kind == agent.EventSurvivors }) {
+		n.watchSurvivors()
 	}
 	if len(rd.Records) > 0 {
 		n.records.record(rd.Records)

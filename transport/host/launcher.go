@@ -25,11 +25,15 @@ type Exit struct {
 	Message string // more details, appended to the message of the tasks' last updates
 	// Limitation has the limits that the executor exceeded, if that ended it; nil: none.
 	Limitation *resource.Quantities
+	// Survivors names the processes that have survived SIGKILL, for a [SurvivorWatcher]; "": none. The executor and its live tasks keep
+	// their resources until these are gone. Operators see the part before the first semicolon.
+	Survivors string
 }
 
 // input returns the input for the agent's machine.
 func (e Exit) input(c msg.ContainerID) msg.Exited {
-	return msg.Exited{Container: c, Status: e.Status, Reason: e.Reason, Message: recordable(e.Message), Limitation: e.Limitation}
+	return msg.Exited{Container: c, Status: e.Status, Reason: e.Reason, Message: recordable(e.Message), Limitation: e.Limitation,
+		Survivors: recordable(e.Survivors)}
 }
 
 // recordable replaces invalid UTF-8, which a tape cannot hold (docs/design.md §7). For example, file names may contain it.

@@ -16,6 +16,7 @@ export function agents(page, hash) {
         kind: a.total === null && "away",
         cells: [
           [h("a", { href: link("tasks", { agent: a.id }) }, a.host || short(a.id)), a.host && h("span", { class: "note", title: a.id }, ` ${short(a.id)}`), a.state && h("div", {}, state("failed", a.state)),
+            a.trouble?.split("\n").map((line) => h("div", { class: "note" }, line)),
             a.attributes && h("div", { class: "note" }, a.attributes)],
           ...names.map((name) => a.total?.[name] !== undefined && [
             h("span", { class: "figure" }, amount(name, free(a, name))), h("span", { class: "note" }, ` of ${amount(name, a.total[name])}`),

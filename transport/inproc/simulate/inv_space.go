@@ -4,19 +4,16 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
-	"github.com/proffer-go/proffer/transport/host"
 )
 
 // space: the tasks and executors on an agent use no more than the agent has, including volumes and reservations, so nothing is used
-// twice (docs/reservations.md §5). An executor that was told to end does not count, because its framework has ended.
+// twice (docs/reservations.md §5). Tasks count until they have really ended, also after their framework.
 type space struct {
 	nothing
 	w    *world
 	uses map[msg.Node][]spaceUse // by agent, in the order they started
-	told map[msg.Node]bool       // executors that were told to end; messages that they still get do not count
 }
 
 // spaceUse is the resources of a task, or of an executor without its tasks.
@@ -30,16 +27,13 @@ type spaceUse struct {
 func (u spaceUse) String() string { return fmt.Sprintf("%s %s %s", u.by, u.task, u.r) }
 
 func newSpace(w *world) *space {
-	return &space{w: w, uses: map[msg.Node][]spaceUse{}, told: map[msg.Node]bool{}}
+	return &space{w: w, uses: map[msg.Node][]spaceUse{}}
 }
 
 func (*space) name() string { return "resource used twice" }
 
 func (s *space) began(p *player, t msg.TaskInfo) error {
 	a := p.info.Agent
-	if s.told[p.node] {
-		return nil
-	}
 	if e := p.info.Executor.Resources; !e.IsEmpty() && !slices.ContainsFunc(s.uses[a], func(u spaceUse) bool { return u.by == p.node }) {
 		s.uses[a] = append(s.uses[a], spaceUse{p.node, "", e})
 	}
@@ -71,25 +65,9 @@ func (s *space) ended(p *player, t msg.TaskInfo) {
 	s.drop(p.info.Agent, func(u spaceUse) bool { return u.by == p.node && u.task == t.ID })
 }
 
-func (s *space) observe(o host.Observation) error {
-	if e, ok := o.What.(host.AgentEvent); ok {
-		switch e.Event.Kind {
-		case agent.EventExecutorStopping, agent.EventExecutorExited:
-			by := executorNode(o.Node, e.Event.Container)
-			delete(s.told, by)
-			if e.Event.Kind == agent.EventExecutorStopping {
-				s.told[by] = true
-			}
-			s.drop(o.Node, func(u spaceUse) bool { return u.by == by })
-		}
-	}
-	return nil
-}
-
 // died: an executor that ended uses nothing. An agent that restarts knows earlier executors only from its checkpoint.
 func (s *space) died(n msg.Node) {
 	if a := agentOf(n); a != n {
-		delete(s.told, n)
 		s.drop(a, func(u spaceUse) bool { return u.by == n })
 		return
 	}

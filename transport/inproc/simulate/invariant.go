@@ -73,9 +73,11 @@ func (nothing) over() error                                 { return nil }
 
 // invariants returns the invariants of a run.
 func invariants(w *world) []invariant {
+	space := newSpace(w)
 	return []invariant{
-		&books{w: w, check: func() error { return w.c.CheckStepped() }}, newOnce(w), newSpace(w), newUpdates(w), &durable{w: w}, newLimits(w), &reserved{w: w}, newBounded(w), &agreement{w: w},
-		&hungry{w: w}, newOrders(w), newIdle(w), newFeedback(w), newHoldings(w), newPauses(w),
+		&books{w: w, check: func() error { return w.c.CheckStepped() }}, newOnce(w), space, newUpdates(w), &durable{w: w},
+		newLimits(w), &reserved{w: w}, newBounded(w), &agreement{w: w},
+		&hungry{w: w}, newOrders(w), newIdle(w), newFeedback(w), newHoldings(w), newPauses(w), &leftovers{w: w, space: space},
 	}
 }
 

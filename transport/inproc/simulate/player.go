@@ -84,6 +84,25 @@ func (p *player) Shutdown(framework.ExecutorDriver) {
 	}
 }
 
+// shutdownGrace is how long an agent lets a player end by itself.
+const shutdownGrace = 45 * time.Second
+
+// delayShutdown makes most executors of a framework that has ended hear of that late, some after their grace period. So their tasks run
+// on, like processes that are slow to end.
+func (w *world) delayShutdown(o host.Observation) {
+	d, _ := o.What.(host.Delivered)
+	b, ok := d.Body.(msg.ShutdownFramework)
+	if !ok {
+		return
+	}
+	for _, n := range slices.Sorted(maps.Keys(w.players)) {
+		if p := w.players[n]; p.info.Agent == o.Node && p.info.Framework.ID == b.Framework {
+			delays := [...]time.Duration{0, 3 * time.Second, shutdownGrace / 2, 2 * shutdownGrace}
+			w.c.Network().Slow(o.Node, n, delays[int(n[len(n)-1])%len(delays)])
+		}
+	}
+}
+
 // end ends a running task.
 func (p *player) end(id msg.TaskID, s msg.TaskState) {
 	t, ok := p.running[id]

@@ -337,6 +337,7 @@ func (t *tenant) launch(o msg.Offer, free resource.Resources) (tasks []msg.TaskI
 			free = free.SubSaturating(own)
 			executor = &msg.ExecutorInfo{ID: msg.ExecutorID(fmt.Sprintf("for-%d", t.last+1)), Resources: own}
 		}
+		executor.ShutdownGrace = shutdownGrace
 		if next := &t.wants[0]; next.volume {
 			if free.PersistentVolumes().IsEmpty() && t.holdsVolume() && next.waited < patience {
 				next.waited++

@@ -70,7 +70,7 @@ func newWorld(p Plan, o Options) *world {
 // begin starts all nodes.
 func (w *world) begin() {
 	for _, n := range w.masters {
-		w.c.AddMaster(master.Config{Node: n})
+		w.addMaster(n)
 	}
 	for _, a := range w.plan.Agents {
 		r, err := resource.Parse(a.Resources)
@@ -91,6 +91,8 @@ func (w *world) begin() {
 	w.faults = w.c.Play(w.plan.Faults, w.restart, w.fault)
 }
 
+func (w *world) addMaster(n msg.Node) { w.c.AddMaster(master.Config{Node: n, AwaitProcesses: true}) }
+
 // newAgent starts an agent with an empty disk.
 func (w *world) newAgent(n msg.Node) {
 	for _, x := range w.watchers {
@@ -104,7 +106,7 @@ func (w *world) newAgent(n msg.Node) {
 func (w *world) restart(f inproc.Fault) {
 	switch t := w.tenant(string(f.A)); {
 	case slices.Contains(w.masters, f.A):
-		w.c.AddMaster(master.Config{Node: f.A})
+		w.addMaster(f.A)
 	case f.Kind == inproc.Destroy:
 		w.newAgent(f.A)
 	case w.isAgent(f.A):
@@ -161,6 +163,9 @@ func (w *world) gone(n msg.Node) {
 	if w.isShaky(n) {
 		w.untold[n] = true
 	}
+	if p := w.players[n]; p != nil {
+		w.c.Network().Slow(p.info.Agent, n, 0)
+	}
 	delete(w.players, n)
 	switch {
 	case w.faults == nil:
@@ -189,7 +194,7 @@ func (w *world) leads(n msg.Node) bool { return w.election.Leader() == n }
 func (w *world) awaken() {
 	for _, n := range w.masters {
 		if !w.runs(n) && !w.faults.Down(n) {
-			w.c.AddMaster(master.Config{Node: n})
+			w.addMaster(n)
 		}
 	}
 	for _, a := range w.plan.Agents {
@@ -212,6 +217,7 @@ func (w *world) observe(o host.Observation) {
 		w.out(o.String())
 	}
 	w.hear(o)
+	w.delayShutdown(o)
 	for _, x := range w.observers {
 		w.judge(x, x.observe(o))
 	}

@@ -92,7 +92,7 @@ var operatorCalls = map[string]operatorKind{
 
 	"UPDATE_WEIGHTS":              writes(func(o *Object, c *msg.UpdateWeights) { List(o, "weight_infos", &c.Weights, weight) }),
 	"UPDATE_QUOTA":                writes(updateQuota),
-	"TEARDOWN":                    writes(func(o *Object, c *msg.TeardownFramework) { ID(o, "framework_id", &c.Framework, Must) }),
+	"TEARDOWN":                    writes(teardown),
 	"UPDATE_MAINTENANCE_SCHEDULE": writes(func(o *Object, c *msg.UpdateMaintenance) { schedule(o, &c.Windows) }),
 	"START_MAINTENANCE":           writes(func(o *Object, c *msg.StartMaintenance) { List(o, "machines", &c.Machines, MachineID) }),
 	"STOP_MAINTENANCE":            writes(func(o *Object, c *msg.StopMaintenance) { List(o, "machines", &c.Machines, MachineID) }),
@@ -232,6 +232,13 @@ func getWaiting() operatorKind {
 		return c
 	}
 	return k
+}
+
+func teardown(o *Object, c *msg.TeardownFramework) {
+	ID(o, "framework_id", &c.Framework, Must)
+	if o.reading || c.Now {
+		Flag(o, "now", &c.Now)
+	}
 }
 
 func weight(o *Object, w *role.Weight) {

@@ -35,9 +35,10 @@ func agentRow(o *Object, a *master.AgentRow) {
 	if o.extended() {
 		Flag(o, "tls", &a.Info.TLS)
 		Text(o, "trouble", &a.Trouble, May)
+		Text(o, "sick", &a.Health.Sick, May)
 	}
 	if o.reading {
-		a.Connected = active
+		a.Connected = active || a.Health.Sick != ""
 		_, hostPort, _ := strings.Cut(pid, "@")
 		a.Info.IP, _, _ = net.SplitHostPort(hostPort) // "" if there is no pid
 		a.Capabilities.ResourceProvider = slices.Contains(capabilities, "RESOURCE_PROVIDER")
@@ -47,7 +48,9 @@ func agentRow(o *Object, a *master.AgentRow) {
 }
 
 // IsActive reports whether the master offers the free resources of an agent.
-func IsActive(a master.AgentReport) bool { return a.Connected && !a.Deactivated && a.Drain == nil }
+func IsActive(a master.AgentReport) bool {
+	return a.Connected && !a.Deactivated && a.Drain == nil && a.Health.Sick == ""
+}
 
 // AgentPID returns the address of an agent in the format of libprocess, or "" if it is unknown.
 func AgentPID(a msg.AgentInfo) string {

@@ -1,0 +1,32 @@
+package master
+
+import (
+	"strings"
+
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+func cutHealth(h msg.AgentHealth) msg.AgentHealth {
+	return msg.AgentHealth{Sick: msg.CutText(h.Sick, maxTrouble), Trouble: msg.CutText(h.Trouble, maxTrouble)}
+}
+
+// setHealth notes what an agent says about its machine. A sick agent is not offered.
+func (m *Machine) setHealth(a *agent, h msg.AgentHealth) {
+	if cutHealth(h) == a.health {
+		return
+	}
+	a.health = cutHealth(h)
+	m.setActive(a)
+	m.agentChanged(a)
+}
+
+// troubleText joins all that is wrong with an agent. start says why it could not start a task.
+func troubleText(h msg.AgentHealth, start string) string {
+	if h == (msg.AgentHealth{}) {
+		return start
+	}
+	if h.Sick != "" {
+		h.Sick = "its health check fails: " + h.Sick
+	}
+	return strings.Join(filtered([]string{h.Sick, h.Trouble, start}, func(s string) bool { return s != "" }), "; ")
+}

@@ -127,14 +127,17 @@ func (d driver) DeclineInverseOffers(f msg.Filters, ids ...msg.OfferID) error {
 func (d driver) SetHint(r role.Name, h *offer.Hint) error {
 	if h != nil {
 		own := *h
-		own.Shapes = slices.Clone(h.Shapes)
+		own.Shapes, own.More, own.Services = slices.Clone(h.Shapes), slices.Clone(h.More), slices.Clone(h.Services)
 		if len(h.Shapes) > 0 && h.Unit.IsEmpty() {
 			own.Unit, own.Count = h.Shapes[0].Unit, h.Shapes[0].Count
 		}
 		if len(h.Shapes) > offer.MaxShapes {
 			return fmt.Errorf("hint for role %s: %w: %d shapes; list only the first %d", r, ErrCall, len(h.Shapes), offer.MaxShapes)
 		}
-		for _, s := range append([]offer.Shape{{Unit: own.Unit, Count: own.Count}}, h.Shapes...) {
+		if most := 3 * offer.MaxShapes; len(h.More) > most {
+			return fmt.Errorf("hint for role %s: %w: %d shapes in More; list only the first %d", r, ErrCall, len(h.More), most)
+		}
+		for _, s := range slices.Concat([]offer.Shape{{Unit: own.Unit, Count: own.Count}}, h.Shapes, h.More) {
 			if min(s.Count, s.Running, s.Members) < 0 || s.Unit.IsEmpty() {
 				return fmt.Errorf("hint for role %s: %w: %d times %q; the unit must not be empty, and the count must not be negative", r, ErrCall, s.Count, s.Unit)
 			}

@@ -179,8 +179,14 @@ func (m *Machine) setHint(f *framework, b msg.SetHint) error {
 	}
 	if b.Hint != nil {
 		most := b.Hint.Unit.Len()
-		for _, s := range b.Hint.Shapes {
-			most = max(most, s.Unit.Len(), len(s.Volumes))
+		for _, s := range slices.Concat(b.Hint.Shapes, b.Hint.More) {
+			most = max(most, s.Unit.Len(), len(s.Volumes), len(s.Ports))
+		}
+		for _, s := range b.Hint.Services {
+			most = max(most, s.Holds.Len())
+		}
+		if n := len(b.Hint.Services); n > m.cfg.Bounds.Agents {
+			return fmt.Errorf("%w: a hint with services on %d agents, %d are allowed", ErrTooLarge, n, m.cfg.Bounds.Agents)
 		}
 		if most > m.cfg.Bounds.Resources {
 			return fmt.Errorf("%w: a hint of %d resources, %d are allowed", ErrTooLarge, most, m.cfg.Bounds.Resources)

@@ -25,8 +25,9 @@ func (m *Machine) readWaiting(c msg.GetWaiting, v *viewer, later bool) (Result, 
 		}
 		for _, r := range f.info.Roles {
 			h := *cmp.Or(f.hints[r], &offer.Hint{})
-			if at := slices.IndexFunc(h.Shapes, func(s offer.Shape) bool { return s.Count > 0 }); at >= 0 {
-				h.Unit, h.Count = h.Shapes[at].Unit, h.Shapes[at].Count
+			shapes := slices.Concat(h.Shapes, h.More)
+			if at := slices.IndexFunc(shapes, func(s offer.Shape) bool { return s.Count > 0 }); at >= 0 {
+				h.Unit, h.Count = shapes[at].Unit, shapes[at].Count
 			}
 			if client, _ := m.alloc.ClientMetrics(f.info.ID, r); client.Suppressed { // then its last hint is out of date
 				h.Count = 0

@@ -147,7 +147,7 @@ func (g filler) fill(v reflect.Value) {
 		v.SetBool(true)
 	case reflect.Int, reflect.Int64:
 		v.SetInt(rapid.OneOf(rapid.Int64(), rapid.SampledFrom([]int64{math.MinInt64, math.MaxInt64})).Draw(g.t, "int"))
-	case reflect.Uint8, reflect.Uint64:
+	case reflect.Uint8, reflect.Uint16, reflect.Uint64:
 		v.SetUint(rapid.Uint64Range(0, 1<<v.Type().Bits()-1).Draw(g.t, "uint"))
 	case reflect.String:
 		v.SetString(rapid.OneOf(rapid.String(), rapid.SampledFrom([]string{"\ufffd", "\u2028<&>\"\\\x00", "*"})).Draw(g.t, "text"))

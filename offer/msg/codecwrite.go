@@ -91,7 +91,7 @@ func (w *writer) value(v reflect.Value) error {
 		w.b = strconv.AppendBool(w.b, v.Bool())
 	case reflect.Int, reflect.Int64:
 		w.b = strconv.AppendInt(w.b, v.Int(), 10)
-	case reflect.Uint8, reflect.Uint64:
+	case reflect.Uint8, reflect.Uint16, reflect.Uint64:
 		w.b = strconv.AppendUint(w.b, v.Uint(), 10)
 	case reflect.Float64:
 		return w.float(v.Float())

@@ -133,7 +133,7 @@ func (g filler) fill(v reflect.Value) {
 		v.SetInt(rapid.Int64Range(1, 1<<62).Draw(g.t, "time"))
 	case reflect.Float64:
 		v.SetFloat(rapid.Float64Range(0, 1e18).Draw(g.t, "double"))
-	case reflect.Uint8, reflect.Uint64:
+	case reflect.Uint8, reflect.Uint16, reflect.Uint64:
 		v.SetUint(uint64(rapid.IntRange(1, 255).Draw(g.t, "byte")))
 	default:
 		panic(v.Type())

@@ -207,6 +207,11 @@ func setHint(o *Object, m *msg.SetHint) {
 		Number(o, "count", &h.Count, Must)
 		List(o, "shapes", &h.Shapes, shape)
 		Flag(o, "uncut", &h.Uncut)
+		List(o, "more", &h.More, shape)
+		List(o, "services", &h.Services, func(o *Object, s *offer.Service) {
+			ID(o, "agent", &s.Agent, Must)
+			amountsByName(o, "holds", !s.Holds.IsEmpty(), &s.Holds)
+		})
 	})
 }
 
@@ -221,6 +226,8 @@ func shape(o *Object, s *offer.Shape) {
 	ids(o, "hosts", &s.Hosts)
 	ids(o, "avoid", &s.Avoid)
 	Texts(o, "volumes", &s.Volumes)
+	Own(o, "ports", May, len(s.Ports) > 0, func(b []byte) error { return json.Unmarshal(b, &s.Ports) },
+		func() ([]byte, error) { return json.Marshal(s.Ports) })
 }
 
 func kill(o *Object, m *msg.Kill) {

@@ -29,9 +29,9 @@ var ErrLost = errors.New("lost the connection to the agent")
 type Client struct {
 	secret   string
 	in       io.Reader
-	terminal *os.File    // in, if the command gets a terminal
-	used     atomic.Bool // a command has started, so a part of the input may be gone
-	raw      atomic.Bool // the terminal is in raw mode
+	terminal *os.File                   // in, if the command gets a terminal
+	used     atomic.Bool                // a command has started, so a part of the input may be gone
+	former   atomic.Pointer[term.State] // of the terminal; nil: it is not in raw mode
 }
 
 // NewClient returns a client whose command reads in through a pipe.
@@ -52,7 +52,7 @@ func (c *Client) HasTerminal() bool { return c.terminal != nil }
 
 // Message prepares lines for the user's terminal. In raw mode, it does not return to the first column by itself.
 func (c *Client) Message(lines []byte) []byte {
-	if !c.raw.Load() {
+	if c.former.Load() == nil {
 		return lines
 	}
 	return bytes.ReplaceAll(lines, []byte("\n"), []byte("\r\n"))
@@ -84,11 +84,13 @@ func (c *Client) Run(ctx context.Context, a Agent, t Task, over <-chan struct{},
 	}
 	c.used.Store(true)
 	if c.HasTerminal() {
-		restore, err := c.makeRaw()
+		defer beforeCrash(c.Restore)()
+		former, err := term.MakeRaw(int(c.terminal.Fd()))
 		if err != nil {
 			return fmt.Errorf("your terminal: %w", err)
 		}
-		defer restore()
+		c.former.Store(former)
+		defer c.Restore()
 		go c.sendSizes(ctx, conn)
 	}
 	if len(notice) > 0 {
@@ -117,35 +119,44 @@ func (c *Client) connect(ctx context.Context, a Agent, t Task, over <-chan struc
 		query.Set("rows", strconv.Itoa(int(s.rows)))
 		query.Set("columns", strconv.Itoa(int(s.columns)))
 	}
-	ctx, cancel := context.WithTimeout(ctx, connectPatience)
-	defer cancel() // an upgraded connection outlasts it
 	for pause := time.Millisecond; ; pause = min(2*pause, time.Second/2) {
-		r, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.TrimSuffix(a.URL, "/")+Path+"?"+query.Encode(), nil)
-		if err != nil {
-			return nil, err
-		}
-		r.Header = http.Header{"Connection": {"Upgrade"}, "Upgrade": {protocol}, secretHeader: {c.secret}}
-		answer, err := a.Do(r)
-		if failure, ok := errors.AsType[*url.Error](err); ok {
-			err = failure.Err // the URL says nothing to users
-		}
-		if err != nil {
-			return nil, fmt.Errorf("cannot connect to the agent: %w", err)
-		}
-		if socket, ok := answer.Body.(io.ReadWriteCloser); ok && answer.StatusCode == http.StatusSwitchingProtocols {
-			return newConn(socket, socket), nil
-		}
-		text, _ := io.ReadAll(io.LimitReader(answer.Body, 500))
-		answer.Body.Close()
-		if answer.StatusCode != http.StatusNotFound { // the command does not wait yet, or the agent is too old and refuses it soon
-			return nil, fmt.Errorf("the agent answers %s: %s", answer.Status, bytes.TrimSpace(text))
+		conn, err := c.request(ctx, a, query)
+		if !errors.Is(err, ErrNotStarted) {
+			return conn, err
 		}
 		select {
 		case <-time.After(pause):
 		case <-over:
-			return nil, ErrNotStarted
+			return nil, err
 		}
 	}
+}
+
+// request returns ErrNotStarted if the command does not wait yet. So it does for an agent that is too old, which refuses the task soon.
+func (c *Client) request(ctx context.Context, a Agent, query url.Values) (*conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, connectPatience)
+	defer cancel() // an upgraded connection outlasts it
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.TrimSuffix(a.URL, "/")+Path+"?"+query.Encode(), nil)
+	if err != nil {
+		return nil, err
+	}
+	r.Header = http.Header{"Connection": {"Upgrade"}, "Upgrade": {protocol}, secretHeader: {c.secret}}
+	answer, err := a.Do(r)
+	if failure, ok := errors.AsType[*url.Error](err); ok {
+		err = failure.Err // the URL says nothing to users
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot connect to the agent: %w", err)
+	}
+	if socket, ok := answer.Body.(io.ReadWriteCloser); ok && answer.StatusCode == http.StatusSwitchingProtocols {
+		return newConn(socket, socket), nil
+	}
+	defer answer.Body.Close()
+	text, _ := io.ReadAll(io.LimitReader(answer.Body, 500))
+	if answer.StatusCode == http.StatusNotFound {
+		return nil, ErrNotStarted
+	}
+	return nil, fmt.Errorf("the agent answers %s: %s", answer.Status, bytes.TrimSpace(text))
 }
 
 // size returns the size of the user's terminal. 0 means unknown, also for the command.
@@ -157,14 +168,15 @@ func (c *Client) size() size {
 	return size{uint16(rows), uint16(columns)}
 }
 
-func (c *Client) makeRaw() (restore func(), err error) {
-	fd := int(c.terminal.Fd())
-	former, err := term.MakeRaw(fd)
-	c.raw.Store(err == nil)
-	return func() {
-		_ = term.Restore(fd, former) // an error: the terminal is gone
-		c.raw.Store(false)
-	}, err
+// Restore ends the raw mode of the user's terminal. Call it if the program ends before Run has returned. c may be nil.
+func (c *Client) Restore() {
+	if c == nil {
+		return
+	}
+	if former := c.former.Load(); former != nil {
+		_ = term.Restore(int(c.terminal.Fd()), former) // an error: the terminal is gone
+		c.former.Store(nil)                            // only now, so that no other call returns too early
+	}
 }
 
 func (c *Client) sendSizes(ctx context.Context, to *conn) {

@@ -15,3 +15,5 @@ func setSize(*os.File, size) {}
 
 // notifyOfResize does nothing: the command keeps the first size.
 func notifyOfResize(chan<- os.Signal) {}
+
+func beforeCrash(func()) (stop func()) { return func() {} }

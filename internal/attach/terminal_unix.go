@@ -39,3 +39,20 @@ func setSize(control *os.File, s size) {
 }
 
 func notifyOfResize(c chan<- os.Signal) { signal.Notify(c, syscall.SIGWINCH) }
+
+// beforeCrash calls f before a signal ends this program with a dump, until stop is called.
+func beforeCrash(f func()) (stop func()) {
+	c := make(chan os.Signal, 1)
+	signal.Notify(c, syscall.SIGQUIT, syscall.SIGABRT)
+	go func() {
+		if s, ok := <-c; ok {
+			f()
+			signal.Stop(c)
+			_ = syscall.Kill(os.Getpid(), s.(syscall.Signal))
+		}
+	}()
+	return func() {
+		signal.Stop(c)
+		close(c)
+	}
+}

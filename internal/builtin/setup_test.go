@@ -5,6 +5,7 @@ package builtin
 import (
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,7 +15,8 @@ import (
 
 func TestUnwrapUndoesWrap(t *testing.T) {
 	args, env := []string{"a=b", "", "-c"}, []msg.EnvVar{{Name: "a.b", Value: "c"}}
-	for _, s := range []Setup{{}, {Dir: "/a b"}, {Dir: "/", Umask: "0027"}, {Script: true}, {MPI: true}, {MPI: true, Script: true}, {Dir: "/d", Umask: "7", Script: true}} {
+	for _, s := range []Setup{{}, {Dir: "/a b"}, {Dir: "/", Umask: "0027"}, {Script: true}, {MPI: true}, {MPI: true, Script: true}, {Dir: "/d", Umask: "7", Script: true},
+		{Options: Options{Signal: "USR1"}}, {Dir: "/a\n\"b", Umask: "7", Script: true, MPI: true, Options: Options{Signal: "TERM", Attach: "00"}}} {
 		task := msg.TaskInfo{Command: s.Wrap(args, env)}
 		if s.Script {
 			task.Data = []byte("true")
@@ -23,6 +25,15 @@ func TestUnwrapUndoesWrap(t *testing.T) {
 		require.Equal(t, s, got)
 		require.Equal(t, &msg.CommandInfo{Value: args[0], Arguments: args, Env: env}, c)
 	}
+}
+
+// An agent that does not know an option must not start the command without it.
+func TestUnknownOptionsAreLeftToTheShell(t *testing.T) {
+	wrapped := Setup{Options: Options{Signal: "TERM"}}.Wrap([]string{"true"}, nil)
+	require.NotEqual(t, wrapper, wrapped.Arguments[:len(wrapper)], "older agents would unwrap it")
+	wrapped.Env[0].Value = strings.Replace(wrapped.Env[0].Value, "{", `{"later":1,`, 1)
+	c, _ := Unwrap(msg.TaskInfo{Command: wrapped})
+	require.Equal(t, wrapped, c)
 }
 
 // An older agent runs the wrapper. It does what was asked, or it starts nothing and says why.
@@ -40,6 +51,8 @@ func TestWrapperOnAnOlderAgent(t *testing.T) {
 		{Setup{Dir: dir}, "BASH_FUNC_module%%", "too old", false},
 		{Setup{Script: true}, "plain", "too old for --script", false},
 		{Setup{Dir: dir, MPI: true}, "plain", "too old for --mpi", false},
+		{Setup{Dir: "/\necho started; exit 0", Options: Options{Signal: "TERM"}}, "plain", "too old for --signal", false},
+		{Setup{Options: Options{Attach: "00"}}, "plain", "too old for --pty and --stdin", false},
 	} {
 		box := t.TempDir()
 		info := c.setup.Wrap([]string{"sh", "-c", "pwd -P; umask"}, []msg.EnvVar{{Name: c.variable}, {Name: "MESOS_SANDBOX", Value: box}})

@@ -9,12 +9,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/taskenv"
 )
 
 // gang starts members as processes of this test, each in its own directory.
@@ -128,4 +131,96 @@ func TestCommandGetsItsGracePeriod(t *testing.T) {
 	_, _ = p.out.ReadString('\n')
 	require.NoError(t, syscall.Kill(-p.Process.Pid, syscall.SIGTERM))
 	require.Equal(t, "0 saved\n", p.end())
+}
+
+func TestRanksGetTheExportsOfMember0(t *testing.T) {
+	g := newGang(t, 2, `export COLOR="it's red" CUDA_VISIBLE_DEVICES=all TMPDIR=/not/there; unset SIZE
+		"$HYDRA_LAUNCHER_EXEC" member+1 'echo $COLOR ${SIZE-unset} $CUDA_VISIBLE_DEVICES $PROFFER_RANK; test -d $TMPDIR'`)
+	g.shared = append(g.shared, Variable{"SIZE", "large"})
+	first := g.start(0)
+	require.Equal(t, "0 it's red unset gpu1 1\n", g.start(1).end())
+	require.Equal(t, "0 ", first.end())
+}
+
+// A member of an older release would take the variables for a part of the line.
+func TestOlderMemberGetsOnlyTheLine(t *testing.T) {
+	port, lines := loopback(t), make(chan string, 2)
+	go func() {
+		for c, err := port.Accept(); err == nil; c, err = port.Accept() {
+			s := &session{Conn: c, secret: "s"}
+			if s.verify() == nil && s.send(accepted, 0) == nil {
+				if line, err := s.readLine(); err == nil {
+					lines <- line
+					_ = s.send(exited, 7)
+				}
+			}
+			c.Close()
+		}
+	}()
+	defer port.Close()
+	status, err := launch{"s", []string{port.Addr().String()}}.run(t.Context(), 0, "line", "A=b")
+	require.NoError(t, err)
+	require.Equal(t, 7, status)
+	require.Equal(t, "line", <-lines)
+}
+
+func TestVariablesForMPIExecDoNotTravel(t *testing.T) {
+	all, err := launch{Peers: []string{"127.0.0.1:1"}}.prepare(t.TempDir(), 1)
+	require.NoError(t, err)
+	for _, v := range all {
+		name, value, _ := strings.Cut(v, "=")
+		require.True(t, os.Getenv(name) == value || !taskenv.Travels(name), "add %s to package taskenv", name)
+	}
+}
+
+func TestIntelMPINeedsItsOption(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("Intel MPI runs only on Linux")
+	}
+	for option, want := range map[string]string{"-ppn": `^255 .*Intel MPI.*-genvnone`, "-genvnone": `^0 $`} {
+		g := newGang(t, 2, `ln -s "$(command -v env)" hydra_bstrap_proxy; "$HYDRA_LAUNCHER_EXEC" member+0 ./hydra_bstrap_proxy true; exit $?`)
+		g.command = append(g.command, option)
+		other := g.start(1)
+		require.Regexp(t, want, g.start(0).end())
+		_ = other.Process.Kill()
+	}
+}
+
+// The signal of any member reaches the command, which can then still use all members.
+func TestSignalGoesToTheCommand(t *testing.T) {
+	for rank := range 2 {
+		g := newGang(t, 2, `trap '"$HYDRA_LAUNCHER_EXEC" member+1 echo saved; exit 3' USR1
+			"$HYDRA_LAUNCHER_EXEC" member+1 true; echo ready; while :; do sleep 0.1; done`)
+		g.shared = append(g.shared, Variable{SignalVariable, "USR1"})
+		members := []process{g.start(0), g.start(1)}
+		_, _ = members[0].out.ReadString('\n')
+		require.NoError(t, members[rank].Process.Signal(syscall.SIGUSR1))
+		require.Equal(t, "3 ", members[0].end())
+		if rank == 0 { // the scheduler kills the others
+			require.NoError(t, members[1].Process.Signal(syscall.SIGUSR1))
+		}
+		require.Equal(t, "0 saved\n", members[1].end())
+	}
+}
+
+func TestSIGKILLLeavesNoFilesOutsideTheSandboxAndNoSecretInIt(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("other systems have these files in TMPDIR")
+	}
+	g := newGang(t, 1, `$HYDRA_LAUNCHER_EXEC member+0 echo ready; exec sleep 300`)
+	box := filepath.Join(t.TempDir(), "a b:c")
+	require.NoError(t, os.Mkdir(box, 0o700))
+	g.shared = append(g.shared, Variable{"MESOS_SANDBOX", box})
+	p := g.start(0)
+	line, _ := p.out.ReadString('\n')
+	root, err := os.OpenRoot(box)
+	require.NoError(t, err)
+	defer root.Close()
+	_, err = root.ReadFile(".proffer-mpi/" + launchFile)
+	require.NoError(t, syscall.Kill(-p.Process.Pid, syscall.SIGKILL))
+	require.Equal(t, "ready\n", line)
+	require.ErrorContains(t, err, "escapes")
+	p.end()
+	left, _ := filepath.Glob(filepath.Join(g.temp, "*"))
+	require.Empty(t, left)
 }

@@ -85,6 +85,23 @@ func TestMPI(t *testing.T) {
 	}
 }
 
+func TestIntelMPI(t *testing.T) {
+	mpiexec, s := filepath.Join(conda(t, "impi", "impi_rt"), "mpiexec"), newSite(t, 2)
+	s.startMaster()
+	for i, machine := range s.machines {
+		machine.env = append(machine.env, fmt.Sprint("CUDA_VISIBLE_DEVICES=GPU-", i))
+		s.startAgent(i, "--resources", "cpus:8;mem:8192;disk:1000;gpus:1")
+	}
+	const run, show = "proffer run --nodes 2 --cpus 2 --gpus 1 --mpi --script job", ` sh -c 'echo $COLOR$CUDA_VISIBLE_DEVICES'`
+	s.write("job", "export COLOR=red\n"+mpiexec+" -localhost ${PROFFER_PEERS%%:*} -genvnone"+show)
+	require.ElementsMatch(t, []string{"redGPU-0", "redGPU-0", "redGPU-1", "redGPU-1"}, strings.Fields(s.sh(run)))
+	s.write("job", mpiexec+show)
+	status, out, told := s.try(run)
+	require.NotZero(t, status)
+	require.NotContains(t, out, "GPU-")
+	require.Contains(t, told, "-genvnone")
+}
+
 func TestMPIMissingOnAnAgent(t *testing.T) {
 	m, s := mpich(t), newSite(t, 2)
 	s.machines[1].sh("mount --bind /dev/null /usr/bin/hydra_pmi_proxy")

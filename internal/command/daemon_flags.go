@@ -171,7 +171,8 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 
 // flagOf names the flags that set the fields of a daemon's configuration.
 var flagOf = map[string]string{"Listen": "--listen", "Advertise": "--advertise", "Hostname": "--hostname", "CertFile": "--tls-cert, --tls-key", "WorkDir": "--work-dir",
-	"Resources": "--resources", "Attributes": "--attributes", "RegistryDir": "--registry", "Registry": "--registry", "Agents": "--agents", "Apptainer": "--apptainer"}
+	"Resources": "--resources", "Attributes": "--attributes", "RegistryDir": "--registry", "Registry": "--registry", "Agents": "--agents", "Apptainer": "--apptainer",
+	"HealthCheck": "--health-check"}
 
 // inFlags makes an error of package daemon name a flag instead of a field.
 func inFlags(err error) error {

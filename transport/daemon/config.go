@@ -81,6 +81,9 @@ type AgentConfig struct {
 	// ExecutorArguments make this program call RunExecutor when they are its arguments. With them, and without NewLauncher, tasks of
 	// frameworks that checkpoint survive Leave and a crash. nil: tasks end with this program.
 	ExecutorArguments []string
+	// HealthCheck is a program with its arguments. The agent runs it at its start and every minute, for at most 30 s. While it fails, the
+	// agent gets no new tasks, and the master shows the first line of its output. nil: no check.
+	HealthCheck []string
 }
 
 // LocalConfig configures a master and agents in one process, for [StartLocal]. Without [Worker.WorkDir] they use a temporary directory and

@@ -129,6 +129,12 @@ func logAgent(log *slog.Logger, leader func() msg.Node, report func(Status)) hos
 				if e.Reason == msg.ReasonContainerLaunchFailed || e.Reason == msg.ReasonExecutorRegistrationTimeout {
 					notStarted(o.Time, e.Task, e.Text)
 				}
+			case agent.EventSurvivors:
+				if e.Text == "" {
+					log.Info("the processes that had survived SIGKILL are gone")
+				} else {
+					log.Warn(e.Text)
+				}
 			case agent.EventRecovered:
 				log.Info("recovered", "what", e.Text)
 			case agent.EventDraining, agent.EventDrainEnded:

@@ -7,10 +7,12 @@ import (
 	"math"
 	"net"
 	"net/http"
+	"reflect"
 	"sync/atomic"
 	"time"
 
 	"github.com/proffer-go/proffer/internal/backup"
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry/filestore"
@@ -121,6 +123,8 @@ func (c *nodes) startMaster(ctx context.Context, cfg MasterConfig, l net.Listene
 		},
 	})
 	config := master.Config{Version: mesosVersion, Allocator: cfg.Allocator, Authorize: c.rules()}
+	// Mesos frees the resources of a framework as soon as it ends.
+	config.AwaitProcesses = !reflect.DeepEqual(cfg.Allocator.Rules, offer.StrictDRF())
 	if cfg.MaxSubscriptions > 5000 { // the default leaves room for as many frameworks that are away
 		config.Bounds.Frameworks = 2 * min(cfg.MaxSubscriptions, math.MaxInt/2)
 	}

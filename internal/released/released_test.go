@@ -11,6 +11,9 @@
 // testdata/6b9af8d/runs.tar.gz has the registry of a master of that commit with submitted runs, and that master's answers about them.
 // testdata/runs2 has the records of runs with the fields that came after that commit, and answers. Its user, directory and day are made up.
 // testdata/backup1 has a file of proffer backup.
+//
+// testdata/de34c78 was written by that commit, from a cluster that ran a gang and a service: the registry with the runs, a backup of
+// it, the master's answers about the runs, and the checkpoint of one agent.
 package released_test
 
 import (

@@ -22,7 +22,7 @@ import (
 )
 
 // endJustNow moves the ends of the stored runs to the present, because a run is forgotten a week after its end.
-func endJustNow(t *testing.T, registryDir string) {
+func endJustNow(t *testing.T, registryDir string, ended int) {
 	s, err := filestore.Open(runs.Dir(registryDir), runs.StoreOptions()...)
 	require.NoError(t, err)
 	defer s.Close()
@@ -37,7 +37,7 @@ func endJustNow(t *testing.T, registryDir string) {
 		return err
 	})
 	require.NoError(t, err)
-	require.Len(t, changed, 4)
+	require.Len(t, changed, ended)
 	_, err = s.Commit(t.Context(), at, changed)
 	require.NoError(t, err)
 }
@@ -46,7 +46,7 @@ func endJustNow(t *testing.T, registryDir string) {
 // failed, r4 was killed, r5 waits and uses every flag, and r6 was running when the master was killed.
 func TestSubmittedRunsGoOn(t *testing.T) {
 	ctx, dir := bounded(t), unpackedFile(t, "6b9af8d/runs.tar.gz")
-	endJustNow(t, dir+"/registry")
+	endJustNow(t, dir+"/registry", 4)
 	m, err := daemon.StartMaster(ctx, daemon.MasterConfig{RegistryDir: dir + "/registry"})
 	require.NoError(t, err)
 	t.Cleanup(func() { m.Stop(ctx) })
@@ -85,7 +85,7 @@ func TestRunsWithLaterFieldsGoOn(t *testing.T) {
 	ctx, dir, records := bounded(t), t.TempDir(), pairsOf(t, "testdata/runs2/runs.txt")
 	writeStore(t, pairsOf(t, "testdata/runs2/registry.txt"), dir)
 	writeStore(t, records, runs.Dir(dir), runs.StoreOptions()...)
-	endJustNow(t, dir)
+	endJustNow(t, dir, 4)
 	m, err := daemon.StartMaster(ctx, daemon.MasterConfig{RegistryDir: dir})
 	require.NoError(t, err)
 	t.Cleanup(func() { m.Stop(ctx) })

@@ -9,6 +9,7 @@ package long
 import (
 	"flag"
 	"os"
+	"runtime/debug"
 	"strconv"
 	"testing"
 	"time"
@@ -24,6 +25,13 @@ func init() {
 	}
 	if err := flag.Set("rapid.checks", "20"); err != nil {
 		panic(err)
+	}
+}
+
+// Tests allocate much and keep little, so they spend a fifth of their time in the garbage collector. The variable GOGC overrides this.
+func init() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(400)
 	}
 }
 

@@ -14,17 +14,21 @@ concurrency:
 
 jobs:
   check:
+    name: ${{ matrix.step }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        step: [format, test, race, nested, long, demo, soak, static, fuzz, mutants]
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          fetch-depth: 0 # static reads the commit that the module with etcd requires
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
           check-latest: true
-          cache-dependency-path: "**/go.sum"
-      # .ci/run can install these only as root. The runner has a browser already.
-      - run: sudo apt-get update -q && sudo apt-get install -y -q --no-install-recommends zsh fish
-      - run: bash .ci/run
+          cache: false # the jobs build different things, and would share one key
+      - run: bash .ci/run ${{ matrix.step }}

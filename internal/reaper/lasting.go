@@ -40,6 +40,8 @@ type state struct {
 	Exit    Exit
 	Cut     Cut           `json:",omitempty"`
 	Excess  cgroup.Excess `json:",omitzero"`
+
+	Survivors string `json:",omitempty"`
 }
 
 // LastingProcess is a command that may outlive this program.
@@ -47,6 +49,7 @@ type LastingProcess struct {
 	dir          string
 	cut          Cut
 	excess       cgroup.Excess
+	survivors    string
 	orders, life *os.File               // nil: the parent has ended
 	parent       atomic.Pointer[parent] // nil: an earlier run of this program started it, or it is released
 }
@@ -157,7 +160,7 @@ func (p *LastingProcess) Wait() (Exit, error) {
 		last, err := parent.hear() // an error: it has ended
 		parent.release(last)
 		if err == nil {
-			p.cut, p.excess = last.Cut, last.Excess
+			p.cut, p.excess, p.survivors = last.Cut, last.Excess, last.Survivors
 			return last.Exit, nil
 		}
 	}
@@ -166,7 +169,7 @@ func (p *LastingProcess) Wait() (Exit, error) {
 		s.killGroup()
 		s.Exit = Exit{Status: -1}
 	}
-	p.cut, p.excess = s.Cut, s.Excess
+	p.cut, p.excess, p.survivors = s.Cut, s.Excess, s.Survivors
 	if s.Failure != "" {
 		return s.Exit, errors.New(s.Failure)
 	}
@@ -230,6 +233,7 @@ func (g *guardian) note(r report) {
 		s.Process, s.Began, s.Boot = r.PID, beganAt(r.PID), boot()
 	} else {
 		s.Over, s.Failure, s.Exit, s.Cut, s.Excess = true, r.Failure, r.Exit, r.Cut, r.Excess
+		s.Survivors = r.Survivors
 	}
 	_ = g.state.write(g.lasting.Dir) // an error: how the command ended is unknown
 }

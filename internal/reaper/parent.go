@@ -277,7 +277,7 @@ func (g *guardian) kill() {
 			if !g.ended {
 				g.exit = exitOf(syscall.WaitStatus(syscall.SIGKILL))
 			}
-			g.tell(report{Exit: g.exit, Cut: g.cut})
+			g.tell(report{Exit: g.exit, Cut: g.cut, Survivors: survivors()})
 			os.Exit(1)
 		}()
 	})

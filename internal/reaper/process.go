@@ -20,6 +20,8 @@ type Process struct {
 	orders *os.File // closing it kills the command
 	pid    int      // of the command's first process, which leads a group
 
+	survivors string // set by Wait
+
 	mu     sync.Mutex // of orders
 	closed bool
 }
@@ -40,13 +42,14 @@ const (
 // report is a message of a parent. It begins with an empty one. For each job, the first one says that the command runs, or why not. The
 // second one says how it ended.
 type report struct {
-	Failure  string
-	NotFound bool // the failure is ErrNotFound
-	PID      int
-	Exit     Exit
-	Cut      Cut
-	Excess   cgroup.Excess // only for a lasting command
-	Idle     bool          // no process of the command is left, and the sender waits for another job
+	Failure   string
+	NotFound  bool // the failure is ErrNotFound
+	PID       int
+	Exit      Exit
+	Cut       Cut
+	Excess    cgroup.Excess // only for a lasting command
+	Survivors string        // see Process.Survivors
+	Idle      bool          // no process of the command is left, and the sender waits for another job
 }
 
 // patience is the timeout for the start of a command.
@@ -150,5 +153,6 @@ func (p *Process) Wait() Exit {
 	p.orders.Close()
 	p.mu.Unlock()
 	p.parent.release(r)
+	p.survivors = r.Survivors
 	return r.Exit
 }

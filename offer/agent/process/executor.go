@@ -43,6 +43,8 @@ type executor struct {
 	tasks   map[msg.TaskID]*task
 	traces  map[msg.TaskID]traces // for the last status
 	alarm   *time.Timer
+
+	survivors string // of its commands that have ended
 }
 
 // task is a task that has not ended.
@@ -182,6 +184,7 @@ func (x *executor) await(t *task) {
 			explainCut(m, now, id, p.Cut())
 		}
 		x.traces[id] = readTraces(t, exit, hadImage)
+		x.noteSurvivors(id, t.proc.Survivors())
 		delete(x.tasks, id)
 		if err != nil {
 			m.NotStarted(now, id, fmt.Sprintf("%v: %v", ErrCommand, err))

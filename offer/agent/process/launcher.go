@@ -142,6 +142,7 @@ func (l *Launcher) startBuiltin(s agent.Start, exited func(host.Exit)) error {
 	err = l.builtin.Start(s, func(e host.Exit) {
 		l.live.Go(func() { // the commands end with the executor, whatever the cause
 			x.kill()
+			e.Survivors = x.allSurvivors()
 			exited(l.opts.Limits.end(s.Container, e, cgroup.Excess{}))
 			l.forget(s.Container)
 		})

@@ -25,6 +25,8 @@ type program struct {
 	leave   order // stop watching it
 	exited  func(host.Exit)
 	excess  cgroup.Excess // set by run
+
+	survivors string // set by run
 }
 
 // order is an order to a program. Its context ends when the order is given.
@@ -49,6 +51,7 @@ type process interface {
 	Signal(kill bool)
 	Wait() (reaper.Exit, error)
 	Leave()
+	Survivors() string // after Wait
 }
 
 // notedExcess returns the limits that an ended command has hit, if its parent process has noted them.
@@ -140,6 +143,7 @@ func (l *Launcher) watch(c msg.ContainerID, lasting bool, exited func(host.Exit)
 		e, err := p.run(start)
 		if err == nil {
 			e = l.opts.Limits.end(c, e, p.excess)
+			e.Survivors = p.survivors
 		}
 		if lasting && e.Status > 0 {
 			e.Message += l.lasting.complaint(c)
@@ -174,7 +178,7 @@ func (p *program) run(start func(context.Context) (process, error)) (host.Exit, 
 	defer context.AfterFunc(p.kill, func() { x.Signal(true) })()
 	defer context.AfterFunc(p.leave, x.Leave)()
 	e, err := x.Wait()
-	p.excess = notedExcess(x)
+	p.excess, p.survivors = notedExcess(x), x.Survivors()
 	switch {
 	case errors.Is(err, reaper.ErrLeft):
 		return host.Exit{}, err

@@ -1,0 +1,36 @@
+package process
+
+import (
+	"strings"
+
+	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/transport/host"
+)
+
+var _ host.SurvivorWatcher = (*Launcher)(nil)
+
+// Survives reports whether one of the processes that have survived SIGKILL still exists.
+func (*Launcher) Survives(processes string) bool { return reaper.Survive(processes) }
+
+// noteSurvivors adds the surviving processes of an ended command to its last status. The agent may not get that status any more, so the
+// end of the executor names them again. The caller must hold the lock.
+func (x *executor) noteSurvivors(id msg.TaskID, processes string) {
+	if processes == "" {
+		return
+	}
+	found := x.traces[id]
+	found.labels = append(found.labels, resource.Label{Key: builtin.SurvivorsLabel, Value: &processes})
+	x.traces[id], x.survivors = found, strings.TrimSpace(x.survivors+" "+processes)
+}
+
+// Survivors names the processes of an insider's command that have survived SIGKILL.
+func (in *insider) Survivors() string { return in.allSurvivors() }
+
+func (x *executor) allSurvivors() string {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.survivors
+}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"sync"
 	"syscall"
 
@@ -61,7 +62,10 @@ func agentFlags(f *cli.Flags) (check, run cli.Action) {
 	limits := f.Bool("limits", true, "limit tasks to their own cpus and mem, and to --max-processes, if this system can do it")
 	f.Int64Var(&cfg.MaxProcesses, "max-processes", 0, "largest `NUMBER` of processes and threads of a task. 0: a quarter of what this machine can have; -1: no limit")
 	f.BoolVar(&cfg.TasksScope, "tasks-scope", false, "keep tasks in a scope of systemd, beside the agent's service. Then their limits hold during a restart, and systemctl stop always ends them")
+	health := f.String("health-check", "", "`PROGRAM` that tests this machine at the start and every minute, for at most 30 s; "+
+		"arguments may follow. While it fails, the agent gets no new tasks, and proffer agents shows its first line of output")
 	return func(c *cli.Call) error {
+		cfg.HealthCheck = strings.Fields(*health)
 		if cfg.WorkDir == "" {
 			return errors.New("name a directory with --work-dir DIR; the agent keeps its tasks' files there")
 		}

@@ -161,9 +161,14 @@ func (c *nodes) startAgent(ctx context.Context, a *agentNode, l net.Listener, ob
 			a.report(Status{State: Joined, Agents: []AgentStatus{status}})
 		}
 	}))
+	health, err := newHealthCheck(a.HealthCheck, c.Log)
+	if err != nil {
+		return err
+	}
 	if a.node, err = host.OpenAgent(ctx, api, config, nil, opts...); err != nil {
 		return err
 	}
+	c.closeLast(health.start(a.node.SetSick))
 	c.agents = append(c.agents, a)
 	c.serveHTTP(c.certificate.listenForExecutors(l), c.certificate.protect(c.protect(api.Handler,
 		a.withAttach(mesosv1.AgentAPI{Files: mesosv1.Sandboxes{WorkDir: a.dir}, Authorize: c.rules(), Do: a.node.Do}))))

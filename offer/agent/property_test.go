@@ -153,7 +153,7 @@ func (c *chaos) status(t *rapid.T) msg.TaskStatus {
 func (c *chaos) message(t *rapid.T) msg.Message {
 	f, exec := c.framework(t), pick[msg.ExecutorID](t, "executor", "e1", "e1", "e1", "e2", "t1", "")
 	id := pick[msg.TaskID](t, "task", "t1", "t2", "t3", "t4", "")
-	switch rapid.IntRange(0, 19).Draw(t, "message") {
+	switch rapid.IntRange(0, 20).Draw(t, "message") {
 	case 0:
 		return msg.AgentRegistered{Agent: pick[offer.AgentID](t, "agent", "S1", "S1", "S1", ""), PingTimeout: time.Minute}
 	case 1:
@@ -198,6 +198,8 @@ func (c *chaos) message(t *rapid.T) msg.Message {
 		return msg.ExecutorUpdate{Status: c.status(t)}
 	case 18:
 		return msg.ExecutorMessage{Data: make([]byte, pick(t, "data", 1, 5))}
+	case 19:
+		return msg.AwaitRelease{Holders: []msg.Holder{{Framework: f.ID, Task: id}, {Framework: f.ID, Executor: exec}}, Now: id == "t1"}
 	}
 	return pick[msg.Message](t, "other", msg.ShutdownFramework{Framework: f.ID}, msg.Subscribe{}, msg.Heartbeat{}, nil)
 }
@@ -229,6 +231,10 @@ func (c *chaos) input(t *rapid.T) msg.Input {
 		return msg.Tick{}
 	case 15:
 		return pick[msg.Input](t, "foreign", msg.Call{}, msg.Operate{}, nil)
+	case 16:
+		return pick[msg.Input](t, "health", msg.Exited{Container: cont, Survivors: "1;x"}, msg.SurvivorsGone{Processes: "1;x"},
+			msg.SetSick{Why: "\xff"}, msg.RestoreSurvivors{Survivors: []msg.Survivor{{}}},
+			msg.RestoreSurvivors{Survivors: []msg.Survivor{{Task: &msg.TaskReport{}, Processes: "1;x"}}})
 	}
 	b := c.message(t)
 	return msg.Envelope{Link: likely(t, b), Body: b}

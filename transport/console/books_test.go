@@ -60,7 +60,7 @@ func (s *short) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 func TestEventsKeepBooksCurrent(t *testing.T) {
 	c := inproc.NewCluster(7)
 	defer c.Close()
-	m := c.AddMaster(master.Config{})
+	m := c.AddMaster(master.Config{AwaitProcesses: true}) // tasks of killed agents are leftovers for a while
 	executors := host.Executors{"e": func(host.StartInfo) framework.Executor { return &short{} }}
 	c.Advance(time.Second)
 
@@ -69,7 +69,7 @@ func TestEventsKeepBooksCurrent(t *testing.T) {
 	c.Advance(time.Second)
 	b := newBooks(stream.State)
 	random := rand.New(rand.NewPCG(1, 2))
-	seen := 0
+	seen, leftovers := 0, 0
 	for i := range 40 {
 		switch {
 		case i < 8:
@@ -92,12 +92,16 @@ func TestEventsKeepBooksCurrent(t *testing.T) {
 				b.apply(x.Event)
 				seen++
 			}
+			if _, ok := x.Event.(master.LeftoverChanged); ok {
+				leftovers++
+			}
 		}
 		state, err := c.Ask(msg.GetState{})
 		require.NoError(t, err)
 		require.Equal(t, plain(newBooks(state.(master.StateResult))), plain(b), "step %d", i)
 	}
 	require.Greater(t, seen, 200)
+	require.NotZero(t, leftovers)
 }
 
 // plain has what is shown, without empty rows.

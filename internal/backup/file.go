@@ -2,6 +2,8 @@ package backup
 
 import (
 	"bufio"
+	"compress/flate"
+	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
@@ -11,18 +13,35 @@ import (
 	"regexp"
 )
 
-// ReadFile reads a backup. It refuses a file that is cut short or damaged.
+// ReadFile reads a backup, which may be gzipped. It refuses a file that is cut short or damaged.
 func ReadFile(name string) (Backup, error) {
 	f, err := os.Open(name)
 	if err != nil {
 		return Backup{}, err
 	}
 	defer f.Close()
-	b, err := decode(f)
+	b, err := unzipAndDecode(bufio.NewReader(f))
 	if err != nil {
 		return Backup{}, fmt.Errorf("%s: %w", name, err)
 	}
 	return b, nil
+}
+
+func unzipAndDecode(r *bufio.Reader) (b Backup, err error) {
+	if magic, _ := r.Peek(2); string(magic) != "\x1f\x8b" {
+		return decode(r)
+	}
+	unzipped, err := gzip.NewReader(r)
+	if err == nil {
+		b, err = decode(unzipped)
+	}
+	switch {
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return b, errShort
+	case errors.Is(err, gzip.ErrChecksum), errors.Is(err, gzip.ErrHeader), errors.As(err, new(flate.CorruptInputError)):
+		return b, errDamaged
+	}
+	return b, err
 }
 
 // WriteFile creates or replaces a file that only its owner can read. The file appears whole or not at all, also after a crash.

@@ -54,6 +54,22 @@ func (f *Flags) readSettings(c *Call) error {
 	return nil
 }
 
+// BorrowSettings reads the --config file of another command. It sets the flags that both commands have, unless they were typed.
+func (f *Flags) BorrowSettings(from Command, file string) error {
+	other, _, _ := from.declare("proffer " + from.Name)
+	_, _ = other.parse(nil, NoArgs) // it turns Rewrite on
+	err := other.setFromFile(file)
+	other.Visit(func(g *flag.Flag) {
+		if err == nil && f.Lookup(g.Name) != nil && !f.Has(g.Name) {
+			err = f.setQuietly(g.Name, g.Value.String(), g.Name)
+		}
+	})
+	if err != nil {
+		return fmt.Errorf("--%s: %w", configFlag, err)
+	}
+	return nil
+}
+
 // Variable returns the name of the environment variable that sets a flag.
 func Variable(flag string) string {
 	return variablePrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))

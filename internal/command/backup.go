@@ -12,7 +12,8 @@ import (
 const backupUsage = `usage: proffer backup --registry SOURCE [flags] FILE
 
 Copies the registry and the submitted runs to FILE. SOURCE is the --registry of a master, which may be running. This command reads the
-store itself, so run it as a user who may read that. With etcd:DIR it also works on the directory of one stopped master.
+store itself, so run it as a user who may read that. With etcd:DIR it also works on the directory of one stopped master. The other
+masters may have newer data, so FILE then bears the time at which that master last ran. If that was more than a day ago, you need --force.
 
 Only you can read FILE, because runs contain users' secrets. It appears whole or not at all, and replaces an earlier file.
 
@@ -20,8 +21,8 @@ Only you can read FILE, because runs contain users' secrets. It appears whole or
 
 const restoreUsage = `usage: proffer restore --registry TARGET [flags] FILE
 
-Writes a file of proffer backup to an empty registry of any kind. Stop all masters first, and run it as their user. Then start them with
---registry TARGET. If it is interrupted, run it again: until then no master starts.
+Writes a file of proffer backup, which may be gzipped, to an empty registry of any kind. Stop all masters first, and run it as their user.
+Then start them with --registry TARGET. If it is interrupted, run it again: until then no master starts.
 
 With etcd:DIR, run it for one master only, with that master's flags for etcd. Start that master first, and then the others with empty
 directories.
@@ -32,9 +33,14 @@ The ids of new runs jump by some millions, so that no id is used twice. Commands
 
 var (
 	backupCommand = cli.Command{Name: "backup", Summary: "copy the registry and the submitted runs to a file", Usage: backupUsage,
-		Args: cli.ArgsAnywhere, Interrupts: 1, Flags: backupFlags("SOURCE", storedCluster.backUp)}
+		Args: cli.ArgsAnywhere, Interrupts: 1, Flags: backupFlags}
 	restoreCommand = cli.Command{Name: "restore", Summary: "write a backup to an empty registry", Usage: restoreUsage,
-		Args: cli.ArgsAnywhere, Interrupts: 1, Flags: backupFlags("TARGET", storedCluster.restore)}
+		Args: cli.ArgsAnywhere, Interrupts: 1, Flags: restoreFlags}
+)
+
+const (
+	maxBackupAge = 24 * time.Hour // of the data of a stopped master, without --force
+	backupTime   = "2006-01-02 15:04:05 MST"
 )
 
 // storedCluster is the --registry of a backup or a restore.
@@ -44,26 +50,41 @@ type storedCluster struct {
 	address string
 }
 
-func backupFlags(placeholder string, do func(s storedCluster, c *cli.Call, file string) error) func(*cli.Flags) (check, run cli.Action) {
-	return func(f *cli.Flags) (check, run cli.Action) {
-		var s storedCluster
-		f.StringVar(&s.name, "registry", "", "`"+placeholder+"` as for proffer master: a directory"+registryForms())
-		choose := registryFlags(f)
-		f.Bool("insecure", false, "has no effect; it lets you copy the flags of a master")
-		return func(c *cli.Call) (err error) {
-			switch {
-			case s.name == "" || len(c.Args) != 1 || c.Args[0] == "":
-				return fmt.Errorf("name a registry and one file: %s --registry %s FILE", c.Name, placeholder)
-			case c.Args[0] == "-":
-				return errors.New("FILE must be the name of a file, not -")
+func backupFlags(f *cli.Flags) (check, run cli.Action) {
+	var s storedCluster
+	force := f.Bool("force", false, "save the data of a stopped master of several, even if it last ran more than a day ago")
+	return s.flags(f, "SOURCE"), func(c *cli.Call) error { return s.backUp(c, c.Args[0], *force) }
+}
+
+func restoreFlags(f *cli.Flags) (check, run cli.Action) {
+	var s storedCluster
+	return s.flags(f, "TARGET"), func(c *cli.Call) error { return s.restore(c, c.Args[0]) }
+}
+
+// flags adds the flags that name the registry. check completes s.
+func (s *storedCluster) flags(f *cli.Flags, placeholder string) (check cli.Action) {
+	f.StringVar(&s.name, "registry", "", "`"+placeholder+"` as for proffer master: a directory"+registryForms())
+	config := f.String("config", "", "`FILE` of proffer master --config. It gives the registry and the flags for etcd, unless you type them")
+	choose := registryFlags(f)
+	f.Bool("insecure", false, "has no effect; it lets you copy the flags of a master")
+	return func(c *cli.Call) (err error) {
+		if *config != "" {
+			if err := f.BorrowSettings(masterCommand, *config); err != nil {
+				return err
 			}
-			s.driver, s.address, err = choose(s.name)
-			return err
-		}, func(c *cli.Call) error { return do(s, c, c.Args[0]) }
+		}
+		switch {
+		case s.name == "" || len(c.Args) != 1 || c.Args[0] == "":
+			return fmt.Errorf("name a registry and one file: %s --registry %s FILE", c.Name, placeholder)
+		case c.Args[0] == "-":
+			return errors.New("FILE must be the name of a file, not -")
+		}
+		s.driver, s.address, err = choose(s.name)
+		return err
 	}
 }
 
-func (s storedCluster) backUp(c *cli.Call, file string) (err error) {
+func (s *storedCluster) backUp(c *cli.Call, file string, force bool) (err error) {
 	var b backup.Backup
 	began := time.Now()
 	switch {
@@ -84,7 +105,15 @@ func (s storedCluster) backUp(c *cli.Call, file string) (err error) {
 	if err != nil {
 		return s.explain(err)
 	}
-	b.Made = began
+	stopped := "this master is stopped, and last ran at " + b.Made.UTC().Format(backupTime)
+	switch {
+	case b.Made.IsZero():
+		b.Made = began
+	case began.Sub(b.Made) > maxBackupAge && !force:
+		return s.explain(fmt.Errorf("%s, more than a day ago. Back up a master that runs, or add --force to save this old data", stopped))
+	default:
+		c.Tell("warning: " + stopped + ". The backup bears that time; the other masters may have newer data")
+	}
 	if err := b.WriteFile(file); err != nil {
 		return err
 	}
@@ -92,7 +121,7 @@ func (s storedCluster) backUp(c *cli.Call, file string) (err error) {
 	return err
 }
 
-func (s storedCluster) restore(c *cli.Call, file string) error {
+func (s *storedCluster) restore(c *cli.Call, file string) error {
 	b, err := backup.ReadFile(file)
 	if err != nil {
 		return err
@@ -110,13 +139,13 @@ func (s storedCluster) restore(c *cli.Call, file string) error {
 	if err != nil {
 		return s.explain(err)
 	}
-	fmt.Fprintf(c.Stdout, "restored the backup of %s: %s\n", b.Made.Format("2006-01-02 15:04:05 MST"), holds)
+	fmt.Fprintf(c.Stdout, "restored the backup of %s: %s\n", b.Made.Format(backupTime), holds)
 	if next != "" {
 		fmt.Fprintln(c.Stdout, next)
 	}
 	return nil
 }
 
-func (s storedCluster) explain(err error) error {
+func (s *storedCluster) explain(err error) error {
 	return fmt.Errorf("--registry %s: %w", s.name, err)
 }

@@ -4,6 +4,8 @@ package command
 
 import (
 	"bytes"
+	"compress/gzip"
+	"errors"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -103,4 +105,37 @@ func TestMistakesWithBackups(t *testing.T) {
 	now, err := os.ReadFile(in("file"))
 	require.NoError(t, err)
 	require.Equal(t, good, now)
+}
+
+// Both commands take the master's file, and a backup may be compressed in between.
+func TestBackupWithConfigAndGzip(t *testing.T) {
+	t.Parallel()
+	dir, s := t.TempDir(), submitter{t, nil}
+	in := func(name string) string { return filepath.Join(dir, name) }
+	write := func(name string, text []byte) { require.NoError(t, os.WriteFile(in(name), text, 0o600)) }
+	m, err := daemon.StartMaster(t.Context(), daemon.MasterConfig{RegistryDir: in("registry")})
+	require.NoError(t, err)
+	s.do("weight --master " + m.Status().URL + " team 2")
+	require.NoError(t, m.Stop(t.Context()))
+	write("conf", []byte("listen = head:5050\ncredentials = /missing\nregistry = file://"+in("registry")))
+	require.Contains(t, s.do("backup --config "+in("conf")+" "+in("file")), "1 role with")
+
+	plain, err := os.ReadFile(in("file"))
+	require.NoError(t, err)
+	var zipped bytes.Buffer
+	w := gzip.NewWriter(&zipped)
+	_, err = w.Write(plain)
+	require.NoError(t, errors.Join(err, w.Close()))
+	restore := "restore --config " + in("conf") + " --registry " + in("new") + " " + in("file.gz")
+	for n := 2; n < zipped.Len(); n++ {
+		write("file.gz", zipped.Bytes()[:n])
+		s.fails(restore, cli.ExitFail, "cut short")
+	}
+	write("file.gz", append(bytes.Clone(zipped.Bytes()[:zipped.Len()-1]), 0xff))
+	s.fails(restore, cli.ExitFail, "damaged")
+	write("file.gz", zipped.Bytes())
+	require.Contains(t, s.do(restore), "1 role with")
+
+	write("conf", []byte("regsitry = "+in("registry")))
+	s.fails("backup --config "+in("conf")+" "+in("file"), cli.ExitUsage, "did you mean registry?")
 }

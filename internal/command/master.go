@@ -13,9 +13,9 @@ const masterUsage = `usage: proffer master --registry REGISTRY [flags]
 Runs the master of a cluster. It serves the HTTP API of Mesos, and agents on any machine join it (proffer agent). When it is
 ready it prints its address. Its log goes to stderr, one line for each event.
 
-The registry remembers agents, reservations, weights and quota. It is a directory on a disk of this machine. If another master on this
-machine uses it, this one waits and takes over when the other ends. Start both with the same --listen: then agents and frameworks find
-the new master by themselves.
+The registry remembers agents, weights, quota, maintenance and submitted runs. It is a directory on a disk of this machine. If another
+master on this machine uses it, this one waits and takes over when the other ends. Start both with the same --listen: then agents and
+frameworks find the new master by themselves.
 
 Masters on several machines need a registry in etcd, and a proffer that is built with it: see the package
 github.com/proffer-go/proffer/offer/registry/etcdstore. One master leads. The others are standbys, which name the leader to clients.

@@ -37,7 +37,7 @@ type RegistryKind struct {
 type RegistryDriver interface {
 	// Open is for a master. insecure tells that other machines may do everything without credentials.
 	Open(ctx context.Context, address string, insecure bool, log *slog.Logger) (SharedRegistry, error)
-	// Read returns the stored data, and changes nothing.
+	// Read returns the stored data, and changes nothing. It sets Made only if other masters may have newer data: to the time of this data.
 	Read(ctx context.Context, address string) (backup.Backup, error)
 	// Restore writes a backup to an empty registry. It returns what the operator must do next, or "".
 	Restore(ctx context.Context, address string, b backup.Backup) (next string, err error)

@@ -82,6 +82,9 @@ func (c *nodes) reportLead(url string) {
 
 // openRegistry waits while another master has the registry.
 func (c *nodes) openRegistry(ctx context.Context, dir string) (*filestore.Store, error) {
+	if err := backup.CheckOwner(dir); err != nil {
+		return nil, err
+	}
 	if backup.IsMemberDir(dir) && !backup.IsMasterDir(dir) {
 		return nil, fmt.Errorf("%s belongs to a member of etcd. Write etcd:%[1]s, or move its data with proffer backup and proffer restore", dir)
 	}

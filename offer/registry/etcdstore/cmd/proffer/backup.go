@@ -47,7 +47,7 @@ func (o *options) Read(ctx context.Context, text string) (b backup.Backup, err e
 	case a.hosts != nil:
 		err = o.useExisting(ctx, a, read)
 	default:
-		err = useMember(ctx, a.dir, read)
+		err = useMember(ctx, a.dir, &b.Made, read)
 	}
 	return b, err
 }
@@ -105,8 +105,9 @@ func useRunning(ctx context.Context, cfg clientv3.Config, prefix string, use sto
 	return use(ctx, s)
 }
 
-// useMember reads through the socket of a member that runs. Of a stopped member it starts a copy, which cannot reach the others.
-func useMember(ctx context.Context, dir string, read storeUser) (err error) {
+// useMember reads through the socket of a member that runs. Of a stopped member it starts a copy, which cannot reach the others. If
+// these may have newer data, it sets asOf to the time of this member's data.
+func useMember(ctx context.Context, dir string, asOf *time.Time, read storeUser) (err error) {
 	if dir, err = memberDir(dir); err != nil {
 		return err
 	}
@@ -137,6 +138,9 @@ func useMember(ctx context.Context, dir string, read storeUser) (err error) {
 	}
 	defer os.RemoveAll(scratch)
 	if err := copyMember(db, dir, scratch); err != nil {
+		return err
+	}
+	if *asOf, err = lastRun(db, dir); err != nil {
 		return err
 	}
 	return runAlone(ctx, scratch, func(s *etcdstore.Store) error { return read(ctx, s) })

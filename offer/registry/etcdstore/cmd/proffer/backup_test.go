@@ -190,7 +190,8 @@ func TestTwoEmptiedMasters(t *testing.T) {
 	m.programs[survivor].await(t, "have founded a new cluster")
 	m.programs[survivor].kill()
 	require.Contains(t, m.programs[survivor].log.String(), "proffer restore")
-	require.Contains(t, mustProffer(t, "backup --registry etcd:"+in(survivor), filepath.Join(m.dir, "file")), "1 role with")
+	require.Regexp(t, "(?s)warning: this master is stopped.*1 role with", mustProffer(t, "backup --registry etcd:"+in(survivor), filepath.Join(m.dir, "file")))
+	checkOldData(t, in(survivor), filepath.Join(m.dir, "file"))
 	refused(t, fmt.Sprintf("master --listen 127.0.0.1:0 --registry etcd:%s --etcd-member m%d --etcd-cluster %s", in(survivor), (survivor+1)%3, m.cluster),
 		"the directory belongs to the member")
 
@@ -202,6 +203,31 @@ func TestTwoEmptiedMasters(t *testing.T) {
 		require.NoError(t, os.WriteFile(database, damaged, 0o600))
 		refused(t, "backup --registry etcd:"+in(survivor)+" "+filepath.Join(m.dir, "file"), "its data is damaged")
 	}
+}
+
+// checkOldData makes the directory of a stopped member look old. Its data must not replace the good backup in file without --force.
+func checkOldData(t *testing.T, dir, file string) {
+	then, line := time.Now().Add(-25*time.Hour).UTC().Truncate(time.Second), "backup --registry etcd:"+dir+" "+file
+	madeAt := func() time.Time {
+		b, err := backup.ReadFile(file)
+		require.NoError(t, err)
+		return b.Made
+	}
+	good := madeAt()
+	require.FileExists(t, lastRunFile(dir))
+	require.NoError(t, os.WriteFile(lastRunFile(dir), []byte(then.Format(time.RFC3339)), 0o600))
+	refused(t, line, "--force")
+
+	require.NoError(t, os.Remove(lastRunFile(dir))) // as an earlier release leaves it
+	logs, err := filepath.Glob(filepath.Join(datadir.ToWALDir(dir), "*"))
+	require.NoError(t, err)
+	for _, name := range logs {
+		require.NoError(t, os.Chtimes(name, then, then))
+	}
+	refused(t, line, "--force")
+	require.Equal(t, good, madeAt())
+	require.Contains(t, mustProffer(t, line+" --force"), "warning")
+	require.Equal(t, then, madeAt())
 }
 
 // A master whose directory is an old copy ends with the cure. If etcd has a new leader by then, it may catch up instead.

@@ -81,6 +81,8 @@ func (o *options) startMember(ctx context.Context, dir string, insecure bool, lo
 	for {
 		select {
 		case <-m.server.Server.ReadyNotify():
+			m.noteRun()
+			m.watcher.Go(m.noteRuns)
 			return m, nil
 		case err = <-m.server.Err():
 			err = cmp.Or(m.stopped(), fmt.Errorf("member of etcd: %w; its log is %s", err, m.log))
@@ -98,6 +100,9 @@ func (o *options) startMember(ctx context.Context, dir string, insecure bool, lo
 
 // admit returns an error if the member must not start with its directory. Otherwise it completes cfg.
 func (m *member) admit(ctx context.Context, cfg *embed.Config, all types.URLsMap) (known marks, err error) {
+	if err := backup.CheckOwner(m.dir); err != nil {
+		return known, err
+	}
 	empty := !wal.Exist(datadir.ToWALDir(m.dir))
 	switch _, err := os.Stat(filepath.Join(m.dir, backup.MemberRestoreDir)); {
 	case err == nil && empty:

@@ -21,14 +21,19 @@ const (
 	maxConfig      = 1 << 20 // bytes
 )
 
+// clientFlags have variables that users set in their shells for clients, and that daemons read, too.
+var clientFlags = []string{"master", "credentials", "tls-ca"}
+
 // readSettings takes a flag that was not typed from the environment, and then from the file that --config names. No error and no warning
 // shows a value of the environment.
 func (f *Flags) readSettings(c *Call) error {
+	var inherited []string
 	for _, name := range f.names() {
 		if value := os.Getenv(Variable(name)); value != "" && !f.Has(name) {
 			if err := f.setQuietly(name, value, "the environment variable "+Variable(name)); err != nil {
 				return err
 			}
+			inherited = append(inherited, name)
 		}
 	}
 	var known []string // commands may share an environment
@@ -46,8 +51,13 @@ func (f *Flags) readSettings(c *Call) error {
 			c.Tell(name + " in the environment sets no flag" + suggest(meant, known, Variable))
 		}
 	}
+	warn := func(name, inFile string) {
+		if slices.Contains(clientFlags, name) && slices.Contains(inherited, name) && os.Getenv(Variable(name)) != inFile {
+			c.Tell(fmt.Sprintf("warning: %s in the environment overrides %s of --config; unset it if it is meant for clients", Variable(name), name))
+		}
+	}
 	if file := f.Lookup(configFlag).Value.String(); file != "" {
-		if err := f.setFromFile(file); err != nil {
+		if err := f.setFromFile(file, warn); err != nil {
 			return fmt.Errorf("--%s: %w", configFlag, err)
 		}
 	}
@@ -58,7 +68,7 @@ func (f *Flags) readSettings(c *Call) error {
 func (f *Flags) BorrowSettings(from Command, file string) error {
 	other, _, _ := from.declare("proffer " + from.Name)
 	_, _ = other.parse(nil, NoArgs) // it turns Rewrite on
-	err := other.setFromFile(file)
+	err := other.setFromFile(file, func(string, string) {})
 	other.Visit(func(g *flag.Flag) {
 		if err == nil && f.Lookup(g.Name) != nil && !f.Has(g.Name) {
 			err = f.setQuietly(g.Name, g.Value.String(), g.Name)
@@ -81,15 +91,19 @@ func (f *Flags) Has(name string) (set bool) {
 	return set
 }
 
-// setFromFile sets the flags that neither the command line nor the environment has set.
-func (f *Flags) setFromFile(file string) error {
-	lines, err := readLines(file)
+// setFromFile sets the flags that neither the command line nor the environment has set. It calls overridden for the others.
+func (f *Flags) setFromFile(file string, overridden func(name, value string)) error {
+	text, err := ReadFile(file)
 	if err != nil {
 		return err
 	}
+	lines, err := Lines(text)
+	if err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
 	seen := map[string]int{}
 	for i, line := range lines {
-		name, value, err := readSetting(line)
+		name, value, err := ReadSetting(line)
 		if name == "" && err == nil {
 			continue
 		}
@@ -98,6 +112,9 @@ func (f *Flags) setFromFile(file string) error {
 		}
 		if err == nil {
 			seen[name] = i + 1
+			if f.Has(name) && value != nil {
+				overridden(name, *value)
+			}
 			err = f.setFromLine(name, value, f.Has(name))
 		}
 		if err != nil {
@@ -159,21 +176,18 @@ func ReadFile(file string) ([]byte, error) {
 	return text, err
 }
 
-// readLines reads the lines of a text file. It accepts the encodings and line ends of common editors.
-func readLines(file string) ([]string, error) {
-	text, err := ReadFile(file)
+// Lines returns the lines of a text file. It accepts the encodings and line ends of common editors.
+func Lines(text []byte) ([]string, error) {
+	text, err := usertext.Decode(text)
 	if err != nil {
 		return nil, err
-	}
-	if text, err = usertext.Decode(text); err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	return strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text)), "\n"), nil
 }
 
-// readSetting reads a line: "flag = value", "flag value" or "flag". A comment begins with # at the start of the line or after a space. A
+// ReadSetting reads a line: "flag = value", "flag value" or "flag". A comment begins with # at the start of the line or after a space. A
 // value that contains this must be in quotes. value is nil if the line has only a flag. name is "" if the line has no flag.
-func readSetting(line string) (name string, value *string, err error) {
+func ReadSetting(line string) (name string, value *string, err error) {
 	line = strings.TrimSpace(line)
 	if line == "" || line[0] == '#' {
 		return "", nil, nil

@@ -20,7 +20,7 @@ var commands = slices.Concat(
 	cli.Group("To share a cluster between teams",
 		rolesCommand, weightCommand, quotaCommand, reserveCommand, unreserveCommand, volumeCommand),
 	cli.Group("To set up a cluster",
-		localCommand, masterCommand, agentCommand, executorCommand, detectCommand, resourcesCommand),
+		initCommand, userCommand, localCommand, masterCommand, agentCommand, executorCommand, detectCommand, resourcesCommand),
 	cli.Group("To maintain a cluster",
 		agentsCommand, drainCommand, undrainCommand, backupCommand, restoreCommand, salvageCommand),
 	cli.Group("To experiment without a cluster", offline.Commands...),

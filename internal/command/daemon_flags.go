@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/setup"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/master/acl"
@@ -26,6 +27,7 @@ type serverOptions struct {
 	*daemon.Server
 	flags             *cli.Flags
 	credentials, acls string
+	admins            string
 	mesos             mesosFlags
 }
 
@@ -35,7 +37,9 @@ func serverFlags(f *cli.Flags, cfg *daemon.Server, address, usage string) *serve
 	f.StringVar(&cfg.Listen, "listen", address, usage)
 	f.StringVar(&cfg.Advertise, "advertise", "", "`HOST:PORT` at which other machines reach --listen, such as behind NAT (default: the address of --listen)")
 	f.StringVar(&cfg.Hostname, "hostname", "", "`NAME` of this machine in offers and URLs (default: the name in --advertise, or the system's)")
-	f.StringVar(&s.credentials, "credentials", "", "`FILE` with the users of the cluster and their passwords: NAME SECRET on each line, or "+`{"credentials":[{"principal":"NAME","secret":"SECRET"}]}`+". SIGHUP reads it again")
+	f.StringVar(&s.credentials, "credentials", "", "`FILE` with the users of the cluster and their passwords: NAME SECRET on each line, or "+`{"credentials":[{"principal":"NAME","secret":"SECRET"}]}`+", or the hashes that proffer user writes. SIGHUP reads it again")
+	f.StringVar(&s.admins, "admins", "", "`NAME,…` of users who may see and change everything. It turns on built-in rules: "+
+		"others read and end only their own runs, and commands run as the Unix user with their principal's name")
 	f.StringVar(&s.acls, "acls", "", "`FILE` with access control lists in the format of Mesos, or their JSON: what each principal of --credentials may do and read (default: everything). SIGHUP reads it again")
 	f.StringVar(&cfg.CertFile, "tls-cert", "", "PEM `FILE` with a certificate and its intermediate certificates. It turns on HTTPS, and is read again when it changes")
 	f.StringVar(&cfg.KeyFile, "tls-key", "", "PEM `FILE` with the private key of --tls-cert (default: the key is in the --tls-cert file)")
@@ -51,38 +55,76 @@ func (s *serverOptions) check(c *cli.Call) (err error) {
 		return errors.New("--listen is empty; want HOST:PORT, such as 127.0.0.1:5050")
 	case s.KeyFile != "" && s.CertFile == "":
 		return errors.New("--tls-key needs --tls-cert")
-	case s.acls != "" && s.credentials == "":
+	case s.admins != "" && s.acls != "":
+		return errors.New("--admins turns on the built-in rules, and --acls names other rules; remove one")
+	case s.admins != "" && slices.Contains(commaList(s.admins), ""):
+		return errors.New("--admins: want names between commas, such as ops,ann")
+	case s.acls != "" && s.credentials == "" && s.TicketIssuer == "":
 		return errors.New("--acls needs --credentials: without authentication a client could claim to be any principal")
 	}
-	if s.Access.Credentials, s.Authorize, err = s.readAccess(); err != nil {
+	if s.Access.Credentials, s.Accounts, err = readUsers(s.credentials); err != nil {
+		return fmt.Errorf("--credentials: %w", err)
+	}
+	if own := s.flags.Lookup("master-credentials"); own != nil && own.Value.String() == "" && s.Accounts != nil {
+		return errors.New("--credentials has only hashes, so the agent cannot log in with it; name its password with --master-credentials")
+	}
+	if s.Authorize, err = s.readRules(); err != nil {
 		return err
+	}
+	if s.admins != "" {
+		s.Admins = commaList(s.admins)
+	}
+	for _, name := range []string{"tls-ca", "etcd-cert", "etcd-cacert"} {
+		if file := s.valueOf(name); file != "" {
+			s.WatchedCertificates = append(s.WatchedCertificates, file)
+		}
 	}
 	s.mesos.apply(c, s.flags, s.Server)
 	return inFlags(s.Check())
 }
 
-// readAccess reads the files of --credentials and --acls.
-func (s *serverOptions) readAccess() (credentials []mesosv1.Credential, authorize func(master.Request) error, err error) {
-	if s.credentials != "" {
-		if credentials, err = mesosv1.ReadCredentials(s.credentials); err != nil {
-			return nil, nil, fmt.Errorf("--credentials: %w", err)
+// valueOf returns the value of a flag, or "" if this command does not have it.
+func (s *serverOptions) valueOf(name string) string {
+	if g := s.flags.Lookup(name); g != nil {
+		return g.Value.String()
+	}
+	return ""
+}
+
+// readUsers reads the file of --credentials, which has either passwords or hashes.
+func readUsers(file string) (credentials []mesosv1.Credential, accounts []daemon.Account, err error) {
+	if file == "" {
+		return nil, nil, nil
+	}
+	if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() { // a pipe can be read only once
+		text, _ := cli.ReadFile(file) // ReadCredentials reports the error
+		if accounts, err = setup.ParseAccounts(text); err != nil {
+			return nil, nil, fmt.Errorf("%s: %w", file, err)
 		}
 	}
+	if accounts == nil {
+		credentials, err = mesosv1.ReadCredentials(file)
+	}
+	return credentials, accounts, err
+}
+
+// readRules reads --acls.
+func (s *serverOptions) readRules() (authorize func(master.Request) error, err error) {
 	if s.acls == "" {
-		return credentials, nil, nil
+		return nil, nil
 	}
 	text, source := []byte(s.acls), "--acls"
 	if !strings.HasPrefix(strings.TrimSpace(s.acls), "{") {
 		if text, err = cli.ReadFile(s.acls); err != nil {
-			return nil, nil, fmt.Errorf("--acls: %w", err)
+			return nil, fmt.Errorf("--acls: %w", err)
 		}
 		source += ": " + s.acls
 	}
 	rules, err := acl.Parse(text)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", source, err)
+		return nil, fmt.Errorf("%s: %w", source, err)
 	}
-	return credentials, rules.Authorize, nil
+	return rules.Authorize, nil
 }
 
 // warnOfOpenFiles warns of files with secrets that all users of this machine can read or change.
@@ -101,7 +143,7 @@ func (s *serverOptions) warnOfOpenFiles() {
 // workerFlags adds the flags for what agents detect, and how they run tasks. check completes cfg.
 func workerFlags(f *cli.Flags, cfg *daemon.Worker) (check func() error) {
 	detected := f.String("detect", "", "`LIST` of what to detect, beside cpus, mem and disk. gpus: offer the gpus. attributes: add those of proffer detect. cgroup: stay within the limits of this process's control group")
-	f.BoolVar(&cfg.SwitchUser, "switch-user", false, "run a task as its framework's user, unless its command names another one. It needs root; --acls turns it on, too")
+	f.BoolVar(&cfg.SwitchUser, "switch-user", false, "run a task as its framework's user, unless its command names another one. It needs root; --acls and --admins turn it on, too")
 	f.Alias("switch_user", switchAlias{alias{f, "switch-user"}})
 	f.Alias("work_dir", alias{f, "work-dir"})
 	mib := f.Int64("max-output", 100, "largest size in `MIB` of a task's files stdout and stderr. A full file is renamed to stdout.1 or stderr.1, which replaces the previous one. 0: no limit")
@@ -118,9 +160,12 @@ func workerFlags(f *cli.Flags, cfg *daemon.Worker) (check func() error) {
 			}
 			*kinds[name] = true
 		}
-		if f.Has("switch-user") && !cfg.SwitchUser && f.Lookup("acls").Value.String() != "" {
-			return errors.New("--switch-user=false does not work with --acls: their rules are about the users of tasks")
+		for _, rules := range []string{"acls", "admins"} {
+			if f.Has("switch-user") && !cfg.SwitchUser && f.Lookup(rules).Value.String() != "" {
+				return fmt.Errorf("--switch-user=false does not work with --%s: their rules are about the users of tasks", rules)
+			}
 		}
+		cfg.SwitchUser = cfg.SwitchUser || f.Lookup("admins").Value.String() != ""
 		if *mib < 0 || *mib > math.MaxInt64>>20 {
 			return fmt.Errorf("--max-output %d: want a number of MiB, or 0 for no limit", *mib)
 		}
@@ -172,7 +217,8 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 // flagOf names the flags that set the fields of a daemon's configuration.
 var flagOf = map[string]string{"Listen": "--listen", "Advertise": "--advertise", "Hostname": "--hostname", "CertFile": "--tls-cert, --tls-key", "WorkDir": "--work-dir",
 	"Resources": "--resources", "Attributes": "--attributes", "RegistryDir": "--registry", "Registry": "--registry", "Agents": "--agents", "Apptainer": "--apptainer",
-	"HealthCheck": "--health-check"}
+	"HealthCheck": "--health-check",
+	"Accounts":    "--credentials", "Admins": "--admins", "TicketKey": "--ticket-key", "TicketIssuer": "--ticket-issuer"}
 
 // inFlags makes an error of package daemon name a flag instead of a field.
 func inFlags(err error) error {

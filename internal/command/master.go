@@ -11,7 +11,7 @@ import (
 const masterUsage = `usage: proffer master --registry REGISTRY [flags]
 
 Runs the master of a cluster. It serves the HTTP API of Mesos, and agents on any machine join it (proffer agent). When it is
-ready it prints its address. Its log goes to stderr, one line for each event.
+ready it prints its address. Its log goes to stderr, one line for each event. proffer init writes the flags for a secure cluster.
 
 The registry remembers agents, weights, quota, maintenance and submitted runs. It is a directory on a disk of this machine. If another
 master on this machine uses it, this one waits and takes over when the other ends. Start both with the same --listen: then agents and
@@ -33,6 +33,7 @@ func masterFlags(f *cli.Flags) (check, run cli.Action) {
 	var cfg daemon.MasterConfig
 	f.StringVar(&cfg.RegistryDir, "registry", "", "`REGISTRY` for the state of the masters: a directory, which is created if it is missing"+registryForms())
 	server := serverFlags(f, &cfg.Server, defaultMaster, "`HOST:PORT` for agents, frameworks and operators")
+	f.StringVar(&cfg.TicketKey, "ticket-key", "", "PEM `FILE` with the key that signs tickets, which clients show to agents instead of passwords")
 	rules := offerFlags(f, &cfg.Allocator, &cfg.MaxSubscriptions, "v1")
 	choose := registryFlags(f)
 	workDir := new(mesosValue)

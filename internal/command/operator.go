@@ -115,7 +115,8 @@ func askMaster[R master.Result](o *operator, call msg.OperatorCall) (R, error) {
 func withCure(err error) error {
 	switch status := statusOf(err); {
 	case status == http.StatusUnauthorized:
-		return &mesosv1.StatusError{Code: status, Text: "name a file with a valid credential by --credentials or PROFFER_CREDENTIALS"}
+		return &mesosv1.StatusError{Code: status, Text: "name a file with a valid credential by --credentials or PROFFER_CREDENTIALS, " +
+			"or ask your admin for a new ~/" + loginFile}
 	case status != 0:
 		refused, _ := errors.AsType[*mesosv1.StatusError](err)
 		if refused.Proxy != "" {

@@ -6,11 +6,14 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"os"
 	"strings"
+	"sync/atomic"
 
 	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/ticket"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
@@ -18,31 +21,43 @@ import (
 type remote struct {
 	masters    []string // URLs; nil: none was named
 	credential mesosv1.Credential
-	tls        *tls.Config // for the masters and their agents; nil: plain HTTP
+	tls        *tls.Config    // for the masters and their agents; nil: plain HTTP
+	login      *userLogin     // nil: credential is not from the user's file
+	tickets    *ticket.Source // nil: there is no credential, or no HTTPS
 }
 
 const authoritiesUsage = "PEM `FILE` with the certificate authorities to trust for the master"
 
 const defaultMaster = "127.0.0.1:5050"
 
-// flags adds --master, --credentials and --tls-ca, which their variables can set, too. without says what the command does if no master is
-// named: then r.masters stays nil. If it is "", the command uses the default address of proffer local and proffer master. check completes r.
+// flags adds --master, --credentials and --tls-ca, which their variables and the user's file can set, too. without says what the command
+// does if no master is named: then r.masters stays nil. If it is "", the command uses the default address of proffer local and proffer
+// master. check completes r.
 func (r *remote) flags(f *cli.Flags, without string) (check func() error) {
-	master := f.String("master", "", "`URL` of a master, such as http://127.0.0.1:5050, or URLs of several masters, separated by commas (default: $PROFFER_MASTER, else "+cmp.Or(without, defaultMaster)+")")
+	master := f.String("master", "", "`URL` of a master, such as http://127.0.0.1:5050, or URLs of several masters, separated by commas (default: $PROFFER_MASTER, else those of ~/"+loginFile+", else "+cmp.Or(without, defaultMaster)+")")
 	authorities := f.String("tls-ca", "", authoritiesUsage+" (default: $PROFFER_TLS_CA, else those of this system)")
 	credentials := f.String("credentials", "", "`FILE` with credentials, as for proffer local; the first one is used (default: $PROFFER_CREDENTIALS)")
-	return func() error {
+	return func() (err error) {
 		inherit := func(name string, value *string, applies bool) {
 			if applies && !f.Has(name) {
 				*value = os.Getenv(cli.Variable(name))
 			}
 		}
 		inherit("master", master, true)
+		var login *userLogin
+		if *master == "" && !f.Has("master") {
+			if login, err = readLogin(); err != nil {
+				return err
+			} else if login != nil {
+				*master = login.Masters
+			}
+		}
 		if without == "" {
 			*master = cmp.Or(*master, defaultMaster)
 		}
+		secure := strings.Contains(strings.ToLower(*master), "https://")
 		inherit("credentials", credentials, *master != "")
-		inherit("tls-ca", authorities, strings.Contains(strings.ToLower(*master), "https://"))
+		inherit("tls-ca", authorities, secure)
 		switch {
 		case *master == "" && *authorities != "":
 			return errPlainMaster
@@ -50,29 +65,68 @@ func (r *remote) flags(f *cli.Flags, without string) (check func() error) {
 			return errors.New("--credentials needs --master")
 		case *master == "":
 			return nil
+		case login == nil && secure && (*credentials == "" || *authorities == ""):
+			if login, err = readLogin(); err != nil {
+				return err
+			}
 		}
-		urls, secure, err := readMasters(*master, *authorities)
-		for _, u := range urls {
-			r.masters = append(r.masters, u.String())
+		return r.complete(*master, *authorities, *credentials, login)
+	}
+}
+
+// complete sets r from the values of its flags. login may be nil; it fills what is missing, if it names all these masters.
+func (r *remote) complete(masters, authorities, credentials string, login *userLogin) error {
+	urls, secure, err := readMasters(masters, authorities)
+	if err != nil {
+		return err
+	}
+	for _, u := range urls {
+		r.masters = append(r.masters, u.String())
+	}
+	r.tls = secure
+	applies := login != nil && login.names(urls...)
+	if applies && authorities == "" && login.Authority != nil {
+		if r.tls.RootCAs = x509.NewCertPool(); !r.tls.RootCAs.AppendCertsFromPEM(login.Authority) {
+			return fmt.Errorf("the certificate in ~/%s is damaged; ask your admin for a new file", loginFile)
 		}
-		r.tls = secure
-		if err != nil || *credentials == "" {
-			return err
-		}
-		all, err := mesosv1.ReadCredentials(*credentials)
+	}
+	switch {
+	case credentials != "":
+		all, err := mesosv1.ReadCredentials(credentials)
 		if err != nil {
 			return fmt.Errorf("--credentials: %w", err)
 		}
 		r.credential = all[0]
-		return nil
+	case applies:
+		r.credential, r.login = mesosv1.Credential{Principal: login.User, Secret: login.Password}, login
 	}
+	if r.credential.Principal != "" && r.tls != nil {
+		r.tickets = &ticket.Source{Masters: r.masters, HTTP: r.masterHTTP(), User: r.credential.Principal, Password: r.credential.Secret,
+			PasswordIfNone: r.login == nil}
+	}
+	return nil
 }
 
 // client returns a client of the masters.
 func (r *remote) client() *mesosv1.Client {
+	return &mesosv1.Client{URL: strings.Join(r.masters, ","), HTTP: r.masterHTTP(), User: r.credential.Principal, Password: r.credential.Secret}
+}
+
+// masterHTTP returns an HTTP client for the masters. With the password of the user's file, it follows no redirect to another server.
+func (r *remote) masterHTTP() *http.Client {
 	const connections = 32 // see mesosv1.Client.Open
-	return &mesosv1.Client{URL: strings.Join(r.masters, ","), HTTP: httpClient(r.tls, connections, r.leaderNames),
-		User: r.credential.Principal, Password: r.credential.Secret}
+	client := httpClient(r.tls, connections, r.leaderNames)
+	if r.login != nil {
+		t := client.Transport.(*http.Transport)
+		proxy := t.Proxy
+		t.Proxy = func(q *http.Request) (*url.URL, error) { // it sees every request before any connection
+			if !r.login.names(q.URL) {
+				return nil, fmt.Errorf("~/%s does not name the master %s, so it gets no password", loginFile, q.URL.Host)
+			}
+			return proxy(q)
+		}
+	}
+	return client
 }
 
 var errPlainMaster = errors.New("--tls-ca is for a --master that begins with https://")
@@ -101,27 +155,45 @@ func readMasters(text, authorities string) (all []*url.URL, secure *tls.Config, 
 	case secure == nil:
 		return nil, nil, errPlainMaster
 	}
-	pem, err := os.ReadFile(authorities)
-	if err != nil {
-		return nil, nil, fmt.Errorf("--tls-ca: %w", err)
-	}
-	if secure.RootCAs = x509.NewCertPool(); !secure.RootCAs.AppendCertsFromPEM(pem) {
-		return nil, nil, fmt.Errorf("--tls-ca: %s has no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----", authorities)
+	if secure.RootCAs, err = readAuthorities(authorities); err != nil {
+		return nil, nil, err
 	}
 	return all, secure, nil
 }
 
+// readAuthorities reads the file of --tls-ca. Without one it returns nil, which stands for the authorities of the system.
+func readAuthorities(file string) (*x509.CertPool, error) {
+	if file == "" {
+		return nil, nil
+	}
+	pem, err := os.ReadFile(file)
+	if err != nil {
+		return nil, fmt.Errorf("--tls-ca: %w", err)
+	}
+	pool := x509.NewCertPool()
+	if !pool.AppendCertsFromPEM(pem) {
+		return nil, fmt.Errorf("--tls-ca: %s has no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----", file)
+	}
+	return pool, nil
+}
+
 // checkEither returns a configuration for clients of a server with several names. The certificate must have at least one of them.
+// Later connections must have the same name as the first, so that a ticket for one agent cannot reach another.
 func checkEither(cfg *tls.Config, names ...string) *tls.Config {
 	cfg = cfg.Clone()
 	cfg.InsecureSkipVerify = true // VerifyConnection does it
+	var proven atomic.Value
 	cfg.VerifyConnection = func(s tls.ConnectionState) (err error) {
 		between := x509.NewCertPool()
 		for _, c := range s.PeerCertificates[1:] {
 			between.AddCert(c)
 		}
 		for _, name := range names {
-			if _, err = s.PeerCertificates[0].Verify(x509.VerifyOptions{DNSName: name, Roots: cfg.RootCAs, Intermediates: between}); err == nil {
+			if first := proven.Load(); name == "" || first != nil && first != name { // every certificate would pass for ""
+				continue
+			}
+			_, err = s.PeerCertificates[0].Verify(x509.VerifyOptions{DNSName: name, Roots: cfg.RootCAs, Intermediates: between})
+			if err == nil && (proven.CompareAndSwap(nil, name) || proven.Load() == name) {
 				return nil
 			}
 		}

@@ -28,6 +28,11 @@ func (r *remote) agentClient(hostname, ip string, port int, secure bool) (*mesos
 		return nil, errors.New("the agent speaks plain HTTP, which would show the password to others; start it with --tls-cert")
 	}
 	client := httpClient(cfg, agentConnections, func(*url.URL) []string { return []string{net.JoinHostPort(cmp.Or(hostname, ip), strconv.Itoa(port))} })
-	return &mesosv1.AgentClient{URL: scheme + net.JoinHostPort(cmp.Or(ip, hostname), strconv.Itoa(port)), HTTP: client,
-		User: r.credential.Principal, Password: r.credential.Secret, Timeout: agentTimeout}, nil
+	agent := &mesosv1.AgentClient{URL: scheme + net.JoinHostPort(cmp.Or(ip, hostname), strconv.Itoa(port)), HTTP: client, Timeout: agentTimeout}
+	if r.tickets != nil {
+		agent.HTTP = r.tickets.For(client)
+	} else {
+		agent.User, agent.Password = r.credential.Principal, r.credential.Secret
+	}
+	return agent, nil
 }

@@ -103,9 +103,17 @@ func (s *service) serve(d *daemon.Daemon, err error) error {
 	}
 }
 
-// reload reads the credentials and access lists again. It uses all files or none.
+// reload reads the credentials, the access lists and an agent's authorities again. It uses all files or none.
 func (s *service) reload(d *daemon.Daemon) error {
-	credentials, authorize, err := s.readAccess()
+	credentials, accounts, err := readUsers(s.credentials)
+	if err != nil {
+		return fmt.Errorf("--credentials: %w", err)
+	}
+	authorize, err := s.readRules()
+	if err != nil {
+		return err
+	}
+	authorities, err := readAuthorities(s.valueOf("tls-ca"))
 	if err != nil {
 		return err
 	}
@@ -113,16 +121,22 @@ func (s *service) reload(d *daemon.Daemon) error {
 	if err != nil {
 		return err
 	}
-	if err := d.SetAccess(credentials, authorize); err != nil {
+	if accounts != nil {
+		err = d.SetAccounts(accounts, authorize)
+	} else {
+		err = d.SetAccess(credentials, authorize)
+	}
+	if err != nil {
 		return err
 	}
+	d.SetAuthorities(authorities)
 	if i := slices.IndexFunc(known, func(c mesosv1.Credential) bool { return c.Principal == s.principal }); i >= 0 {
 		d.SetSecret(known[i].Secret)
 	} else if s.principal != "" {
 		s.Log.Warn("the agent's own credential is no longer listed; it uses the old one until it is restarted", "principal", s.principal)
 	}
 	s.warnOfOpenFiles()
-	s.Log.Info("read the credentials and access lists again", "principals", len(credentials))
+	s.Log.Info("read the credentials and access lists again", "principals", len(credentials)+len(accounts))
 	return nil
 }
 

@@ -61,7 +61,7 @@ func (a *authority) sign(t *testing.T, name string, c x509.Certificate) (*x509.C
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
 	c.Subject, c.SerialNumber = pkix.Name{CommonName: name}, big.NewInt(time.Now().UnixNano())
-	c.NotBefore, c.NotAfter = time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
+	c.NotBefore, c.NotAfter = time.Now().Add(-time.Hour), time.Now().AddDate(1, 0, 0)
 	signer, by := key, &c
 	if a.cert != nil {
 		signer, by = a.key, a.cert

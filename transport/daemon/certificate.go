@@ -62,8 +62,8 @@ func (c *certificate) read() error {
 	if c.good != nil {
 		c.log.Info("certificate renewed", "file", c.certFile, "expires", pair.Leaf.NotAfter)
 	}
-	if time.Now().After(pair.Leaf.NotAfter) {
-		c.log.Error("the certificate has expired: renew it", "file", c.certFile, "expired", pair.Leaf.NotAfter)
+	if c.good != nil && time.Now().After(pair.Leaf.NotAfter) { // warnOfExpiry logs the first one
+		c.log.Error(expiredText, "file", c.certFile, "expired", pair.Leaf.NotAfter)
 	}
 	c.good = &pair
 	return nil

@@ -26,6 +26,18 @@ type Server struct {
 	CertFile, KeyFile string
 	Log               *slog.Logger // nil: no log
 	Notify            func(Status) // is told each new state, one call at a time, and must return soon. It may be nil
+
+	// Accounts take the place of Access.Credentials. They have only hashes of passwords, and say who is an agent.
+	Accounts []Account
+	// Admins turn on built-in rules, in the place of Authorize. Admins see and change everything. Other users see that all runs exist, but
+	// read and end only their own, and change nothing else. A command runs as the Unix user with its principal's name, and never as a system
+	// account. A master needs Accounts for this.
+	Admins []string
+	// TicketIssuer is for an agent with CertFile. It names a PEM file with the public key of [MasterConfig.TicketKey]. The agent then
+	// accepts the masters' tickets, and needs nobody's password.
+	TicketIssuer string
+	// WatchedCertificates name more PEM files, such as authorities. As for CertFile, a metric and the log tell when they expire.
+	WatchedCertificates []string
 }
 
 // Worker has the settings of agents: what they offer, and how they run tasks.
@@ -65,6 +77,9 @@ type MasterConfig struct {
 	// If it has a method Runs() registry.Store, that second store keeps the runs of proffer submit: up to 640 MiB if masters
 	// share it. Otherwise they end with the lead.
 	Registry registry.Store
+	// TicketKey names a PEM file with a private key of Ed25519. The master then issues tickets, which the clients of the command proffer
+	// show to agents instead of their passwords. A ticket is good for one agent and one minute. See [Server.TicketIssuer].
+	TicketKey string
 }
 
 // AgentConfig configures an agent, for [StartAgent]. It needs [AgentConfig.Masters] and [Worker.WorkDir].

@@ -62,6 +62,9 @@ func start(ctx context.Context, cfg Server, run func(*Daemon) error) (*Daemon, e
 	d.asked, d.ask = context.WithCancelCause(d.atOnce)
 	go func() {
 		defer close(d.done)
+		var watching sync.WaitGroup
+		watching.Go(func() { s.warnOfExpiry(d.asked) })
+		defer watching.Wait()
 		defer d.kill(nil)
 		if d.err = run(d); d.asked.Err() != nil && (errors.Is(d.err, context.Cause(d.asked)) || errors.Is(d.err, context.Canceled)) {
 			d.err = nil // it was still starting

@@ -33,6 +33,9 @@ func StartMaster(ctx context.Context, cfg MasterConfig) (*Daemon, error) {
 	if (cfg.RegistryDir == "") == (cfg.Registry == nil) {
 		return nil, &ConfigError{"RegistryDir", errors.New("set either this field or Registry")}
 	}
+	if err := cfg.checkAccess(); err != nil {
+		return nil, err
+	}
 	return start(ctx, cfg.Server, func(d *Daemon) error {
 		if r, ok := cfg.Registry.(interface{ Health(context.Context) error }); ok {
 			defer d.server.watchHealth(r.Health)()
@@ -42,6 +45,18 @@ func StartMaster(ctx context.Context, cfg MasterConfig) (*Daemon, error) {
 		}
 		return d.serve(httplink.Config{}, cfg.start)
 	})
+}
+
+// checkAccess refuses the settings with which a master would start, but could not work.
+func (cfg MasterConfig) checkAccess() error {
+	switch {
+	case len(cfg.Admins) > 0 && len(cfg.Accounts) == 0:
+		return &ConfigError{"Admins", errors.New("needs accounts, which say who is an agent; proffer init writes such a file of users")}
+	case cfg.TicketKey != "" && !cfg.authenticates():
+		return &ConfigError{"TicketKey", errors.New("needs credentials: a ticket names an authenticated principal")}
+	}
+	_, err := withTickets(cfg.TicketKey, nil) // a standby must not find a bad key only when it takes over
+	return err
 }
 
 func sleep(ctx context.Context, d time.Duration) error {
@@ -120,6 +135,9 @@ func (c *nodes) startMaster(ctx context.Context, cfg MasterConfig, l net.Listene
 		Streams: cfg.MaxSubscriptions,
 		Hand:    func(e msg.Envelope, answered func(error)) { node.Load().Hand(e, answered) },
 		Ask:     submitted.Ask,
+
+		PrincipalIsUser: len(c.Admins) > 0,
+		MoreMetrics:     c.writeExpiries,
 		Follow: func(ctx context.Context, principal string, queue int, first func(master.EventsResult) error, next func(master.Event) error) error {
 			reader := eventReader{principal, c.rules()}
 			return node.Load().Follow(ctx, principal, queue, reader.state(first), reader.events(next))
@@ -140,7 +158,11 @@ func (c *nodes) startMaster(ctx context.Context, cfg MasterConfig, l net.Listene
 	c.run("the master", n.Run)
 	page := console.New(n, api, console.Options{Authorize: c.rules()})
 	c.closeLast(page.Close)
-	c.serveHTTP(c.certificate.listen(l), c.protect(mesosv1.Access.Protect, withMasterPrefix(c.withHealth(c.withLinks(submitted.Handler(page), self)))))
+	routes, err := withTickets(cfg.TicketKey, c.withHealth(c.withLinks(submitted.Handler(page), self)))
+	if err != nil {
+		return err
+	}
+	c.serveHTTP(c.certificate.listen(l), c.protect(mesosv1.Access.Protect, withMasterPrefix(routes)))
 	for !n.Leading() {
 		select {
 		case err := <-c.ended: // a master that cannot lead ends by itself
@@ -159,7 +181,7 @@ func (c *nodes) startMaster(ctx context.Context, cfg MasterConfig, l net.Listene
 // dial it by any address of this machine.
 func (c *nodes) withLinks(api http.Handler, self msg.Node) http.Handler {
 	var principal func(*http.Request) string
-	if len(c.Access.Credentials) > 0 {
+	if c.authenticates() {
 		principal = func(r *http.Request) string { return mesosv1.Principal(r.Context()) }
 	}
 	accept := c.network.Handler(principal)

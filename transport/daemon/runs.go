@@ -23,7 +23,8 @@ func (c *nodes) runsHost(cfg MasterConfig, self msg.Node) *runs.Host {
 	if !c.local {
 		h.Events = c.Log
 	}
-	if len(c.Access.Credentials) > 0 {
+	h.PrincipalIsUser = len(c.Admins) > 0
+	if c.authenticates() && c.Access.Verify == nil { // nothing lists the principals that Verify accepts
 		h.Known = func(principal string) bool {
 			_, listed := c.access.Load().users[principal]
 			return listed

@@ -13,14 +13,17 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+
+	"github.com/proffer-go/proffer/internal/ticket"
 )
 
 // server is a checked Server.
 type server struct {
 	Server
-	at          *net.TCPAddr // of Listen
-	certificate *certificate // nil: plain HTTP
-	local       bool         // its own agents have no principal
+	at          *net.TCPAddr    // of Listen
+	certificate *certificate    // nil: plain HTTP
+	tickets     *ticket.Checker // nil: it accepts none
+	local       bool            // its own agents have no principal
 	access      atomic.Pointer[access]
 	unhealthy   atomic.Pointer[error] // why the registry does not work; nil: it works
 }
@@ -44,10 +47,13 @@ func newServer(cfg Server) (s *server, err error) {
 		return nil, &ConfigError{"Hostname", fmt.Errorf("want a name such as node7.example.com, without a port, not %q", cfg.Hostname)}
 	case cfg.Advertise != "" && (err != nil || !isHost(advertised)):
 		return nil, &ConfigError{"Advertise", fmt.Errorf("want HOST:PORT, such as 10.0.0.1:5050, not %q", cfg.Advertise)}
-	case !s.at.IP.IsLoopback() && !cfg.Access.Insecure && len(cfg.Access.Credentials) == 0:
+	case !s.at.IP.IsLoopback() && !cfg.Access.Insecure && !cfg.authenticates():
 		return nil, &ConfigError{"Listen", fmt.Errorf("%s without credentials: %w", cfg.Listen, ErrExposed)}
-	case cfg.Authorize != nil && len(cfg.Access.Credentials) == 0:
+	case cfg.Authorize != nil && !cfg.authenticates():
 		return nil, &ConfigError{"Authorize", errors.New("needs credentials: without authentication a client could claim to be any principal")}
+	}
+	if err := s.openAccess(); err != nil {
+		return nil, err
 	}
 	if s.certificate, err = newCertificate(cfg); err != nil {
 		return nil, &ConfigError{"CertFile", err}
@@ -58,7 +64,6 @@ func newServer(cfg Server) (s *server, err error) {
 	if isName(advertised) {
 		s.Hostname = cmp.Or(cfg.Hostname, advertised)
 	}
-	s.setAccess(cfg.Access, cfg.Authorize)
 	return s, nil
 }
 

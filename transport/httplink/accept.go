@@ -1,6 +1,7 @@
 package httplink
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -14,7 +15,7 @@ import (
 
 // Handler accepts links to the open nodes. Put it behind an authenticating handler, such as mesosv1.Access. principal returns the
 // authenticated principal of a request; if it returns "", the request is refused. If principal is nil, there is no authentication, and
-// any peer may use any name.
+// any peer may use any name. A link ends with the context of its request.
 func (t *Transport) Handler(principal func(*http.Request) string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		refuse := func(status int, why error) {
@@ -53,6 +54,7 @@ func (t *Transport) Handler(principal func(*http.Request) string) http.Handler {
 			if err != nil {
 				return err
 			}
+			defer context.AfterFunc(r.Context(), func() { conn.Close() })()
 			return l.serve(conn)
 		})
 	})

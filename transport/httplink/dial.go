@@ -28,7 +28,7 @@ func (t *Transport) connect(ctx context.Context, from, to msg.Node) (io.ReadWrit
 	if err != nil {
 		return nil, permanentError{err}
 	}
-	answer, err := t.dialer.RoundTrip(r)
+	answer, err := t.dialer.Load().RoundTrip(r)
 	if untrusted(err) {
 		return nil, permanentError{err}
 	}

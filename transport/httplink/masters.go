@@ -45,9 +45,8 @@ func (m Masters) Detect(ctx context.Context, self msg.Node, found func(leader ms
 }
 
 func (m Masters) ask(ctx context.Context, found func(msg.Node)) {
-	wire := m.Transport.dialer.Clone()
-	wire.DisableKeepAlives = false
-	defer wire.CloseIdleConnections()
+	wire := &keptConnections{transport: m.Transport}
+	defer wire.close()
 	var known *msg.Node // the leader last reported to found; nil before the first report
 	tell := func(leader msg.Node) {
 		if known == nil || *known != leader {
@@ -86,6 +85,27 @@ func (m Masters) ask(ctx context.Context, found func(msg.Node)) {
 			rest(ctx, rand.N(askAgain))
 		}
 		unknowing, answered = 0, false
+	}
+}
+
+// keptConnections is like the dialer of a Transport, but uses its connections again. It is for one goroutine.
+type keptConnections struct {
+	transport    *Transport
+	dialer, wire *http.Transport // wire is a copy of dialer
+}
+
+func (k *keptConnections) RoundTrip(r *http.Request) (*http.Response, error) {
+	if latest := k.transport.dialer.Load(); latest != k.dialer {
+		k.close()
+		k.dialer, k.wire = latest, latest.Clone()
+		k.wire.DisableKeepAlives = false
+	}
+	return k.wire.RoundTrip(r)
+}
+
+func (k *keptConnections) close() {
+	if k.wire != nil {
+		k.wire.CloseIdleConnections()
 	}
 }
 

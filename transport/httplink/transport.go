@@ -16,6 +16,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -68,7 +69,7 @@ type Config struct {
 // Transport is a [transport.Transport] whose nodes can link with nodes on other machines. [New] makes one.
 type Transport struct {
 	cfg    Config
-	dialer *http.Transport
+	dialer atomic.Pointer[http.Transport]
 	holds  httpclient.Holds
 	secret atomic.Value // a string that replaces cfg.Secret
 
@@ -86,7 +87,18 @@ func New(cfg Config) *Transport {
 		dialer.TLSClientConfig = cfg.TLS.Clone()
 		dialer.TLSClientConfig.NextProtos = []string{"http/1.1"} // HTTP/2 has no upgrade
 	}
-	return &Transport{cfg: cfg, dialer: dialer, ports: map[msg.Node]*port{}}
+	t := &Transport{cfg: cfg, ports: map[msg.Node]*port{}}
+	t.dialer.Store(dialer)
+	return t
+}
+
+// SetAuthorities replaces RootCAs of Config.TLS for later dials. Open links stay. Without TLS it does nothing.
+func (t *Transport) SetAuthorities(authorities *x509.CertPool) {
+	if t.cfg.TLS != nil {
+		dialer := t.dialer.Load().Clone()
+		dialer.TLSClientConfig.RootCAs = authorities
+		t.dialer.Store(dialer)
+	}
 }
 
 // SetSecret replaces Config.Secret for later dials. Open links stay.

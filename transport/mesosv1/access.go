@@ -20,13 +20,18 @@ type Access struct {
 	Insecure bool
 	// Realm is the realm that clients without a credential get. Default: Mesos's realm for the requested API.
 	Realm string
+	// Verify also turns on authentication. It is asked about a request that has none of the Credentials, and returns its principal, or ""
+	// to refuse it.
+	Verify func(*http.Request) (principal string)
 }
+
+func (a Access) authenticates() bool { return len(a.Credentials) > 0 || a.Verify != nil }
 
 // Protect returns a handler that passes allowed requests to next. Without Credentials and Insecure it protects against web pages in a
 // browser on this machine. Such pages can send requests to this server, and DNS can point their own name to it. So Host must be localhost,
 // an IP address or this machine's name, and Origin, if it is set, must be the same.
 func (a Access) Protect(next http.Handler) http.Handler {
-	if len(a.Credentials) > 0 {
+	if a.authenticates() {
 		return a.authenticate(next)
 	}
 	if a.Insecure {
@@ -56,7 +61,12 @@ func (a Access) authenticate(next http.Handler) http.Handler {
 		principal, secret, _ := r.BasicAuth()
 		want, known := secrets[principal]
 		got := sha256.Sum256([]byte(secret))
-		if same := subtle.ConstantTimeCompare(got[:], want[:]) == 1; !same || !known {
+		proven := subtle.ConstantTimeCompare(got[:], want[:]) == 1 && known
+		if !proven && a.Verify != nil {
+			principal = a.Verify(r)
+			proven = principal != ""
+		}
+		if !proven {
 			w.Header().Set("WWW-Authenticate", fmt.Sprintf("Basic realm=%q", a.realm(r)))
 			http.Error(w, "A principal and its secret are needed (basic authentication).", http.StatusUnauthorized)
 			return

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net/http"
 	"strings"
@@ -31,6 +32,8 @@ type AgentAPI struct {
 	MayRead func(ctx context.Context, principal string, f offer.FrameworkID) error
 	// Do runs a function with the agent's machine: host.AgentNode.Do. nil: only calls about files, health and version are served.
 	Do func(ctx context.Context, f func(*agent.Machine)) error
+	// MoreMetrics adds text in the format of Prometheus to GET /metrics. It may be nil.
+	MoreMetrics func(io.Writer)
 }
 
 // agentReader reads the calls, which are short.

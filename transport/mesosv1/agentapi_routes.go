@@ -120,6 +120,9 @@ func (a AgentAPI) servePrometheus(w http.ResponseWriter, r *http.Request) error 
 	byResource("_total")
 	family("resources_used", "gauge", "Resources of tasks and executors; mem and disk are in MiB.")
 	byResource("_used")
+	if a.MoreMetrics != nil {
+		a.MoreMetrics(&text)
+	}
 	writeDocument(w, r, prometheus.ContentType, text.Bytes())
 	return nil
 }

@@ -62,7 +62,7 @@ func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c wi
 		return refuse(http.StatusBadRequest, "framework_id is %.80q and subscribe.framework_info.id is %.80q: they must be the same, or both absent", c.Framework, first.Framework.ID)
 	}
 	principal := Principal(r.Context())
-	if err := ownPrincipal(&first.Framework, principal); err != nil {
+	if err := s.ownPrincipal(&first.Framework, principal); err != nil {
 		return err
 	}
 	address := s.address(r)
@@ -106,7 +106,7 @@ func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c wi
 }
 
 // ownPrincipal sets the principal of a framework to the authenticated one. It returns an error if the framework names another one.
-func ownPrincipal(f *msg.FrameworkInfo, principal string) error {
+func (s *Server) ownPrincipal(f *msg.FrameworkInfo, principal string) error {
 	if principal == "" {
 		return nil
 	}
@@ -114,6 +114,9 @@ func ownPrincipal(f *msg.FrameworkInfo, principal string) error {
 		return refuse(http.StatusBadRequest, "framework_info.principal is %.80q, but %q is authenticated: leave it out, or use the authenticated principal", f.Principal, principal)
 	}
 	f.Principal = principal
+	if s.o.PrincipalIsUser {
+		f.User = principal
+	}
 	return nil
 }
 
@@ -200,7 +203,7 @@ func (s *Server) update(p *port, w http.ResponseWriter, r *http.Request, c wire.
 	if m.Framework.ID == "" {
 		m.Framework.ID = c.Framework
 	}
-	if err := ownPrincipal(&m.Framework, stream.principal); err != nil {
+	if err := s.ownPrincipal(&m.Framework, stream.principal); err != nil {
 		return err
 	}
 	e := msg.Envelope{Link: stream.link, Body: m}

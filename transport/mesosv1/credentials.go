@@ -129,6 +129,8 @@ func credentialsFromLines(text string) (list []Credential, err error) {
 			return nil, fmt.Errorf("line %d has a comment in the place of the secret; add the secret, or begin the line with #", n)
 		case len(words) == 2 || len(words) > 2 && words[2] == "#":
 			list = append(list, Credential{words[0], words[1]})
+		case len(words) > 2 && strings.HasPrefix(words[2], "sha256:"):
+			return nil, fmt.Errorf("line %d has the hash of a password, which logs nobody in; use a file with the password itself", n)
 		default:
 			return nil, fmt.Errorf("line %d: want a principal, a space and its secret, or a JSON file: %s", n, credentialsForm)
 		}

@@ -49,7 +49,7 @@ func (a *ExecutorAPI) Open(ctx context.Context, self msg.Node, in transport.Inbo
 // protects both. Executors have no credentials. If access needs credentials, they use the token from Env instead.
 func (a *ExecutorAPI) Handler(access Access, others http.Handler) http.Handler {
 	others = access.Protect(others)
-	secured := len(access.Credentials) > 0
+	secured := access.authenticates()
 	executors := Access{Insecure: access.Insecure || secured}.Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := a.serve(w, r, secured); err != nil {
 			answerError(w, err)

@@ -3,6 +3,7 @@ package mesosv1
 import (
 	"cmp"
 	"context"
+	"io"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -38,6 +39,10 @@ type Options struct {
 	// ExecutorKey is the key for the tokens of executors, for WrapAgent. Executors that outlive their agent keep their token, so the agent
 	// needs the same key when it restarts. nil: a random key.
 	ExecutorKey []byte
+	// PrincipalIsUser replaces the user in each framework's info with its authenticated principal.
+	PrincipalIsUser bool
+	// MoreMetrics adds text in the format of Prometheus to GET /metrics. It may be nil.
+	MoreMetrics func(io.Writer)
 
 	Body         int64         // largest request in bytes, after decompression; 0: 16 MiB
 	Streams      int           // largest number of concurrent subscriptions; 0: 1,000

@@ -94,7 +94,7 @@ func (o *options) Open(ctx context.Context, text string, insecure bool, log *slo
 	if err != nil {
 		return nil, err
 	}
-	return embedded{etcdstore.New(m.client, defaultPrefix, opts...), m}, nil
+	return embedded{etcdstore.New(m.client, defaultPrefix, opts...), m, o}, nil
 }
 
 const defaultPrefix = "/proffer"
@@ -102,15 +102,20 @@ const defaultPrefix = "/proffer"
 // embedded is a Store on a member of etcd in this process.
 type embedded struct {
 	*etcdstore.Store
-	member *member
+	member  *member
+	options *options
 }
 
-// Health also notices that the member has stopped.
+// Health also notices that the member has stopped, and names a bad certificate as the cause.
 func (e embedded) Health(ctx context.Context) error {
 	if err := e.member.stopped(); err != nil {
 		return err
 	}
-	return e.Store.Health(ctx)
+	err := e.Store.Health(ctx)
+	if err != nil && !errors.Is(ctx.Err(), context.Canceled) {
+		return cmp.Or(errors.Join(e.options.ownExpired(), e.member.peers.badCertificates(context.WithoutCancel(ctx))), err)
+	}
+	return err
 }
 
 func (e embedded) Close() error { return errors.Join(e.Store.Close(), e.member.close()) }
@@ -128,7 +133,7 @@ func (o *options) connect(ctx context.Context, a address, log *slog.Logger, opts
 		if err == nil || ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
 			return store, err
 		}
-		log.Warn("etcd does not answer; trying again", "etcd", a.hosts, "cause", err)
+		log.Warn("etcd does not answer; trying again", "etcd", a.hosts, "cause", cmp.Or(o.ownExpired(), err))
 	}
 }
 

@@ -91,7 +91,7 @@ func (o *options) startMember(ctx context.Context, dir string, insecure bool, lo
 		case <-ctx.Done():
 			err = context.Cause(ctx)
 		case <-time.After(5 * time.Second):
-			m.logWait(ctx, log, o.cluster)
+			m.logWait(ctx, log, o)
 			continue
 		}
 		return nil, errors.Join(err, m.close())
@@ -162,14 +162,17 @@ func (m *member) stopped() error {
 }
 
 // logWait says why the member is not ready.
-func (m *member) logWait(ctx context.Context, log *slog.Logger, cluster string) {
+func (m *member) logWait(ctx context.Context, log *slog.Logger, o *options) {
+	if err := errors.Join(o.ownExpired(), m.peers.badCertificates(ctx)); err != nil {
+		log.Error("a certificate keeps the members of etcd apart", "cause", err)
+	}
 	for _, p := range m.peers.ask(ctx, peerTimeout) {
 		if p.clusterID != m.server.Server.Cluster().ID().String() {
 			log.Warn("another master belongs to another cluster of etcd. All need the same --etcd-cluster. After proffer restore on one master, "+
 				"start that one first, and the others with empty directories", "member", p.name)
 		}
 	}
-	log.Warn("waiting for other members of etcd: more than half of them must run", "cluster", cluster, "log", m.log)
+	log.Warn("waiting for other members of etcd: more than half of them must run", "cluster", o.cluster, "log", m.log)
 }
 
 // logFatalErrors ends this process with a line in the master's log if etcd cannot go on. Its own log may be on the disk that failed.

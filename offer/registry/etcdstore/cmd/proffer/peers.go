@@ -37,6 +37,7 @@ type peer struct {
 	name      string
 	clusterID string
 	members   []*membership.Member
+	failed    error // why it did not answer
 }
 
 // peers are the other members of --etcd-cluster.
@@ -46,7 +47,19 @@ type peers struct {
 }
 
 // ask returns the peers that answer in time.
-func (p peers) ask(ctx context.Context, limit time.Duration) (all []peer) {
+func (p peers) ask(ctx context.Context, limit time.Duration) []peer {
+	return slices.DeleteFunc(p.askAll(ctx, limit), func(p peer) bool { return len(p.members) == 0 })
+}
+
+// badCertificates returns an error for each peer whose certificate this member refuses.
+func (p peers) badCertificates(ctx context.Context) (err error) {
+	for _, other := range p.askAll(ctx, peerTimeout) {
+		err = errors.Join(err, badCertificate(other.name, other.failed))
+	}
+	return err
+}
+
+func (p peers) askAll(ctx context.Context, limit time.Duration) (all []peer) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	names := slices.Sorted(maps.Keys(p.urls))
@@ -56,7 +69,7 @@ func (p peers) ask(ctx context.Context, limit time.Duration) (all []peer) {
 		asking.Go(func() { all[i] = p.askOne(ctx, name) })
 	}
 	asking.Wait()
-	return slices.DeleteFunc(all, func(p peer) bool { return len(p.members) == 0 })
+	return all
 }
 
 func (p peers) askOne(ctx context.Context, name string) peer {
@@ -67,7 +80,7 @@ func (p peers) askOne(ctx context.Context, name string) peer {
 	r.Close = true
 	answer, err := p.wire.RoundTrip(r)
 	if err != nil {
-		return peer{}
+		return peer{name: name, failed: err}
 	}
 	defer answer.Body.Close()
 	found := peer{name: name, clusterID: answer.Header.Get("X-Etcd-Cluster-ID")}

@@ -28,10 +28,12 @@ const asProgram = "PROFFER_TEST_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" {
-		go func() { // nothing comes; the test that started this process has ended
-			_, _ = io.Copy(io.Discard, os.Stdin)
-			os.Exit(1)
-		}()
+		if os.Args[1] == "master" || os.Args[1] == "agent" {
+			go func() { // nothing comes; the test that started this process has ended
+				_, _ = io.Copy(io.Discard, os.Stdin)
+				os.Exit(1)
+			}()
+		}
 		main()
 	}
 	os.Exit(m.Run())
@@ -55,8 +57,12 @@ func (l *log) String() string              { l.mu.Lock(); defer l.mu.Unlock(); r
 
 // start starts a master; it is killed when the test ends.
 func start(t testing.TB, args ...string) *program {
+	return startCommand(t, append([]string{"master"}, args...)...)
+}
+
+func startCommand(t testing.TB, args ...string) *program {
 	t.Helper()
-	p := &program{Cmd: exec.Command(os.Args[0], append([]string{"master"}, args...)...), log: &log{}, ended: make(chan error, 1)}
+	p := &program{Cmd: exec.Command(os.Args[0], args...), log: &log{}, ended: make(chan error, 1)}
 	p.Env = append(os.Environ(), asProgram+"=1")
 	p.Stdout, p.Stderr = p.log, p.log
 	_, err := p.StdinPipe()

@@ -1,0 +1,104 @@
+//go:build unix
+
+package command
+
+import (
+	"crypto/x509"
+	"encoding/pem"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/setup"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+// The printed commands work in a shell, whatever the name of the folder.
+func TestPrintedSteps(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	var out, told strings.Builder
+	args := []string{"init", filepath.Join(home, "my 'lab' $(x)"), "--master", "head", "--agents", "head, gpu1", "--admin", "ops", "--gpus"}
+	require.Zero(t, run(args, nil, &out, &told), told.String())
+	script := `set -e; ssh() { echo "$*"; }; scp() { for f; do case $f in -p|root@*) ;; *) test -f "$f" ;; esac; done; }` + "\n"
+	for line := range strings.Lines(out.String()) {
+		if strings.HasPrefix(line, "  ") {
+			script += line
+		}
+	}
+	shell := exec.Command("sh", "-c", script)
+	shell.Env = append(os.Environ(), "HOME="+home)
+	typed, err := shell.CombinedOutput()
+	require.NoError(t, err, "%s", typed)
+	require.Regexp(t, `(?s)head sh /etc/proffer/apply.sh\n.*gpu1 sh /etc/proffer/apply.sh\n$`, string(typed))
+	login, err := setup.ReadLogin(filepath.Join(home, loginFile))
+	require.NoError(t, err)
+	require.Equal(t, "https://head:5050", login.Masters)
+	require.NotContains(t, out.String(), login.Password)
+	config, err := os.ReadFile(filepath.Join(args[1], "machines", "gpu1", "agent.conf"))
+	require.NoError(t, err)
+	require.Regexp(t, `(?s)listen = 0.0.0.0:5051\nadvertise = gpu1:5051\n.*detect = gpus\n`, string(config))
+}
+
+func TestMistakesWithAdmins(t *testing.T) {
+	t.Parallel()
+	dir, s := t.TempDir(), submitter{t, nil}
+	s.do("init " + dir + " --master head --admin ops")
+	require.NoError(t, os.WriteFile(dir+"/plain", []byte("ops secret"), 0o600))
+	for line, why := range map[string]string{
+		"master --registry DIR/r --credentials USERS --admins ops --acls {}": "remove one",
+		"master --registry DIR/r --admins ops":                               "--admins: needs credentials",
+		"agent --master head:1 --work-dir DIR/w --credentials USERS":         "--master-credentials",
+		"local --credentials USERS --admins ops --switch-user=false":         "does not work with --admins",
+		"ps --master 127.0.0.1:1 --credentials USERS":                        "logs nobody in",
+		"init DIR --agents https://gpu1":                                     "want HOST or HOST:PORT",
+		"user add DIR ann --role #x":                                         "--role",
+		"user add ann":                                                       "FOLDER NAME",
+	} {
+		s.fails(strings.NewReplacer("USERS", dir+"/machines/head/master-users", "DIR", dir).Replace(line), cli.ExitUsage, why)
+	}
+	s.fails("master --listen 127.0.0.1:0 --registry "+dir+"/r --admins ops --credentials "+dir+"/plain", cli.ExitFail, "who is an agent")
+}
+
+// The password of the user's file reaches no server that the file does not name: neither by --master nor by a redirect.
+func TestPasswordOfTheUsersFile(t *testing.T) {
+	t.Parallel()
+	var atMaster, atOther atomic.Int32
+	count := func(n *atomic.Int32, r *http.Request) {
+		if _, _, has := r.BasicAuth(); has {
+			n.Add(1)
+		}
+	}
+	other := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { count(&atOther, r) }))
+	defer other.Close()
+	master := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		count(&atMaster, r)
+		http.Redirect(w, r, other.URL+r.URL.Path, http.StatusTemporaryRedirect)
+	}))
+	defer master.Close()
+	login := &userLogin{masters: []*url.URL{{Scheme: "https", Host: master.Listener.Addr().String()}}, Login: setup.Login{User: "ann",
+		Password: "secret", Authority: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: master.Certificate().Raw})}}
+
+	for _, masters := range []string{master.URL, other.URL, master.URL + "," + other.URL} {
+		var o operator
+		require.NoError(t, o.remote.complete(masters, "", "", login))
+		o.remote.tls.RootCAs = x509.NewCertPool()
+		o.remote.tls.RootCAs.AddCert(other.Certificate()) // both servers have it
+		o.Call, o.master = &cli.Call{}, o.remote.client()
+		_, _ = o.master.Ask(t.Context(), msg.GetMaster{})
+		_, err := o.runs(0).List(t.Context(), "", false)
+		if masters == master.URL {
+			require.ErrorContains(t, err, "gets no password")
+		}
+	}
+	require.Equal(t, []int32{2, 0}, []int32{atMaster.Load(), atOther.Load()})
+}

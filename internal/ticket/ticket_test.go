@@ -1,0 +1,141 @@
+package ticket
+
+import (
+	"crypto/ed25519"
+	"crypto/tls"
+	"crypto/x509"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/transport/mesosv1"
+)
+
+// world has a master and agents, in memory.
+type world struct {
+	key        ed25519.PrivateKey // nil: the master issues no tickets
+	masterDown bool
+	agents     map[string]*Checker // nil: it takes no tickets
+	shown      []string            // the Authorization headers that agents got
+}
+
+func certificateOf(host string) *x509.Certificate {
+	return &x509.Certificate{RawSubjectPublicKeyInfo: []byte(host)}
+}
+
+func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
+	answer, checker := httptest.NewRecorder(), w.agents[r.URL.Host]
+	user, _, _ := r.BasicAuth()
+	switch {
+	case r.URL.Host == "frozen":
+		<-r.Context().Done()
+		return nil, r.Context().Err()
+	case r.URL.Host == "master" && w.masterDown:
+		return nil, io.ErrUnexpectedEOF
+	case r.URL.Host == "master" && w.key == nil:
+		answer.WriteHeader(http.StatusNotFound)
+	case r.URL.Host == "master":
+		Issue(answer, r, w.key, user)
+	case r.URL.Path == "/health" && checker != nil:
+		answer.Header().Set(ChallengeHeader, checker.Challenge())
+	case r.URL.Path != "/health":
+		w.shown = append(w.shown, r.Header.Get("Authorization"))
+		if checker != nil && checker.Check(r, certificateOf(r.URL.Host)) == "" {
+			answer.WriteHeader(http.StatusUnauthorized)
+		}
+		_, _ = io.Copy(answer, r.Body)
+	}
+	result := answer.Result()
+	result.TLS = &tls.ConnectionState{PeerCertificates: []*x509.Certificate{certificateOf(r.URL.Host)}}
+	return result, nil
+}
+
+func newWorld(t *testing.T) (*world, *Source) {
+	issuer, key, err := ed25519.GenerateKey(nil)
+	require.NoError(t, err)
+	w := &world{key: key, agents: map[string]*Checker{"a": NewChecker(issuer), "b": NewChecker(issuer)}}
+	return w, &Source{Masters: []string{"https://frozen", "https://master"}, HTTP: &http.Client{Transport: w}, User: "ann", Password: "secret"}
+}
+
+// call returns nil if an agent has accepted a request and its body.
+func call(t *testing.T, client mesosv1.Doer, host string) error {
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "https://"+host+"/api/v1", strings.NewReader("body"))
+	require.NoError(t, err)
+	answer, err := client.Do(r)
+	if err != nil {
+		return err
+	}
+	text, _ := io.ReadAll(answer.Body)
+	require.Equal(t, []any{http.StatusOK, "body"}, []any{answer.StatusCode, string(text)})
+	return nil
+}
+
+func TestTicketIsGoodForOneAgentAndOneMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, s := newWorld(t)
+		a := w.agents["a"]
+		check := func(c *Checker, host, header string) string {
+			return c.Check(&http.Request{Header: http.Header{"Authorization": {header}}}, certificateOf(host))
+		}
+		require.NoError(t, call(t, s.For(s.HTTP), "a"))
+		ticket := w.shown[0]
+		require.Equal(t, "ann", check(a, "a", ticket))
+		require.Empty(t, check(w.agents["b"], "b", ticket))
+		for i := range len(ticket) - 1 {
+			require.Empty(t, check(a, "a", ticket[:i]))
+		}
+
+		for name, c := range map[string]claims{
+			"another agent has passed on the challenge": {Agent: keyOf(certificateOf("b")), Challenge: a.Challenge()},
+			"the user has chosen a later time":          {Agent: keyOf(certificateOf("a")), Challenge: "9" + a.Challenge()},
+		} {
+			text, err := s.issue(t.Context(), c)
+			require.NoError(t, err)
+			require.Empty(t, check(a, "a", "Bearer "+text), name)
+		}
+		text, err := s.issue(t.Context(), claims{Principal: "ops", Agent: keyOf(certificateOf("a")), Challenge: a.Challenge()})
+		require.NoError(t, err)
+		require.Equal(t, "ann", check(a, "a", "Bearer "+text))
+		_, other := newWorld(t)
+		text, err = other.issue(t.Context(), claims{Agent: keyOf(certificateOf("a")), Challenge: a.Challenge()})
+		require.NoError(t, err)
+		require.Empty(t, check(a, "a", "Bearer "+text), "the master of another cluster")
+
+		time.Sleep(Life + time.Second)
+		require.Empty(t, check(a, "a", ticket))
+	})
+}
+
+func TestClientOutlastsRestartsAndFailovers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, s := newWorld(t)
+		client := s.For(s.HTTP)
+		for second := range 600 {
+			w.masterDown = second%100 >= 90 // each attempt then waits for the frozen one, too
+			if second%100 == 50 {
+				w.agents["a"] = NewChecker(w.agents["a"].issuer)
+			}
+			require.NoError(t, call(t, client, "a"), second)
+			time.Sleep(time.Second)
+		}
+	})
+}
+
+// Only the masters decide that an agent gets the password, and never for the user's file.
+func TestWhoGetsThePassword(t *testing.T) {
+	w, s := newWorld(t)
+	s.PasswordIfNone = true
+	require.ErrorContains(t, call(t, s.For(s.HTTP), "plain"), "--ticket-issuer")
+	w.key, s.PasswordIfNone = nil, false
+	require.ErrorContains(t, call(t, s.For(s.HTTP), "plain"), "--ticket-key")
+	require.Empty(t, w.shown)
+	s.PasswordIfNone = true
+	require.NoError(t, call(t, s.For(s.HTTP), "plain"))
+	require.Equal(t, []string{"Basic YW5uOnNlY3JldA=="}, w.shown)
+}

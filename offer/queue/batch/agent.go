@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -139,7 +140,24 @@ func (s *Scheduler) dropOffer(id msg.OfferID) {
 func (g *agent) book(j *job) {
 	g.jobs[j], g.booked, g.used = true, g.booked.Add(j.size), g.used.Add(j.size)
 	g.most = larger(g.most, g.used)
+	g.countService(j, resource.Quantities.Add)
 	g.change()
+}
+
+// countService adds a member of j to line.services, or subtracts it.
+func (g *agent) countService(j *job, change func(sum, size resource.Quantities) resource.Quantities) {
+	if !j.service {
+		return
+	}
+	all := slices.Clone(g.line.services)
+	at, has := slices.BinarySearchFunc(all, g.spec.ID, func(s offer.Service, id offer.AgentID) int { return cmp.Compare(s.Agent, id) })
+	if !has {
+		all = slices.Insert(all, at, offer.Service{Agent: g.spec.ID})
+	}
+	if all[at].Holds = change(all[at].Holds, j.size); all[at].Holds.IsEmpty() {
+		all = slices.Delete(all, at, at+1)
+	}
+	g.line.services = all
 }
 
 // release undoes book, after the member has ended.

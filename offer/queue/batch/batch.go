@@ -60,6 +60,9 @@ type Config struct {
 	AwaitUnreachable time.Duration
 	// AwaitUnreachableOf, if set, replaces AwaitUnreachable by a time for each job. It must not call the Scheduler.
 	AwaitUnreachableOf func(queue.JobID) time.Duration
+	// IsService, if set, reports whether a job never ends by itself. It is asked once for each job, and must not call the Scheduler. The
+	// master then does not wait for the room of that job.
+	IsService func(queue.JobID) bool
 	// StoredLaunches says that the program stores each launch before the master gets it, and each end before it is
 	// acknowledged, and that it never uses a job's id again. After a restart it calls [Scheduler.Resume] for the launches
 	// without an end. Then the scheduler starts jobs at once, without waiting for all agents, and kills all other tasks.
@@ -198,6 +201,7 @@ func (s *Scheduler) submit(spec queue.Job, task msg.TaskInfo) error {
 		s.lines = slices.Insert(s.lines, at, j.line)
 	}
 	s.submitted++
+	j.service = s.cfg.IsService != nil && s.cfg.IsService(j.ID)
 	j.number, s.jobs[j.ID] = s.submitted, j
 	j.line.add(s.now, j)
 	s.waitForKey(j)

@@ -24,6 +24,7 @@ type job struct {
 	line      *line
 	attempt   *attempt // nil: the job waits
 	cancelled bool
+	service   bool // see Config.IsService
 	keyTurn
 	starts   int
 	relaunch int             // starts that were repeated because an executor had just ended
@@ -246,6 +247,7 @@ func (s *Scheduler) countEnd(m *member, t msg.TaskStatus) {
 	delete(s.members, m.id)
 	delete(s.delayed.members, m.id)
 	m.agent.used = m.agent.used.Sub(a.job.size)
+	m.agent.countService(a.job, resource.Quantities.Sub)
 	if unreachable(t) {
 		_ = s.driver.Kill(m.id, m.agent.spec.ID, msg.KillPolicy{}) // the master passes it on if the agent returns
 	}

@@ -34,6 +34,8 @@ type line struct {
 	common  map[string]*common // by job.shape, of all jobs
 	retired bool               // a shape has lost its last job, so some of names may be unused
 
+	services []offer.Service // what running services hold, sorted by agent. It is replaced, and never edited
+
 	running map[string]int  // members, by shape
 	ranAs   map[*job]string // the shape of each running job when it started
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 
 	"github.com/proffer-go/proffer/internal/cli"
@@ -20,16 +21,17 @@ With several names it goes on after one that fails, and a run that has already e
 		anyFramework := f.Bool("framework", false, "also end a framework that proffer run did not start, with all its tasks; it cannot come back")
 		byID := f.Bool("id", false, "NAME is the id of a submitted run, even if one of your runs has it as its name")
 		index := indexFlag(f, "end only the command with this `INDEX`, of a submitted run")
+		now := f.Bool("now", false, "send SIGKILL at once, without a grace period; also for a run that is ending already")
 		return func(o *operator) error {
 			return o.killAll(func(name string) error {
 				if *byID {
-					return o.killRun(name, index())
+					return o.killRun(name, index(), *now)
 				}
 				if err := o.checkNotBoth(name); err != nil {
 					return err
 				}
-				return o.withRun(name, func(id string) error { return o.killRun(id, index()) }, func() error {
-					return o.kill(name, *anyFramework, index() != nil)
+				return o.withRun(name, func(id string) error { return o.killRun(id, index(), *now) }, func() error {
+					return o.kill(name, *anyFramework, index() != nil, *now)
 				})
 			})
 		}
@@ -80,12 +82,17 @@ func (o *operator) checkNotBoth(word string) error {
 	return fmt.Errorf("%q is the id of one run and the name of another, so nothing was done; proffer kill --id takes only ids of submitted runs", word)
 }
 
-func (o *operator) killRun(id string, index *int) error {
+func (o *operator) killRun(id string, index *int, now bool) error {
 	if !runs.IsID(id) {
 		return fmt.Errorf("%.80q is not the id of a submitted run, such as r12", id)
 	}
-	what := commandOrRun(id, index)
-	switch killed, err := o.runs(changePatience).Kill(o.Ctx, id, index); {
+	what, kill := commandOrRun(id, index), o.runs(changePatience).Kill
+	if now {
+		kill = o.runs(changePatience).KillNow
+	}
+	switch killed, err := kill(o.Ctx, id, index); {
+	case now && statusOf(err) == http.StatusNotFound:
+		return errors.New("the master is too old for --now, so nothing was killed; upgrade it, or leave the flag out")
 	case err != nil:
 		return explainRunError(err)
 	case !killed:
@@ -104,10 +111,15 @@ func (o *operator) hasLostItsRuns(t taskRow) bool {
 	return err == nil && !slices.ContainsFunc(rows, func(r taskRow) bool { return r.Framework == t.Framework })
 }
 
-func (o *operator) kill(name string, anyFramework, oneIndex bool) error {
+func (o *operator) kill(name string, anyFramework, oneIndex, now bool) error {
 	rows, err := o.tasksNamed(name)
 	if err != nil {
 		return err
+	}
+	if now { // a run that is ending counts like any other
+		for i := range rows {
+			rows[i].removed = false
+		}
 	}
 	found := findTasks(rows, name)
 	switch {
@@ -117,6 +129,8 @@ func (o *operator) kill(name string, anyFramework, oneIndex bool) error {
 		return fmt.Errorf("--index is for a run of proffer submit, and %q is none", name)
 	case found[0].Ended:
 		return fmt.Errorf("%q %w", name, errEnded)
+	case found[0].removed:
+		return fmt.Errorf("%q %w, but its processes still have their grace period; --now ends that", name, errEnded)
 	case len(frameworksOf(found)) > 1:
 		return ambiguous(o, name, taskHeader, frameworksOf(found))
 	}
@@ -139,7 +153,7 @@ func (o *operator) kill(name string, anyFramework, oneIndex bool) error {
 	case len(joinMembers(whole)) > len(joinMembers(found)) && !anyFramework:
 		return fmt.Errorf("%q is only one command of the run %q, and kill would end all; for that, use: proffer kill %s", name, t.Run, t.short)
 	}
-	if err := o.change(msg.TeardownFramework{Framework: t.Framework}); err != nil {
+	if err := o.change(msg.TeardownFramework{Framework: t.Framework, Now: now}); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintln(o.Stdout, printable(fmt.Sprintf("killed %s (%s)", cmp.Or(t.Run, t.FrameworkName), t.short)))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/runner"
 	"github.com/proffer-go/proffer/internal/runs"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
@@ -23,7 +24,8 @@ var psCommand = operatorCommand{name: "ps", args: "[NAME…]", summary: "list th
 	help: `Lists the tasks that run, and the runs and frameworks that wait for resources, oldest first. You see a command only if you may read its
 output. proffer logs, why and kill take the ID, the NAME or the FRAMEWORK of a row.
 
-Runs of proffer submit come first, with the counts of their commands.
+Runs of proffer submit come first, with the counts of their commands. FLAGS has their priority, time limit and retries,
+and the runs that they still wait for.
 
 With names or ids it lists only these runs, also if they have ended. --json has the exit_status of each submitted run that has ended.`,
 	flags: func(f *cli.Flags) func(*operator) error {
@@ -123,14 +125,17 @@ type taskRow struct {
 	Nodes         int               `json:"nodes,omitempty"`       // of a submitted run with --nodes. Resources are those of each member
 	Rank          *int              `json:"rank,omitempty"`        // of a member
 	Ports         []int             `json:"ports,omitempty"`       // their numbers, at most the lowest 100
-	Restarts      *int              `json:"restarts,omitempty"`    // of a run with --restart
+	Restarts      *int              `json:"restarts,omitempty"`    // of a run with --restart or --retries
 	LastCause     string            `json:"last_cause,omitempty"`  // of these
+	runs.Settings
 
-	own       bool        // the caller has started it
-	principal string      // of Framework
-	submitted bool        // its framework has submitted runs
-	short     string      // of Framework
-	roles     []role.Name // of Framework
+	own       bool               // the caller has started it
+	principal string             // of Framework
+	submitted bool               // its framework has submitted runs
+	removed   bool               // Framework has ended, so a task that has not ended is in its grace period
+	short     string             // of Framework
+	roles     []role.Name        // of Framework
+	avoids    []runner.Avoidance // by Framework
 	report    *master.TaskReport
 	agent     *msg.AgentInfo // nil: it is not registered
 }
@@ -276,11 +281,11 @@ func frameworkRows(r master.FrameworksResult) map[offer.FrameworkID]taskRow {
 		ids = append(ids, f.Info.ID)
 	}
 	rows, short := map[offer.FrameworkID]taskRow{}, shortIDs(ids)
-	for _, f := range all {
+	for i, f := range all {
 		run := runName(f.Info)
 		rows[f.Info.ID] = taskRow{Name: cmp.Or(run, f.Info.Name), User: f.Info.User, Resources: amountsByName{}, Since: timeOf(f.Registered),
 			Framework: f.Info.ID, FrameworkName: f.Info.Name, Run: run, short: short[f.Info.ID], roles: f.Info.Roles, principal: f.Info.Principal,
-			submitted: builtin.HasLabel(f.Info.Labels, runs.Label)}
+			submitted: builtin.HasLabel(f.Info.Labels, runs.Label), avoids: runner.AvoidedBy(f.Info), removed: i < len(r.Completed)}
 	}
 	return rows
 }

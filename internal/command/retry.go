@@ -33,7 +33,7 @@ func changeFlags(f *cli.Flags) (read func() (runs.Changes, error)) {
 	cpus := f.String("cpus", "", "another number of `PROCESSORS` for each command")
 	mem := f.String("mem", "", "other `MIB` of memory for each command, or an amount such as 2G")
 	gpus := f.String("gpus", "", "another `NUMBER` of GPUs for each command")
-	limit := f.String("time", "", "another time limit for each command: a `DURATION` such as 90s, 2h30m or 1:30:00")
+	limit := f.String("time", "", "another time limit for each command: a `DURATION` such as 90s, 2h30m, 2d or 1:30:00")
 	return func() (c runs.Changes, err error) {
 		for _, a := range []struct{ name, text, want string }{
 			{"cpus", *cpus, "a number of processors above 0, without a unit"},

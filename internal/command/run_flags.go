@@ -39,10 +39,11 @@ func specFlags(f *cli.Flags, name string, spec *runner.Spec) (check cli.Action) 
 	on := repeated(f, "on", "use only agents with the attribute `NAME=VALUE`")
 	env := repeated(f, "env", "set the variable `NAME=VALUE` for the command, or pass on your own variable NAME")
 	envAll := f.Bool("env-all", false, "pass on your variables, with PATH. Those that belong to your machine, user or task are left out")
-	script := f.String("script", "", "run the script in `FILE` (- is standard input), with the arguments after --. It is read now, so you may delete it then")
+	script := f.String("script", "", "run the script in `FILE` (- is standard input), with the arguments after --. It is read now, so you may delete it then. "+
+		"Its first lines may have flags: #PROFFER --gpus 1")
 	image := f.String("image", "", "run the command in this container `IMAGE`: a file that the agents can read, or a URI such as docker://python:3.13")
 	here := f.Bool("here", false, "run in your current directory, which the agents must have, too")
-	limit := f.String("time", "", "end the command after this `DURATION`, such as 90s, 2h30m or 1:30:00: with SIGTERM, and after --grace with SIGKILL")
+	limit := f.String("time", "", "end the command after this `DURATION`, such as 90s, 2h30m, 2d or 1:30:00: with SIGTERM, and after --grace with SIGKILL")
 	grace := f.String("grace", "3s", "`DURATION` from SIGTERM to SIGKILL, in which the command can save its state; at most 1h. "+
 		"All its processes get SIGTERM, unless you give --signal")
 	signalFlag(f, &spec.Signal)
@@ -50,12 +51,8 @@ func specFlags(f *cli.Flags, name string, spec *runner.Spec) (check cli.Action) 
 	f.BoolVar(&spec.MPI, "mpi", false, "with --nodes: only member 0 runs the command, and its mpiexec starts one rank for each whole cpu of each member")
 	f.IntVar(&spec.AtOnce, "at-once", 0, "run at most this `NUMBER` of commands at the same time (default: as many as there is room for)")
 	f.IntVar(&spec.MaxFails, "max-fails", 0, "start no more commands after this `NUMBER` of them has failed (default: no limit)")
-	return func(c *cli.Call) (err error) {
+	return withScript(f, script, &spec.Script, func(c *cli.Call) (err error) {
 		switch spec.Command = c.Args; {
-		case f.Has("script") && *script == "":
-			return errors.New("--script: name a file, or - for standard input")
-		case *script == "-" && f.Lookup("each").Value.String() == "-":
-			return errors.New("--script and --each cannot both read standard input; name a file for one of them")
 		case *script != "":
 			spec.Command = append([]string{scriptName(*script)}, c.Args...)
 		case len(c.Args) == 0 || c.Args[0] == "":
@@ -86,7 +83,7 @@ func specFlags(f *cli.Flags, name string, spec *runner.Spec) (check cli.Action) 
 			return err
 		}
 		if spec.Time, err = readTimeLimit(*limit); f.Has("time") && (err != nil || spec.Time <= 0) {
-			return fmt.Errorf("--time %q: want a duration above 0 with its units, such as 90s or 2h30m, or HOURS:MINUTES:SECONDS", *limit)
+			return fmt.Errorf("--time %q: want a duration above 0 with its units, such as 90s, 2h30m or 2d, or HOURS:MINUTES:SECONDS", *limit)
 		}
 		if f.Has("grace") {
 			d, err := readTimeLimit(*grace)
@@ -121,23 +118,24 @@ func specFlags(f *cli.Flags, name string, spec *runner.Spec) (check cli.Action) 
 		if err := spec.CheckMPI(); err != nil {
 			return err
 		}
-		if *script != "" {
-			if spec.Script, err = readScript(c, *script); err != nil {
-				return fmt.Errorf("--script %s: %w", *script, err)
-			}
-		}
 		if spec.Attach == nil {
 			warnOfInput(c, f, spec)
 		}
 		spec.Many, err = many(c, spec.Script)
 		return err
-	}
+	})
 }
 
 var clockForm = regexp.MustCompile(`^(?:([0-9]{1,4})-)?([0-9]{1,5}):([0-5][0-9]):([0-5][0-9])$`)
 
-// readTimeLimit reads a duration of Go, or [DAYS-]HOURS:MINUTES:SECONDS. It refuses 1:30, which batch systems read in different ways.
+var daysForm = regexp.MustCompile(`^([0-9]{1,4}(?:\.[0-9]{1,6})?)d([0-9].*)?$`)
+
+// readTimeLimit reads a duration of Go, which may begin with days, or [DAYS-]HOURS:MINUTES:SECONDS. It refuses 1:30, which batch systems
+// read in different ways.
 func readTimeLimit(text string) (d time.Duration, err error) {
+	if m := daysForm.FindStringSubmatch(text); m != nil {
+		return time.ParseDuration(strings.Repeat(m[1]+"h", 24) + m[2]) // the parts add up, exactly and with a check for an overflow
+	}
 	m := clockForm.FindStringSubmatch(text)
 	if m == nil {
 		return time.ParseDuration(text)
@@ -147,6 +145,25 @@ func readTimeLimit(text string) (d time.Duration, err error) {
 		d += time.Duration(n) * unit
 	}
 	return d, nil
+}
+
+// timeLimitText returns a short text that readTimeLimit reads.
+func timeLimitText(d time.Duration) (text string) {
+	const day = 24 * time.Hour
+	if d >= day && d < 10_000*day {
+		text, d = fmt.Sprint(int(d/day), "d"), d%day
+	}
+	if d == 0 {
+		return text
+	}
+	rest := d.String()
+	if d%time.Minute == 0 {
+		rest = strings.TrimSuffix(rest, "0s")
+	}
+	if d%time.Hour == 0 {
+		rest = strings.TrimSuffix(rest, "0m")
+	}
+	return text + rest
 }
 
 var memoryForm = regexp.MustCompile(`^(?i)([0-9]+(?:\.[0-9]+)?)([MGT])i?B?$`)

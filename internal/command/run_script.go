@@ -22,6 +22,28 @@ func scriptName(file string) string {
 	return strings.ToValidUTF8(filepath.Base(file), "_")
 }
 
+// withScript returns a check that first reads the file of --script into text, and sets the flags that it has.
+func withScript(f *cli.Flags, file, text *string, check cli.Action) cli.Action {
+	return func(c *cli.Call) (err error) {
+		switch {
+		case !f.Has("script"):
+			return check(c)
+		case *file == "":
+			return errors.New("--script: name a file, or - for standard input")
+		case *file == "-" && f.Lookup("each").Value.String() == "-":
+			return errors.New("--script and --each cannot both read standard input; name a file for one of them")
+		}
+		var used []scriptFlag
+		if *text, err = readScript(c, *file); err == nil {
+			used, err = setScriptFlags(c, f, *text)
+		}
+		if err != nil {
+			return fmt.Errorf("--script %s: %w", *file, err)
+		}
+		return withScriptLine(check(c), used)
+	}
+}
+
 // readScript reads the file of --script.
 func readScript(c *cli.Call, file string) (string, error) {
 	raw, err := readInput(c, file, func(in io.Reader) ([]byte, error) { return io.ReadAll(io.LimitReader(in, maxScript+1)) })

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -17,10 +18,11 @@ import (
 const submitUsage = `usage: proffer submit [flags] -- COMMAND [ARG…]
 
 Stores a run at the master, prints its id, and exits. The master starts the commands with your rights, also after a restart or a
-failover. No command is started twice, unless you give --restart. Your runs in one role start by their --priority, and then in the order of their submission;
-smaller ones may fill gaps. A command finds the id in $PROFFER_RUN.
+failover. No command is started twice, unless you give --retries or --restart. Your runs in one role start by their --priority, and
+then in the order of their submission; smaller ones may fill gaps. A command finds the id in $PROFFER_RUN.
 
-It has all flags of proffer run. The output stays on the agents, and proffer logs prints it in the order of the indexes.
+It has the flags of proffer run, except --pty and --stdin. The output stays on the agents, and proffer logs prints it in the order of
+the indexes.
 
   id=$(proffer submit --gpus 1 --here --array 1-500 -- python3 train.py)
   proffer submit --after $id --here -- python3 report.py
@@ -34,14 +36,22 @@ var submitCommand = cli.Command{Name: "submit", Summary: "store a run that goes 
 		var o operator
 		var spec runner.Spec
 		checkRemote, checkSpec := o.remote.flags(f, ""), specFlags(f, "submit", &spec)
-		readOptions := optionFlags(f)
 		var options runs.Options
+		var after runs.After
+		optionFlags(f, &options)
+		readAfter := afterFlags(f)
 		f.Bool("in-order", false, "accepted as for proffer run; proffer logs always prints in this way")
 		return func(c *cli.Call) (err error) {
-				if options, err = readOptions(); err != nil {
+				if err := checkNoLooseID(c, f); err != nil {
 					return err
 				}
 				if err := checkSpec(c); err != nil {
+					return err
+				}
+				if after, err = readAfter(); err != nil {
+					return err
+				}
+				if err := options.Check(&spec); err != nil {
 					return err
 				}
 				return checkRemote()
@@ -53,29 +63,43 @@ var submitCommand = cli.Command{Name: "submit", Summary: "store a run that goes 
 				if options.Restart {
 					o.warnOfSharedVolumes(&spec)
 				}
-				if err := o.printReceipt(o.runs(changePatience).Submit(c.Ctx, userName(), &spec, options)); err != nil {
+				if err := o.printReceipt(o.runs(changePatience).Submit(c.Ctx, userName(), &spec, options, after)); err != nil {
 					return printableError{err}
 				}
 				return nil
 			}
 	}}
 
-// optionFlags declares the flags that only a submitted run has.
-func optionFlags(f *cli.Flags) (read func() (runs.Options, error)) {
-	after := repeated(f, "after", "start when the runs with these `IDS`, such as r1,r2, have succeeded. If one of them ends otherwise, fail without starting")
-	afterEnd := repeated(f, "after-end", "start when the runs with these `IDS` have ended, with or without success")
-	priority := f.Int("priority", 0, fmt.Sprintf("among your runs in one role, those with a higher `NUMBER` start first; from -%d to %[1]d", runs.MaxPriority))
-	restart := f.Bool("restart", false, "start each command again whenever it ends, until proffer kill or --max-fails; for services")
-	return func() (o runs.Options, err error) {
-		o.Restart = *restart
-		if o.Priority = *priority; o.Priority < -runs.MaxPriority || o.Priority > runs.MaxPriority {
-			return o, fmt.Errorf("--priority %d: want a number from -%d to %[2]d", o.Priority, runs.MaxPriority)
+// optionFlags declares the flags that only a submitted run has. Options.Check checks their values.
+func optionFlags(f *cli.Flags, o *runs.Options) {
+	f.IntVar(&o.Priority, "priority", 0,
+		fmt.Sprintf("among your runs in one role, those with a higher `NUMBER` start first; from -%d to %[1]d", runs.MaxPriority))
+	f.BoolVar(&o.Restart, "restart", false, "start each command again whenever it ends, until proffer kill or --max-fails; for services")
+	f.IntVar(&o.Retries, "retries", 0, "run a command again up to this `NUMBER` of times if it fails, is drained or is lost, but not "+
+		"after proffer kill, --time or too much memory. It finds its attempt in $PROFFER_ATTEMPT, from 1")
+}
+
+func afterFlags(f *cli.Flags) (read func() (runs.After, error)) {
+	success := repeated(f, "after",
+		"start when the runs with these `IDS`, such as r1,r2, have succeeded. If one of them ends otherwise, fail without starting")
+	end := repeated(f, "after-end", "start when the runs with these `IDS` have ended, with or without success")
+	return func() (a runs.After, err error) {
+		if a.Success, err = readRunIDs("after", *success); err == nil {
+			a.End, err = readRunIDs("after-end", *end)
 		}
-		if o.After, err = readRunIDs("after", *after); err == nil {
-			o.AfterEnd, err = readRunIDs("after-end", *afterEnd)
-		}
-		return o, err
+		return a, err
 	}
+}
+
+// checkNoLooseID refuses --after r1 r2, where the second id would be the command.
+func checkNoLooseID(c *cli.Call, f *cli.Flags) error {
+	if f.Separated || len(c.Args) == 0 || !f.Has("after") && !f.Has("after-end") {
+		return nil
+	}
+	if first, _, _ := strings.Cut(strings.TrimPrefix(c.Args[0], ","), ","); runs.IsID(first) {
+		return fmt.Errorf("%.80q looks like the id of a run; join ids with commas, as in --after r1,r2, or put -- before the command", c.Args[0])
+	}
+	return nil
 }
 
 // readRunIDs refuses an empty id, because a script passes an empty id when an earlier submit has failed.
@@ -117,6 +141,20 @@ func (o *operator) printReceipt(r runs.Receipt, err error) error {
 	_, err = fmt.Fprintln(o.Stdout, r.ID)
 	o.warnIfNever(r.ID)
 	return err
+}
+
+// warnIfNever warns if a run that was just stored can never start. Errors do not matter: the run is stored.
+func (o *operator) warnIfNever(id string) {
+	const patience = 20 * time.Second // a busy master needs some seconds
+	ctx, cancel := context.WithTimeout(o.Ctx, patience)
+	defer cancel()
+	switch r, err := o.runs(0).Why(ctx, id); {
+	case err != nil:
+	case r.Never:
+		o.Tell(printable("warning: " + id + " can never start unless the cluster changes: " + r.Reason + ". It waits; proffer kill ends it"))
+	case r.State == runs.Failed && r.Commands.Failed == 0 && len(r.Lines) > 0: // a run of --after has not succeeded
+		o.Tell(printable("warning: " + r.Lines[0]))
+	}
 }
 
 // explainRunError adds the cure to an error of a runs.Client.

@@ -124,7 +124,8 @@ func TestSubmitHasTheFlagsOfRun(t *testing.T) {
 		return regexp.MustCompile(`(?m)^  --.*`).FindAllString(submitter{t: t}.do(verb+" --help"), -1)
 	}
 	require.Contains(t, flags("run"), "  --at-once NUMBER")
-	require.ElementsMatch(t, append(flags("run"), "  --after IDS", "  --after-end IDS", "  --priority NUMBER", "  --restart"), flags("submit"))
+	onlySubmit := []string{"  --after IDS", "  --after-end IDS", "  --priority NUMBER", "  --restart", "  --retries NUMBER"}
+	require.ElementsMatch(t, append(flags("run"), onlySubmit...), append(flags("submit"), "  --pty", "  --stdin"))
 }
 
 // The first page ends after one command, and shows a launch of it that has started nothing.

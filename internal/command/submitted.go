@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
+	"time"
 
 	"github.com/proffer-go/proffer/internal/cli"
 	"github.com/proffer-go/proffer/internal/runs"
@@ -42,7 +44,8 @@ func (o *operator) withRun(name string, forRun func(id string) error, forTasks f
 		rows, err = o.tasksNamed(name)
 		found = append(found, frameworksOf(findTasks(slices.DeleteFunc(rows, func(t taskRow) bool { return t.submitted }), name))...)
 	}
-	found = preferred(found, func(t taskRow) bool { return !t.Ended }, func(taskRow) bool { return true })
+	found = preferred(found, func(t taskRow) bool { return !t.Ended && !t.removed }, func(t taskRow) bool { return !t.Ended },
+		func(taskRow) bool { return true })
 	switch isRun := func(t taskRow) bool { return t.Commands != nil }; {
 	case err != nil:
 		return err
@@ -78,7 +81,7 @@ func (o *operator) runRows(name string, withEnded, optional bool) (rows []taskRo
 	for _, r := range all {
 		rows = append(rows, taskRow{ID: msg.TaskID(r.ID), Name: r.Name, State: string(r.State), Ended: r.State.Ended(), User: r.User, Role: r.Role,
 			Resources: r.Needs, Since: r.Submitted, Framework: r.Framework, Run: r.Name, Command: r.Command, Commands: &r.Commands,
-			Ports: r.Ports, Restarts: r.Restarts, LastCause: r.LastCause,
+			Ports: r.Ports, Restarts: r.Restarts, LastCause: r.LastCause, Settings: r.Settings,
 			Nodes: r.Nodes, ExitStatus: r.ExitStatus, own: r.Own && o.isCaller(o.remote.credential.Principal, r.User)})
 	}
 	return rows, explainRunError(err)
@@ -106,6 +109,42 @@ func (r runRow) cells() []string {
 		[]string{t[3], t[4], t[6], t[7], t[9], restarts, t[10]})
 }
 
+// flaggedRow is a runRow with one more column. A table has it only if a run has such flags.
+type flaggedRow runRow
+
+func (r flaggedRow) cells() []string {
+	cells := runRow(r).cells()
+	return slices.Insert(cells, len(cells)-1, r.flags())
+}
+
+func (r flaggedRow) flags() string {
+	var words []string
+	add := func(isSet bool, flag string, value any) {
+		if isSet {
+			words = append(words, strings.TrimSpace(fmt.Sprint(flag+" ", value)))
+		}
+	}
+	add(r.Priority != 0, "--priority", r.Priority)
+	add(r.TimeLimit != 0, "--time", timeLimitText(time.Duration(r.TimeLimit*float64(time.Second)).Round(time.Microsecond)))
+	add(r.Nodes != 0, "--nodes", r.Nodes)
+	add(r.Restart, "--restart", "")
+	add(r.Retries != 0, "--retries", r.Retries)
+	add(r.After != nil, "--after", cutCell(strings.Join(r.After, ","), 40))
+	add(r.AfterEnd != nil, "--after-end", cutCell(strings.Join(r.AfterEnd, ","), 40))
+	return strings.Join(words, " ")
+}
+
+func (o *operator) printRuns(submitted []taskRow) error {
+	plain, flagged := make([]runRow, len(submitted)), make([]flaggedRow, len(submitted))
+	for i, t := range submitted {
+		plain[i], flagged[i] = runRow(t), flaggedRow(t)
+	}
+	if slices.ContainsFunc(flagged, func(r flaggedRow) bool { return r.flags() != "" }) {
+		return writeTable(o.Stdout, strings.Replace(runHeader, "PORTS", "FLAGS PORTS", 1), flagged)
+	}
+	return writeTable(o.Stdout, runHeader, plain)
+}
+
 // printTasks prints the submitted runs, if there are any, and then the tasks.
 func (o *operator) printTasks(submitted, tasks []taskRow) error {
 	if !o.json {
@@ -114,11 +153,7 @@ func (o *operator) printTasks(submitted, tasks []taskRow) error {
 	if o.json || len(submitted) == 0 {
 		return printRows(o, taskHeader, append(submitted, tasks...))
 	}
-	rows := make([]runRow, len(submitted))
-	for i, t := range submitted {
-		rows[i] = runRow(t)
-	}
-	if err := writeTable(o.Stdout, runHeader, rows); err != nil || len(tasks) == 0 {
+	if err := o.printRuns(submitted); err != nil || len(tasks) == 0 {
 		return err
 	}
 	fmt.Fprintln(o.Stdout)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/proffer-go/proffer/internal/runner"
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 )
@@ -36,11 +38,17 @@ func (o *operator) why() error {
 	var lines []string
 	for _, t := range found[max(0, len(found)-maxCandidates):] {
 		if t.ID != "" {
-			lines = append(lines, strings.TrimSuffix(fmt.Sprintf("%s %s on %s: %s", t.ID, stateAsVerb(t), cmp.Or(t.Host, string(t.Agent)), t.Message), ": "))
+			host := cmp.Or(t.Host, "agent "+shortID(t.Agent))
+			lines = append(lines, strings.TrimSuffix(fmt.Sprintf("%s %s on %s: %s", t.ID, stateAsVerb(t), host, t.Message), ": "))
 		}
 	}
 	// A framework that sends no hints may wait although it has tasks.
 	t := found[0]
+	for _, a := range t.avoids {
+		if t.Run != "" {
+			lines = append(lines, a.Sentence(t.Run))
+		}
+	}
 	if slices.ContainsFunc(found, func(t taskRow) bool { return t.ID == "" }) || t.Run == "" && !t.Ended && name != t.Name && name != string(t.ID) {
 		waiting, err := askMaster[master.WaitingResult](o, msg.GetWaiting{Framework: t.Framework})
 		if err != nil {
@@ -54,6 +62,29 @@ func (o *operator) why() error {
 		fmt.Fprintln(o.Stdout, printable(line))
 	}
 	return nil
+}
+
+// addAvoidances adds to the trouble of each agent that runs avoid it. Without an answer of the master it adds nothing.
+func (o *operator) addAvoidances(rows []agentRow) {
+	const most = 3 // for one agent
+	all, _ := askMaster[master.FrameworksResult](o, msg.GetFrameworks{})
+	byAgent := map[offer.AgentID][]string{}
+	for _, f := range all.Frameworks {
+		for _, a := range runner.AvoidedBy(f.Info) {
+			name, user := cutCell(cmp.Or(runName(f.Info), a.Run), 40), cutCell(cmp.Or(f.Info.Principal, f.Info.User), 40)
+			byAgent[a.Agent] = append(byAgent[a.Agent], fmt.Sprintf("the run %s of %s avoids it: %s", name, user, a.Cause()))
+		}
+	}
+	for i, row := range rows {
+		texts := byAgent[row.ID]
+		if len(texts) > most {
+			texts = append(texts[:most], fmt.Sprintf("%d more avoid it", len(texts)-most))
+		}
+		if row.Trouble != "" {
+			texts = slices.Insert(texts, 0, row.Trouble)
+		}
+		rows[i].Trouble = strings.Join(texts, "; ")
+	}
 }
 
 // stateAsVerb returns the words between a task and its place, such as "is running" or "was killed".

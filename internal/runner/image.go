@@ -31,10 +31,7 @@ func (s *Spec) whyNoImages(all master.AgentsResult) string {
 	if s.Image == "" {
 		return ""
 	}
-	all.Agents = slices.Clone(all.Agents)
-	for i := range all.Agents { // an agent that is drained may return
-		all.Agents[i].Deactivated, all.Agents[i].Drain = false, nil
-	}
+	all = withoutDrains(all)
 	smallest, plain := Spec{Role: s.Role, Image: s.Image}, *s
 	plain.Image = ""
 	switch {

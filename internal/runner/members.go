@@ -83,12 +83,19 @@ func lostOutput(s msg.TaskStatus) bool { return builtin.HasLabel(s.Labels, built
 
 var onePort = resource.MustParse("ports:1", resource.ForeignNames())
 
+// leastMemory covers the process that an agent needs for each command.
+var leastMemory = resource.MustParse("mem:4")
+
 // memberNeeds returns the resources of one task.
 func (s *Spec) memberNeeds() resource.Resources {
-	if s.Nodes == 0 {
-		return s.Needs
+	needs := s.Needs
+	if mem := needs.Quantity("mem"); mem > 0 && mem < leastMemory.Quantity("mem") {
+		needs = needs.Filter(func(r resource.Resource) bool { return r.Name != "mem" }).Add(leastMemory)
 	}
-	return s.Needs.Add(onePort)
+	if s.Nodes > 0 {
+		needs = needs.Add(onePort)
+	}
+	return needs
 }
 
 // CheckNodes returns an error if a run has too many members.
@@ -108,6 +115,11 @@ func (r *Run) completeMembers(c *Command, tasks []msg.TaskInfo, on []msg.Offer) 
 		t := &tasks[i]
 		t.Command = r.commandInfo(c.Position, t.Resources)
 		setVariables(t, r.Vars...)
+		setVariables(t, Pair{"PROFFER_ATTEMPT", strconv.Itoa(c.Restarts + 1)})
+		if r.Endless {
+			series := r.TaskPrefix(r.Unique, c.Position)
+			t.Labels = append(slices.Clip(t.Labels), resource.Label{Key: builtin.SeriesLabel, Value: &series})
+		}
 		if r.Script != "" {
 			t.Data = []byte(r.Script)
 		}

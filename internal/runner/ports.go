@@ -72,9 +72,8 @@ func (s *Spec) portReason(all master.AgentsResult) (reason string, never bool) {
 	}
 	anyPort := *s
 	anyPort.Port = 0
-	if len(suitable) > 0 || len(anyPort.suitableAgents(all)) == 0 {
+	if all = withoutDrains(all); len(s.suitableAgents(all)) > 0 || len(anyPort.suitableAgents(all)) == 0 {
 		return "", false
 	}
-	return fmt.Sprintf("no agent that could run it offers port %d to role %q; proffer agent --resources sets the ports", s.Port, s.Role),
-		!slices.ContainsFunc(all.Agents, func(a master.AgentRow) bool { return a.Deactivated })
+	return fmt.Sprintf("no agent that could run it offers port %d to role %q; proffer agent --resources sets the ports", s.Port, s.Role), true
 }

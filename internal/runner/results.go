@@ -144,6 +144,16 @@ func (s *Spec) Summary(succeeded int, failed, open []int) string {
 	return text
 }
 
+const mayHaveRun = "it may have run, so it was not started again"
+
+// WithoutVerdict returns a text of Outcome for a command that starts again.
+func WithoutVerdict(text string) string { return strings.TrimSuffix(text, "; "+mayHaveRun) }
+
+// ReachedLimit reports whether the member that c describes was killed at its time limit, or for its memory.
+func (c *Command) ReachedLimit() bool {
+	return c.Status.Reason == msg.ReasonMaxCompletionTimeReached || c.Status.Reason == msg.ReasonContainerLimitationMemory
+}
+
 // describe says how a command has ended, and who or what has ended it.
 func describe(c *Command, spec *Spec) string {
 	last, cause := c.Status, ""
@@ -154,7 +164,7 @@ func describe(c *Command, spec *Spec) string {
 	case last.Reason == msg.ReasonMaxCompletionTimeReached:
 		cause = fmt.Sprintf("it was killed at its time limit, --time %v", spec.Time)
 	case last.Reason == msg.ReasonContainerLimitationMemory && !last.Limitation.IsEmpty(): // otherwise the machine has run out of it
-		cause = fmt.Sprintf("it was killed because it used more memory than --mem %v and 32 MiB more allow", spec.Needs.Quantity("mem"))
+		cause = fmt.Sprintf("it was killed because it used more memory than --mem %v and 32 MiB more allow", spec.amounts().Get("mem"))
 	case last.Reason == msg.ReasonAgentDraining:
 		cause = "it was killed because an operator drains " + c.On.Hostname
 	case last.State == msg.TaskGoneByOperator, last.Reason == msg.ReasonAgentRemovedByOperator:
@@ -166,7 +176,7 @@ func describe(c *Command, spec *Spec) string {
 	case last.State == msg.TaskUnreachable:
 		cause = c.On.Hostname + " does not answer. The command may still run there; it is killed if the agent returns"
 	case last.State != msg.TaskFailed && last.State != msg.TaskKilled && last.State != msg.TaskError:
-		cause = "it may have run, so it was not started again"
+		cause = mayHaveRun
 	}
 	text := last.State.String()
 	if last.Message != "" {

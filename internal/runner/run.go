@@ -6,12 +6,12 @@ import (
 	"math"
 	"slices"
 	"sort"
+	"time"
 
 	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue"
-	"github.com/proffer-go/proffer/offer/queue/batch"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -33,11 +33,15 @@ type Run struct {
 	Vars     []Pair // variables beside those of the Spec
 	Patient  bool   // a command on an unreachable agent is never given up, unless it is killed
 	Listener Listener
+	// LeaveFor is how long a command waits for another agent than its Attempt.Leave. Then it takes any.
+	LeaveFor time.Duration
+	// Endless says that the commands start again and again, as those of a service do.
+	Endless bool
 
 	// These fields continue the work of an earlier scheduler.
-	Past     func(position int) (tries int, waits bool) // asked when a command's turn comes; nil: all wait, and none was tried
-	Resumed  []*Command                                 // launched, and not ended, with their Members. Add them before the session starts
-	Failures int                                        // commands that have ended without success; the Scheduler counts on
+	Past     func(position int) (next Attempt, waits bool) // asked when a command's turn comes; nil: all wait, and none was tried
+	Resumed  []*Command                                    // launched, and not ended, with their Members. Add them before the session starts
+	Failures int                                           // commands that have ended without success; the Scheduler counts on
 
 	s          *Scheduler
 	backlog    *backlog // nil after the end
@@ -49,6 +53,15 @@ type Run struct {
 	unreleased int
 	halted     bool                   // no more commands start
 	startedOn  map[offer.AgentID]bool // agents that have started one of its commands
+	template   *template              // nil until it is needed
+	refusal    error                  // why the queue has no room for one of its commands now
+	suspicion
+}
+
+// template has what the jobs of all commands of a run share.
+type template struct {
+	job  queue.Job
+	task msg.TaskInfo
 }
 
 // backlog has the runs whose commands fit into the same offers. None of them can overtake another one, so only the first ones need
@@ -59,6 +72,7 @@ type backlog struct {
 	later   []*Run // those that have not begun, in order
 	lowest  int    // the lowest priority of those that have
 	waiting int    // commands in the queue, each with its weight
+	usable  usableAgents
 }
 
 // Check returns an error if no Scheduler would accept the commands.
@@ -79,42 +93,59 @@ func (s *Spec) Check() error {
 	return NewScheduler(func() offer.Time { return 0 }, nil).Submit(r.describe(&Command{}))
 }
 
-// Add adds a run. Its commands start after those of runs with a higher priority, unless they fill gaps. The Spec must have passed Check.
-func (s *Scheduler) Add(r *Run) {
-	if len(s.jobs) == 0 && s.host != nil && r.Needs.Quantity("gpus") == 0 {
-		s.narrow()
+// Add adds runs. The commands of a run start after those of runs with a higher priority, unless they fill gaps. Each Spec must have passed
+// Check.
+func (s *Scheduler) Add(runs ...*Run) {
+	for _, r := range runs { // first, so that the queue has room for all commands that run already
+		if len(s.jobs) == 0 && s.host != nil && r.Needs.Quantity("gpus") == 0 {
+			s.narrow()
+		}
+		r.s, r.open, r.startedOn = s, map[int]*Command{}, map[offer.AgentID]bool{}
+		r.join()
+		r.weight = r.Spec.weight()
+		for _, c := range r.Resumed {
+			r.resume(c)
+		}
 	}
-	r.s, r.open, r.startedOn = s, map[int]*Command{}, map[offer.AgentID]bool{}
-	r.join()
-	r.weight = r.Spec.weight()
-	for _, c := range r.Resumed {
-		c.run, c.Index = r, r.Many.Index(c.Position)
-		last := make([]msg.TaskStatus, len(c.Members))
+	for _, r := range runs {
+		r.Resumed, r.halted = nil, r.tooManyFailures()
+		b := r.backlog
+		if r.begun = r.Priority > b.lowest; !r.begun {
+			b.later = slices.Insert(b.later, sort.Search(len(b.later), func(i int) bool { return b.later[i].Priority < r.Priority }), r)
+		}
+		r.fill()
+	}
+}
+
+// resume takes over a command that an earlier scheduler has launched.
+func (r *Run) resume(c *Command) {
+	c.run, c.Index = r, r.Many.Index(c.Position)
+	last := make([]msg.TaskStatus, len(c.Members))
+	for i := range c.Members {
+		m := &c.Members[i]
+		m.Status.Task, m.Status.Agent = m.Task, m.On.Agent
+		last[i] = m.Status
+	}
+	c.show(0)
+	job, task := r.describe(c)
+	r.enter(c, job.ID)
+	err := r.s.ResumeMembers(job, task, last)
+	r.s.setLaunched(c, true)
+	switch {
+	case err != nil: // its tasks are killed like all that no job wants
 		for i := range c.Members {
-			m := &c.Members[i]
-			m.Status.Task, m.Status.Agent = m.Task, m.On.Agent
-			last[i] = m.Status
+			c.Members[i].Status.State, c.Members[i].Status.Message = msg.TaskLost, err.Error()
 		}
 		c.show(0)
-		job, task := r.describe(c)
-		_ = s.ResumeMembers(job, task, last) // the Spec is valid
-		r.enter(c, job.ID)
-		s.setLaunched(c, true)
-		if c.Killed {
-			_ = s.Cancel(c.job)
-		}
+		r.s.unresumed = append(r.s.unresumed, c)
+	case c.Killed:
+		_ = r.s.Cancel(c.job) // an error: all its members have ended
 	}
-	r.Resumed, r.halted = nil, r.tooManyFailures()
-	b := r.backlog
-	if r.begun = r.Priority > b.lowest; !r.begun {
-		b.later = slices.Insert(b.later, sort.Search(len(b.later), func(i int) bool { return b.later[i].Priority < r.Priority }), r)
-	}
-	r.fill()
 }
 
 // join adds a run to the backlog for its needs.
 func (r *Run) join() {
-	key := fmt.Sprint(r.Needs, r.Port, r.attributes(), r.Nodes, r.Time)
+	key := fmt.Sprint(r.Needs, r.Port, r.attributes(), r.Nodes, r.takes())
 	if r.s.backlogs[key] == nil {
 		r.s.backlogs[key] = &backlog{key: key, lowest: math.MaxInt}
 	}
@@ -122,44 +153,82 @@ func (r *Run) join() {
 	r.backlog.runs++
 }
 
-// Again queues a command that has ended, and has had so many launches. If only is not "", it may run only on that agent.
-func (r *Run) Again(position, tries int, only offer.AgentID) {
+// Again queues a command that has ended. If Listener.Ended calls it, that end does not count for Spec.MaxFails, and the command keeps its
+// place among those of Spec.AtOnce.
+func (r *Run) Again(position int, next Attempt) {
 	if r.halted || r.open[position] != nil {
 		return
 	}
 	if r.backlog == nil {
 		r.join()
 	}
-	r.submit(&Command{run: r, Position: position, Index: r.Many.Index(position), Tries: tries, Only: only})
+	r.submit(&Command{run: r, Position: position, Index: r.Many.Index(position), Attempt: next})
 }
 
 // describe returns the job of a command. Its id differs from that of all earlier tries.
 func (r *Run) describe(c *Command) (queue.Job, msg.TaskInfo) {
-	job := queue.Job{ID: queue.JobID(r.TaskPrefix(r.Unique, c.Position) + r.Suffix), Role: r.Role, Needs: r.jobNeeds(), Priority: 2 * r.Priority,
-		Count: r.Nodes, Apart: r.Nodes > 1, Takes: r.Time, Constraints: r.constraints()}
+	if r.template == nil {
+		r.template = r.newTemplate()
+	}
+	job, task := r.template.job, r.template.task
+	job.ID = queue.JobID(r.TaskPrefix(r.Unique, c.Position) + r.Suffix)
 	if c.Only != "" {
-		job.Constraints = r.constraints(batch.OnAgent(c.Only))
+		job.Hosts = []offer.AgentID{c.Only}
 	}
 	if c.Tries > 0 {
 		job.ID += queue.JobID(fmt.Sprint("-try", c.Tries+1))
 		job.Priority++ // it has waited longest
 	}
+	if r.Many != nil {
+		task.Name = fmt.Sprint(r.Name, ".", c.Index)
+	}
+	return job, task
+}
+
+func (r *Run) newTemplate() *template {
+	job := queue.Job{Role: r.Role, Needs: r.jobNeeds(), Priority: 2 * r.Priority,
+		Count: r.Nodes, Apart: r.Nodes > 1, Takes: r.takes(), Constraints: r.constraints()}
 	task := msg.TaskInfo{Name: r.Name, MaxCompletion: r.Time, Kill: msg.KillPolicy{Grace: r.Grace}, Container: r.container(),
 		Command: &msg.CommandInfo{Value: r.Command[0]}}
 	if r.Many != nil {
-		task.Name, task.Labels = fmt.Sprint(r.Name, ".", c.Index), []resource.Label{{Key: builtin.BriefLabel}}
+		task.Labels = []resource.Label{{Key: builtin.BriefLabel}}
 	}
 	if r.Time > 0 || r.Grace > 0 {
 		task.Labels = append(task.Labels, resource.Label{Key: builtin.GraceLabel})
 	}
-	return job, task
+	return &template{job, task}
 }
 
 // submit lets a command wait in the queue.
 func (r *Run) submit(c *Command) {
 	job, task := r.describe(c)
-	_ = r.s.Submit(job, task) // the Spec is valid
 	r.enter(c, job.ID)
+	if c.Leave != "" {
+		c.leaveUntil = r.s.now().Add(r.LeaveFor)
+	}
+	if err := r.s.Submit(job, task); err != nil {
+		r.refusal, r.s.refused = err, append(r.s.refused, c)
+		r.s.tickLater()
+		return
+	}
+	r.steer(c)
+}
+
+// submitRefused tries again to queue the commands that the queue has refused. Their Spec is valid, so they exceed a limit only together
+// with other runs.
+func (s *Scheduler) submitRefused() {
+	const most = 200 // the others get their turn next time
+	some := s.refused[:min(len(s.refused), most)]
+	s.refused = s.refused[len(some):]
+	for _, c := range some {
+		r := c.run
+		r.refusal = nil
+		if r.open[c.Position] == c {
+			r.remove(c)
+			r.submit(c)
+		}
+		r.fill()
+	}
 }
 
 func (r *Run) enter(c *Command, id queue.JobID) {
@@ -198,29 +267,40 @@ func (r *Run) fill() {
 
 // window returns how many commands of one run may wait in the queue.
 func (s *Scheduler) window() int {
-	if len(s.jobs)-s.launched >= fullQueue {
+	if s.Queued() >= fullQueue || s.Crowded && s.Queued() >= maxWaiting {
 		return 1
 	}
 	return maxWaiting
 }
 
+// Queued returns how many commands wait in the queue. They take memory; the later commands of a run do not.
+func (s *Scheduler) Queued() int { return len(s.jobs) - s.launched }
+
+// hasRoomInQueue reports whether one more command may wait in the queue.
+func (r *Run) hasRoomInQueue() bool {
+	if r.refusal != nil || r.AtOnce > 0 && len(r.open) >= r.AtOnce {
+		return false
+	}
+	return r.waiting*r.weight < r.s.window() && r.unreleased < maxUnreleased
+}
+
 // queueOwn queues commands of this run, and notices its end.
 func (r *Run) queueOwn() {
 	more := func() bool { return !r.halted && r.next < r.Count() }
-	for ; r.begun && more() && r.waiting*r.weight < r.s.window() && r.unreleased < maxUnreleased && (r.AtOnce == 0 || len(r.open) < r.AtOnce); r.next++ {
-		tries, waits := 0, r.open[r.next] == nil
+	for ; r.begun && more() && r.hasRoomInQueue(); r.next++ {
+		next, waits := Attempt{}, r.open[r.next] == nil
 		if waits && r.Past != nil {
-			tries, waits = r.Past(r.next)
+			next, waits = r.Past(r.next)
 		}
 		if waits {
-			r.submit(&Command{run: r, Position: r.next, Index: r.Many.Index(r.next), Tries: tries})
+			r.submit(&Command{run: r, Position: r.next, Index: r.Many.Index(r.next), Attempt: next})
 		}
 	}
 	if b := r.backlog; b != nil && !more() && len(r.open) == 0 {
 		if b.runs--; b.runs == 0 {
 			delete(r.s.backlogs, b.key)
 		}
-		r.backlog = nil
+		r.backlog, r.template = nil, nil
 	}
 }
 
@@ -228,10 +308,10 @@ func (r *Run) queueOwn() {
 func (r *Run) end(c *Command) {
 	r.remove(c)
 	r.unreleased++
-	if !c.Succeeded() {
+	r.Listener.Ended(c)
+	if again := r.open[c.Position] != nil; !again && !c.Succeeded() {
 		r.countFailure()
 	}
-	r.Listener.Ended(c)
 }
 
 func (r *Run) tooManyFailures() bool { return r.MaxFails > 0 && r.Failures >= r.MaxFails }
@@ -254,7 +334,7 @@ func (r *Run) halt() {
 }
 
 func (r *Run) drop(c *Command) {
-	_ = r.s.Cancel(c.job) // it waits, so the queue knows it
+	_ = r.s.Cancel(c.job) // an error: the queue has refused it
 	r.remove(c)
 }
 
@@ -282,6 +362,18 @@ func (r *Run) Kill(position int) {
 	}
 	r.countFailure()
 	r.fill()
+}
+
+// Hurry ends the grace period of the commands that are being killed, or only of the one with an index.
+func (r *Run) Hurry(index *int) {
+	for _, c := range r.sortedOpen() {
+		if c.launched && c.Killed && (index == nil || *index == c.Index) {
+			c.hurried = true
+			for _, m := range c.Members {
+				r.s.killAtOnce(m)
+			}
+		}
+	}
 }
 
 // Stop kills the commands that were launched, and drops the others.

@@ -20,24 +20,35 @@ const (
 	refillAfter = 15 * time.Millisecond
 )
 
+// Attempt has what a command takes over from its earlier launches.
+type Attempt struct {
+	Tries    int           // its launches so far
+	Restarts int           // its attempts before this one. An attempt may take several launches, of which only the last one starts it
+	Only     offer.AgentID // "": it may run on any agent
+	Leave    offer.AgentID // it has failed there, and prefers other agents; see Run.LeaveFor
+}
+
 // Command is one command of a run.
 type Command struct {
 	Position, Index int
-	Tries           int      // its launches so far. At most the last one has started it
-	Members         []Member // of the last launch, by rank. There is one if the Spec has no Nodes
+	Attempt
+	Members []Member // of the last launch, by rank. There is one if the Spec has no Nodes
 	// These fields describe the member that has changed. After the command's end, they describe the member that decides the outcome.
 	Rank   int
 	Task   msg.TaskID
 	On     msg.Offer
 	Status msg.TaskStatus
 
-	Killed bool          // the run itself has asked for its end
-	Only   offer.AgentID // "": it may run on any agent
+	Killed bool // the run itself has asked for its end
 
 	run      *Run
 	job      queue.JobID
 	launched bool            // false: it waits
 	avoids   []offer.AgentID // agents that could not start it
+	hurried  bool            // see Run.Hurry
+
+	launchedAt offer.Time // 0: an earlier scheduler has launched it
+	leaveUntil offer.Time // see Attempt.Leave
 }
 
 // Listener is told about the commands of a run, within the callbacks of its Scheduler.
@@ -59,6 +70,9 @@ type AskAgents func(answer func(all master.AgentsResult, ok bool))
 // Call its methods, and those of its runs, before the session starts, from callbacks, or through framework.HostDriver.After.
 type Scheduler struct {
 	*batch.Scheduler
+	// Crowded says that other schedulers of its user have long queues. Then it keeps its own short.
+	Crowded bool
+
 	now  func() offer.Time
 	host framework.HostDriver // nil before the first subscription
 
@@ -67,6 +81,12 @@ type Scheduler struct {
 	tasks    map[msg.TaskID]*Command  // launched, and not ended
 	used     map[offer.AgentID]bool   // agents that got a command
 	agents   agentList
+
+	wary      map[*Run]bool // runs that avoid agents, or may do so soon
+	published []Avoidance   // in the labels of the framework
+	refused   []*Command    // they wait, but the queue does not have them
+	unresumed []*Command    // they end at the subscription
+	ticking   bool          // the timer of tick is set
 
 	launched   int // commands that have not ended
 	launches   int
@@ -79,8 +99,9 @@ type Scheduler struct {
 // NewScheduler returns a scheduler without runs.
 func NewScheduler(now func() offer.Time, agents AskAgents) *Scheduler {
 	s := &Scheduler{now: now, backlogs: map[string]*backlog{}, jobs: map[queue.JobID]*Command{}, tasks: map[msg.TaskID]*Command{},
-		used: map[offer.AgentID]bool{}, agents: agentList{ask: agents, avoiding: map[queue.JobID]*Command{}}}
+		used: map[offer.AgentID]bool{}, wary: map[*Run]bool{}, agents: agentList{ask: agents, avoiding: map[queue.JobID]*Command{}}}
 	s.Scheduler, _ = batch.New(batch.Config{Now: now, AtMostOnce: true, StoredLaunches: true, AwaitUnreachableOf: s.patience,
+		IsService:     func(id queue.JobID) bool { return s.jobs[id] != nil && s.jobs[id].run.Endless },
 		LaunchMembers: s.launch, MemberEnded: s.memberEnded, Returned: s.returned, Ended: s.ended}) // the configuration is valid
 	return s
 }
@@ -92,11 +113,35 @@ func (s *Scheduler) launch(id queue.JobID, tasks []msg.TaskInfo, on []msg.Offer)
 		c.Members[i], s.used[t.Agent] = Member{Task: t.ID, On: on[i], Ports: c.run.portsOf(t.Resources)}, true
 	}
 	c.show(0)
-	c.Tries++
+	c.Tries, c.launchedAt = c.Tries+1, s.now()
 	s.setLaunched(c, true)
 	s.launches++
 	c.run.completeMembers(c, tasks, on)
 	c.run.Listener.Launched(c)
+}
+
+// killAtOnce kills a member without a grace period.
+func (s *Scheduler) killAtOnce(m Member) {
+	if !m.Ended && s.host != nil {
+		_ = s.host.Kill(m.Task, m.On.Agent, msg.KillPolicy{Grace: 1}) // an error: the session has ended
+	}
+}
+
+// tickLater repeats the checks that depend on time or on the list of agents, while there is something to check.
+func (s *Scheduler) tickLater() {
+	if s.ticking || s.host == nil || len(s.agents.avoiding)+len(s.wary)+len(s.refused) == 0 {
+		return
+	}
+	s.ticking = true
+	s.host.After(agentListAge, func() {
+		s.ticking = false
+		s.submitRefused()
+		if len(s.agents.avoiding) > 0 {
+			s.refreshAgents()
+		}
+		s.reviewAll()
+		s.tickLater()
+	})
 }
 
 func (s *Scheduler) patience(id queue.JobID) time.Duration {
@@ -132,6 +177,13 @@ func (s *Scheduler) Registered(d framework.Driver, id offer.FrameworkID, m msg.M
 	if s.host = d.(framework.HostDriver); !s.host.Framework().Capabilities.GPUResources {
 		s.widen()
 	}
+	for _, c := range s.unresumed {
+		c.run.end(c)
+		c.run.fill()
+	}
+	s.unresumed = nil
+	s.reviewAll()
+	s.tickLater()
 }
 
 // narrow begins that search again, for a run that comes when no other one is left.
@@ -178,6 +230,9 @@ func (s *Scheduler) StatusUpdate(d framework.Driver, status msg.TaskStatus) {
 		c.run.Listener.Changed(c)
 	}
 	s.Scheduler.StatusUpdate(d, status)
+	if c.hurried && (status.Reason == msg.ReasonReconciliation || status.Reason == msg.ReasonAgentReregistered) {
+		s.killAtOnce(c.Members[rank]) // the first kill may be lost
+	}
 	c.run.fill()
 }
 
@@ -191,6 +246,7 @@ func (s *Scheduler) memberEnded(id queue.JobID, rank int, last msg.TaskStatus) {
 		c.run.startedOn[m.On.Agent] = true
 	}
 	c.show(rank)
+	c.run.learn(c)
 	if c.run.Nodes > 0 {
 		c.run.Listener.Changed(c)
 	}

@@ -55,6 +55,7 @@ func Execute(ctx, atOnce context.Context, cfg Config) (status int, err error) {
 	s := &session{cfg: cfg, ctx: all, console: newConsole(cfg), followers: map[int]*following{}, agents: map[offer.AgentID]*mesosv1.AgentClient{},
 		troubled: map[offer.AgentID]bool{}}
 	defer s.console.close(atOnce)
+	defer cfg.Attach.Restore()
 	start := time.Now()
 	now := func() offer.Time { return offer.Time(start.UnixNano()).Add(time.Since(start)) }
 	if err := cfg.Check(); err != nil {
@@ -120,7 +121,7 @@ type session struct {
 	awaited   string             // the last agent for whose output the run has waited
 	turn      int                // with InOrder: the position of the command whose output is printed now
 	results   results
-	troubled  map[offer.AgentID]bool // the user was told that they could not start a command
+	troubled  map[offer.AgentID]bool // the user was told that they fail commands
 
 	interrupted bool
 	impatient   atomic.Bool // followers no longer wait for an agent that restarts
@@ -279,6 +280,12 @@ func (s *session) Changed(c *Command) {
 
 // Ended implements Listener.
 func (s *session) Ended(c *Command) {
+	for _, a := range s.run.Avoided() {
+		if !s.troubled[a.Agent] {
+			s.troubled[a.Agent] = true
+			s.console.tell(a.Sentence("the run"))
+		}
+	}
 	f := s.follow(c)
 	f.end()
 	s.passTurn()

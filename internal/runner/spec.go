@@ -5,6 +5,7 @@
 package runner
 
 import (
+	"cmp"
 	"encoding/json"
 	"regexp"
 	"slices"
@@ -28,6 +29,8 @@ const failoverTimeout = time.Minute
 
 // MaxGrace limits Spec.Grace.
 const MaxGrace = time.Hour
+
+const defaultGrace = 3 * time.Second
 
 // Spec says what to run. Package runs stores its JSON, so every later release must read these fields.
 type Spec struct {
@@ -81,8 +84,17 @@ func (s *Spec) Count() int {
 	return s.Many.Count
 }
 
-// constraints returns the constraints of a command, beside the given ones.
-func (s *Spec) constraints(all ...offer.Constraint) []offer.ConstraintGroup {
+// takes returns how long a command can hold its resources, or 0 if it has no limit.
+func (s *Spec) takes() time.Duration {
+	if s.Time == 0 {
+		return 0
+	}
+	return max(s.Time+cmp.Or(s.Grace, defaultGrace), s.Time) // the sum may overflow
+}
+
+// constraints returns the constraints of a command.
+func (s *Spec) constraints() []offer.ConstraintGroup {
+	var all []offer.Constraint
 	for _, p := range s.attributes() {
 		all = append(all, offer.Constraint{By: offer.ByAttribute, Name: p.Name, Is: offer.Equals, Value: p.Value})
 	}
@@ -124,10 +136,10 @@ func (s *Spec) TaskPrefix(unique string, position int) string {
 }
 
 // weight returns how often a command counts towards maxWaiting. A large one counts more, because one call may launch all commands that
-// wait, and a call can have only 16 MiB.
+// wait, and a call can have only 16 MiB. Each resource and attribute also takes memory in the queue.
 func (s *Spec) weight() int {
 	text, _ := json.Marshal([]any{s.Command, s.Env, s.Script}) // texts always have a JSON
-	return max(s.Nodes, 1) + len(text)/(4<<10)
+	return max(s.Nodes, 1) + len(text)/(4<<10) + (s.Needs.Len()+len(s.On))/8
 }
 
 // arguments returns the command line at this position.

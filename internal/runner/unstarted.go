@@ -32,7 +32,7 @@ func (s *Scheduler) returned(id queue.JobID, last msg.TaskStatus, avoids []offer
 	c.avoids = avoids
 	if c.Killed || blamed && (r.triedEnough(c) || s.agents.fresh(s.now()) && !s.agents.suffice(c)) {
 		_ = s.Cancel(id) // an error: Kill has cancelled it already
-		r.end(c)
+		r.giveUp(c)
 		return
 	}
 	s.setLaunched(c, false)
@@ -40,10 +40,25 @@ func (s *Scheduler) returned(id queue.JobID, last msg.TaskStatus, avoids []offer
 		r.drop(c)
 	}
 	r.Listener.Returned(c)
-	if !r.halted && len(avoids) > 0 {
-		s.agents.avoiding[id] = c
-		s.watchAgents()
+	if r.halted {
+		return
 	}
+	r.steer(c)
+	if len(avoids) > 0 {
+		s.agents.avoiding[id] = c
+		s.refreshAgents()
+		s.tickLater()
+	}
+}
+
+// giveUp ends a command that no agent has started. If other commands have succeeded, the fault is probably not with those agents.
+func (r *Run) giveUp(c *Command) {
+	if len(r.succeededOn) > 0 {
+		for _, id := range c.avoids {
+			r.forget(id)
+		}
+	}
+	r.end(c)
 }
 
 // triedEnough reports whether a command is probably wrong. It is not if only other agents have started commands of its run: broken
@@ -59,7 +74,7 @@ type agentList struct {
 	all      master.AgentsResult
 	told     bool       // false: the master has refused, or has not answered
 	answered offer.Time // 0: never
-	watching bool       // a question or its timer is pending
+	asking   bool
 	avoiding map[queue.JobID]*Command
 }
 
@@ -77,27 +92,23 @@ func (l *agentList) suffice(c *Command) bool {
 	return len(ids) >= max(c.run.Nodes, 1)
 }
 
-// watchAgents fails each waiting command that has too few agents left to try. It checks that now, and again whenever the list of agents
-// is old.
-func (s *Scheduler) watchAgents() {
+// refreshAgents asks for the list of agents if it is old. Then it fails each waiting command that has too few agents left to try.
+func (s *Scheduler) refreshAgents() {
 	l := &s.agents
-	if l.watching || len(l.avoiding) == 0 {
+	if l.asking || s.host == nil || l.fresh(s.now()) {
 		return
 	}
-	l.watching = true
+	l.asking = true
 	l.ask(func(all master.AgentsResult, ok bool) {
-		l.all, l.told, l.answered = all, ok, s.now()
+		l.all, l.told, l.answered, l.asking = all, ok, s.now(), false
 		for _, id := range slices.Sorted(maps.Keys(l.avoiding)) {
 			if c := l.avoiding[id]; c != nil && !c.launched && !l.suffice(c) {
-				_ = s.Cancel(id)
-				c.run.end(c)
+				_ = s.Cancel(id) // it waits, so the queue knows it
+				c.run.giveUp(c)
 				c.run.fill()
 			}
 		}
-		s.host.After(agentListAge, func() {
-			l.watching = false
-			s.watchAgents()
-		})
+		s.reviewAll()
 	})
 }
 

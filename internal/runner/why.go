@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/proffer-go/proffer/internal/httpclient"
 	"github.com/proffer-go/proffer/offer"
@@ -18,6 +20,11 @@ import (
 
 // Why returns the reason why commands wait, if only the Scheduler knows it. Pass it to WhyWaiting. Runs are named by their Unique.
 func (r *Run) Why() string {
+	if errors.Is(r.refusal, queue.ErrTooMany) {
+		return "your runs in this role name too many different resources, volumes and ports together; it starts when others have ended"
+	} else if r.refusal != nil {
+		return r.refusal.Error()
+	}
 	if first, commands := r.ahead(); first != nil {
 		if own, _ := first.counts(); own < commands {
 			return fmt.Sprintf("%d of your commands come before it, first those of %s", commands, first.Unique)
@@ -32,6 +39,9 @@ func (r *Run) Why() string {
 	why := r.s.Why(open[at].job)
 	if other := r.s.jobs[why.Job]; other != nil && other.run != r {
 		return "the free resources are kept for your run " + other.run.Unique
+	}
+	if why.Cause == queue.Maintenance && r.Time > 0 && r.Grace > time.Second {
+		return fmt.Sprintf("with --time %v and --grace %v it would run into planned maintenance", r.Time, r.Grace)
 	}
 	if why.Cause == queue.Maintenance && r.Time > 0 {
 		return fmt.Sprintf("with --time %v it would run into planned maintenance", r.Time)
@@ -95,8 +105,16 @@ func WhyWaiting(ask Ask, id offer.FrameworkID, spec *Spec, queued string) (reaso
 		}
 		byMaster, err = askWhy(ask, id, unit) // the first answer may be older than the capability
 	}
-	if byMaster.Reason == "" || len(spec.attributes()) > 0 || spec.Nodes > 1 || spec.Port != 0 || !spec.Needs.PersistentVolumes().IsEmpty() {
-		reason, never = whyNoAgent(ask, spec, byMaster.Reason != "")
+	choosy := len(spec.attributes()) > 0 || spec.Nodes > 1 || spec.Port != 0 || !spec.Needs.PersistentVolumes().IsEmpty()
+	unhinted := byMaster.Count == 0 && !byMaster.Never // then the master has not looked at its agents
+	if choosy || unhinted {
+		if all, ok := askAgents(ask); ok {
+			reason, never = spec.whyNoAgent(all, byMaster.Never)
+			byMaster.Reason = spec.withoutOtherAgents(byMaster, all)
+			if over := spec.whyOverLimit(ask, all); over != "" && !never && !byMaster.Never {
+				reason, never = over, true
+			}
+		}
 	}
 	switch refused, ok := errors.AsType[*mesosv1.StatusError](err); {
 	case never:
@@ -111,6 +129,77 @@ func WhyWaiting(ask Ask, id offer.FrameworkID, spec *Spec, queued string) (reaso
 	return "", false
 }
 
+// WhyNever returns a reason if the commands could not start even in an idle cluster. It needs no framework.
+func WhyNever(ask Ask, spec *Spec) string {
+	all, ok := askAgents(ask)
+	if !ok {
+		return ""
+	}
+	if reason, never := spec.whyNoAgent(all, false); never {
+		return reason
+	}
+	return spec.whyOverLimit(ask, all)
+}
+
+func askAgents(ask Ask) (master.AgentsResult, bool) {
+	r, _ := ask(msg.GetAgents{})
+	all, ok := r.(master.AgentsResult)
+	return all, ok
+}
+
+// whyOverLimit returns a reason if one command needs more than a limit of its role. Reservations may exceed a limit.
+func (s *Spec) whyOverLimit(ask Ask, all master.AgentsResult) string {
+	r, _ := ask(msg.GetQuota{})
+	quota, _ := r.(master.QuotaResult)
+	for _, c := range quota.Configs {
+		if !s.Role.IsWithin(c.Role) {
+			continue
+		}
+		for name, limit := range c.Limits.All() {
+			need, reserved := s.amounts().Get(name)*resource.Scalar(max(s.Nodes, 1)), resource.Scalar(0)
+			for i := 0; need > limit && i < len(all.Agents); i++ {
+				reserved += all.Agents[i].Total.AllocatableTo(s.Role).Reserved().Quantity(name)
+			}
+			if need > limit+reserved && len(all.Recovered)+len(all.Unreachable) == 0 {
+				return fmt.Sprintf("it needs %s:%v, and role %q has a limit of %s:%v", name, need, c.Role, name, limit)
+			}
+		}
+	}
+	return ""
+}
+
+// withoutOtherAgents returns the master's reason, unless that is only about agents that the commands cannot use. The master knows their
+// amounts, but not their attributes, ports and volumes.
+func (s *Spec) withoutOtherAgents(w master.WaitingRow, all master.AgentsResult) string {
+	words := strings.FieldsFunc(w.Reason, func(c rune) bool { return strings.ContainsRune(" ,:", c) })
+	suitable, usable, namesOther := s.suitableAgents(withoutDrains(all)), "", false
+	slices.Sort(suitable)
+	for _, a := range all.Agents {
+		_, suits := slices.BinarySearch(suitable, a.Info.ID)
+		switch named := slices.Contains(words, a.Info.Hostname); {
+		case suits && named:
+			return w.Reason
+		case suits && takesTasks(a) && s.fitsInto(a, s.amounts()):
+			usable = a.Info.Hostname
+		case named:
+			namesOther = true
+		}
+	}
+	if namesOther && usable != "" && !w.Never {
+		return usable + " has room for it, but other work comes first"
+	}
+	return w.Reason
+}
+
+// withoutDrains returns the agents as they will be when they are back.
+func withoutDrains(all master.AgentsResult) master.AgentsResult {
+	all.Agents = slices.Clone(all.Agents)
+	for i := range all.Agents {
+		all.Agents[i].Deactivated, all.Agents[i].Drain = false, nil
+	}
+	return all
+}
+
 func askWhy(ask Ask, id offer.FrameworkID, unit resource.Quantities) (master.WaitingRow, error) {
 	r, err := ask(msg.GetWaiting{Framework: id, Unit: &unit})
 	if result, _ := r.(master.WaitingResult); err == nil && len(result.Frameworks) > 0 {
@@ -120,8 +209,7 @@ func askWhy(ask Ask, id offer.FrameworkID, unit resource.Quantities) (master.Wai
 }
 
 func (s *Spec) suitsAgentWithGPUs(ask Ask) bool {
-	r, _ := ask(msg.GetAgents{})
-	all, _ := r.(master.AgentsResult)
+	all, _ := askAgents(ask)
 	all.Agents, all.Recovered = slices.DeleteFunc(all.Agents, func(a master.AgentRow) bool { return a.Total.Quantity("gpus") == 0 }), nil
 	return len(s.suitableAgents(all)) > 0
 }
@@ -134,49 +222,66 @@ func lacksGPUCapability(ask Ask, id offer.FrameworkID) bool {
 
 // whyNoAgent returns a reason if too few agents suit the command, or have room. The master's reasons are only about the amounts of one
 // task, and about the constraints of a whole framework.
-func whyNoAgent(ask Ask, spec *Spec, masterTold bool) (reason string, never bool) {
-	r, _ := ask(msg.GetAgents{})
-	all, ok := r.(master.AgentsResult)
-	if !ok {
-		return "", false
-	}
-	if reason := spec.whyNoImages(all); reason != "" {
+func (s *Spec) whyNoAgent(all master.AgentsResult, masterSaysNever bool) (reason string, never bool) {
+	if reason := s.whyNoImages(all); reason != "" {
 		return reason, true
 	}
-	if reason, never = spec.portReason(all); reason != "" {
+	if reason, never = s.portReason(all); reason != "" {
 		return reason, never
 	}
-	if !spec.Needs.PersistentVolumes().IsEmpty() {
-		if reason, never = volumeReason(all.Agents, spec); never || spec.Nodes <= 1 {
+	if !s.Needs.PersistentVolumes().IsEmpty() {
+		if reason, never = volumeReason(all.Agents, s); never || s.Nodes <= 1 && (reason != "" || len(s.On) == 0) {
 			return reason, never
 		}
 	}
-	anywhere := *spec
+	anywhere := *s
 	anywhere.On = nil
-	suitable := spec.suitableAgents(all)
-	never = !slices.ContainsFunc(all.Agents, func(a master.AgentRow) bool { return a.Deactivated })
+	need, undrained := max(s.Nodes, 1), withoutDrains(all)
+	suitable, possible := s.suitableAgents(all), s.suitableAgents(undrained)
 	switch {
-	case len(suitable) > 0 && len(suitable) < spec.Nodes:
-		return fmt.Sprintf("it needs %d agents with %v, but can use only %d", spec.Nodes, spec.amounts(), len(suitable)), never
-	case len(suitable) > 0:
-		return whyBusy(all.Agents, suitable, spec), false
-	case never && len(anywhere.suitableAgents(all)) > 0:
+	case len(suitable) >= need:
+		return whyBusy(all.Agents, suitable, s), false
+	case len(possible) >= need:
+		return s.whyDrained(all.Agents, len(suitable), possible), false
+	case len(possible) > 0:
+		return fmt.Sprintf("it needs %d agents with %v, but can use only %d", s.Nodes, s.amounts(), len(possible)), true
+	case len(anywhere.suitableAgents(undrained)) > 0:
 		return "no agent that is large enough meets its constraints", true
-	case never && !masterTold && len(all.Agents) > 0:
-		return fmt.Sprintf("no agent has %v for role %q", spec.amounts(), spec.Role), true
+	case !masterSaysNever && len(all.Agents) > 0 && len(all.Unreachable) == 0:
+		return fmt.Sprintf("no agent is large enough: no agent has %v for role %q", s.amounts(), s.Role), true
 	}
 	return "", false
 }
 
+// whyDrained names the drained ones among the agents that suit the command.
+func (s *Spec) whyDrained(agents []master.AgentRow, left int, possible []offer.AgentID) string {
+	at := slices.IndexFunc(agents, func(a master.AgentRow) bool {
+		return (a.Deactivated || a.Drain != nil) && slices.Contains(possible, a.Info.ID)
+	})
+	drained := agents[at].Info.Hostname
+	if others := len(possible) - left - 1; others > 0 {
+		drained += fmt.Sprintf(" and %d more", others)
+	}
+	if s.Nodes > 1 {
+		return fmt.Sprintf("it needs %d agents with %v, but can use only %d, because an operator has drained %s", s.Nodes, s.amounts(), left, drained)
+	}
+	return "it can only use " + drained + ", which an operator has drained"
+}
+
+// takesTasks reports whether the master offers an agent that is not drained.
+func takesTasks(a master.AgentRow) bool { return a.Connected && a.Health.Sick == "" }
+
 // whyBusy returns a reason if too few of the suitable agents have room.
 func whyBusy(agents []master.AgentRow, suitable []offer.AgentID, spec *Spec) string {
 	slices.Sort(suitable)
-	amounts, free, busy := spec.amounts(), 0, ""
+	amounts, free, busy, sick := spec.amounts(), 0, "", ""
 	for _, a := range agents {
 		switch _, suits := slices.BinarySearch(suitable, a.Info.ID); {
 		case !suits:
-		case a.Connected && hasRoom(a, spec, amounts):
+		case takesTasks(a) && spec.fitsInto(a, amounts):
 			free++
+		case a.Connected && a.Health.Sick != "":
+			sick = fmt.Sprintf("%s takes no tasks now: %s", a.Info.Hostname, a.Trouble)
 		case a.Connected:
 			busy = a.Info.Hostname
 		}
@@ -184,6 +289,8 @@ func whyBusy(agents []master.AgentRow, suitable []offer.AgentID, spec *Spec) str
 	switch {
 	case free >= max(spec.Nodes, 1):
 		return ""
+	case sick != "" && busy == "":
+		return sick
 	case spec.Nodes > 1:
 		return fmt.Sprintf("it needs %d agents with %v, and %d of the %d that it can use have room now", spec.Nodes, amounts, free, len(suitable))
 	case busy == "":
@@ -194,8 +301,8 @@ func whyBusy(agents []master.AgentRow, suitable []offer.AgentID, spec *Spec) str
 	return fmt.Sprintf("other tasks leave less than %v on the %d agents that it can use", amounts, len(suitable))
 }
 
-func hasRoom(a master.AgentRow, spec *Spec, amounts resource.Quantities) bool {
-	return a.Total.SubSaturating(a.Allocated.Unallocate()).AllocatableTo(spec.Role).ContainsQuantities(amounts)
+func (s *Spec) fitsInto(a master.AgentRow, amounts resource.Quantities) bool {
+	return a.Total.SubSaturating(a.Allocated.Unallocate()).AllocatableTo(s.Role).ContainsQuantities(amounts)
 }
 
 func volumeReason(agents []master.AgentRow, spec *Spec) (reason string, never bool) {
@@ -225,9 +332,11 @@ func volumeReason(agents []master.AgentRow, spec *Spec) (reason string, never bo
 	switch a := agents[0]; {
 	case !a.Total.AllocatableTo(spec.Role).ContainsQuantities(amounts):
 		return fmt.Sprintf("the volume is on %s, which does not have %v for role %q", a.Info.Hostname, amounts, spec.Role), true
-	case a.Deactivated || !a.Connected:
+	case a.Deactivated:
+		return fmt.Sprintf("the volume is on %s, which takes no tasks now: an operator has drained it", a.Info.Hostname), false
+	case !takesTasks(a):
 		return fmt.Sprintf("the volume is on %s, which takes no tasks now", a.Info.Hostname), false
-	case !hasRoom(a, spec, amounts):
+	case !spec.fitsInto(a, amounts):
 		return fmt.Sprintf("the volume is on %s, where other tasks leave less than %v", a.Info.Hostname, amounts), false
 	}
 	return "", false

@@ -2,21 +2,44 @@ package runs
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
 	"slices"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/runner"
 	"github.com/proffer-go/proffer/resource"
 )
 
-// Options are the settings that only a submitted run has.
+// Options are the settings that only a submitted run has. They are stored as they are, and a retry copies them. An older master cannot
+// read a new field, so leave it out of the JSON while it is unused.
 type Options struct {
-	After    []string `json:"after,omitempty"`     // ids of runs that must succeed before it starts
-	AfterEnd []string `json:"after_end,omitempty"` // ids of runs that must end before it starts
-	Priority int      `json:"priority,omitempty"`  // among the runs of its owner
-	Restart  bool     `json:"restart,omitempty"`   // its commands start again whenever they end
+	Priority int  `json:"priority,omitempty"` // among the runs of its owner
+	Restart  bool `json:"restart,omitempty"`  // its commands start again whenever they end
+	Retries  int  `json:"retries,omitempty"`  // how often a command that fails waits again
+}
+
+// Check returns an error if the options are invalid, or do not go with a spec.
+func (o Options) Check(s *runner.Spec) error {
+	switch {
+	case o.Priority < -MaxPriority || o.Priority > MaxPriority:
+		return fmt.Errorf("--priority %d: want a number from -%d to %[2]d", o.Priority, MaxPriority)
+	case o.Retries < 0 || o.Retries > MaxRetries:
+		return fmt.Errorf("--retries %d: want a number from 0 to %d", o.Retries, MaxRetries)
+	case o.Restart && o.Retries > 0:
+		return errors.New("--restart and --retries exclude each other; --max-fails limits the failures of a service")
+	case o.Restart:
+		return checkService(s)
+	}
+	return nil
+}
+
+// After has the ids of the runs that a new run waits for.
+type After struct {
+	Success []string `json:"after,omitempty"`
+	End     []string `json:"after_end,omitempty"`
 }
 
 // Changes replace settings of a run in its retry.
@@ -27,18 +50,15 @@ type Changes struct {
 
 // submit stores a new run, unless its key shows that this was done before. Its spec has passed check.
 func (s *Service) submit(principal string, q submission, list string) (Receipt, error) {
-	h := header{Owner: owner{principal, q.User, q.Spec.Role}, Key: q.Key, Spec: q.Spec, Priority: q.Priority, Restart: q.Restart}
+	h := header{Owner: owner{principal, q.User, q.Spec.Role}, Key: q.Key, Spec: q.Spec, Options: q.Options}
 	if r := s.byKey[[2]string{h.Owner.account(), h.Key}]; r != nil {
 		return s.receipt(r), nil
 	}
-	if q.Priority < -MaxPriority || q.Priority > MaxPriority {
-		return Receipt{}, refuse(http.StatusBadRequest, "the priority must be between %d and %d", -MaxPriority, MaxPriority)
-	}
-	err := h.Spec.checkService()
-	if h.Restart && err != nil {
+	err := h.Options.Check(&h.Spec.Spec)
+	if err != nil {
 		return Receipt{}, refuse(http.StatusBadRequest, "%v", err)
 	}
-	if h.dependencies, err = s.dependenciesOn(principal, q.After, q.AfterEnd); err != nil {
+	if h.dependencies, err = s.dependenciesOn(principal, q.After); err != nil {
 		return Receipt{}, err
 	}
 	return s.accept(h, list)
@@ -69,7 +89,7 @@ func (s *Service) retry(principal, id string, q submission, list string) (any, e
 	case r.titles != nil && list == "":
 		return listNeeded{r.id, r.ListBytes}, nil
 	}
-	h := header{Owner: r.Owner, Key: q.Key, Spec: r.Spec, RetryOf: r.id, Priority: r.Priority, Restart: r.Restart}
+	h := header{Owner: r.Owner, Key: q.Key, Spec: r.Spec, RetryOf: r.id, Options: r.Options}
 	var err error
 	if h.dependencies, err = s.dependenciesOfRetry(r); err != nil {
 		return nil, err
@@ -126,7 +146,7 @@ func (s *Service) accept(h header, list string) (Receipt, error) {
 	r.storeHeader()
 	s.cfg.Events.Info("run submitted", "run", r.name(), "principal", o.Principal, "user", o.User, "role", o.Role, "commands", len(r.commands))
 	if fw := r.framework; fw.session != nil {
-		r.start()
+		fw.start(r)
 	} else {
 		fw.open()
 	}

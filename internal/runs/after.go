@@ -12,7 +12,7 @@ import (
 // A run that waits for others is held: its scheduler does not know it, so it delays no other run and keeps no room. A run only waits for
 // earlier ones, so there are no cycles.
 
-// MaxAfter limits the number of runs in Options.After, and in Options.AfterEnd.
+// MaxAfter limits the number of runs in each list of After.
 const MaxAfter = 10_000
 
 // dependencies are the sorted ids of the runs that a run still waits for. The stored lists may also have runs that have ended since.
@@ -50,25 +50,34 @@ func (d dependencies) check(id int) error {
 func (d *dependencies) isHeld() bool { return len(d.After)+len(d.AfterEnd) > 0 }
 
 // dependenciesOn reads the ids that a principal wants to wait for.
-func (s *Service) dependenciesOn(principal string, after, afterEnd []string) (d dependencies, err error) {
-	if max(len(after), len(afterEnd)) > MaxAfter {
+func (s *Service) dependenciesOn(principal string, after After) (d dependencies, err error) {
+	if max(len(after.Success), len(after.End)) > MaxAfter {
 		return d, refuse(http.StatusBadRequest, "--after and --after-end can name %d runs each; use --array, or add a run that waits for a part of them", MaxAfter)
 	}
-	var ids [2][]int
-	for i, names := range [][]string{after, afterEnd} {
-		for _, name := range names {
-			r, err := s.find(principal, name, (*ownerFramework).view)
-			if err != nil {
-				return d, refuse(http.StatusBadRequest, "cannot wait for a run: %s", refusalText(err))
-			}
-			if r.Restart && i == 0 {
-				return d, refuse(http.StatusBadRequest, "%s has --restart, so it never succeeds; use proffer address --wait %[1]s, or --after-end", name)
-			}
-			ids[i] = append(ids[i], r.id)
-		}
-		slices.Sort(ids[i])
+	if d.After, err = s.idsOf(principal, after.Success); err != nil {
+		return d, err
 	}
-	return dependencies{After: slices.Compact(ids[0]), AfterEnd: slices.Compact(ids[1])}, nil
+	for _, id := range d.After {
+		if s.runs[id].Restart {
+			const text = "%s has --restart, so it never succeeds; use proffer address --wait %[1]s, or --after-end"
+			return d, refuse(http.StatusBadRequest, text, nameOf(id))
+		}
+	}
+	d.AfterEnd, err = s.idsOf(principal, after.End)
+	return d, err
+}
+
+// idsOf returns the sorted ids of runs that a principal may see.
+func (s *Service) idsOf(principal string, names []string) (ids []int, err error) {
+	for _, name := range names {
+		r, err := s.find(principal, name, (*ownerFramework).view)
+		if err != nil {
+			return nil, refuse(http.StatusBadRequest, "cannot wait for a run: %s", refusalText(err))
+		}
+		ids = append(ids, r.id)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids), nil
 }
 
 // dependenciesOfRetry returns what the retry of a run waits for: the newest retry of each run that it still waited for at its end.
@@ -84,7 +93,7 @@ func (s *Service) dependenciesOfRetry(r *run) (dependencies, error) {
 	for _, id := range r.AfterEnd {
 		afterEnd = append(afterEnd, nameOf(s.newestRetry(id)))
 	}
-	return s.dependenciesOn(r.Owner.Principal, after, afterEnd)
+	return s.dependenciesOn(r.Owner.Principal, After{after, afterEnd})
 }
 
 func (s *Service) newestRetry(id int) int {
@@ -166,7 +175,7 @@ func (s *Service) conclude(first *run) {
 				ended = append(ended, next)
 			} else if !next.isHeld() {
 				next.storeHeader()
-				next.start()
+				next.framework.start(next)
 			}
 		}
 	}
@@ -189,9 +198,8 @@ func (s *Service) storeVerdicts(r *run) {
 
 // whyHeld names the runs that a run waits for.
 func (s *Service) whyHeld(r *run) string {
-	const named = 10
-	var parts []string
-	for i, ids := range [][]int{r.After, r.AfterEnd} {
+	list := func(ids []int) string {
+		const named = 10
 		var names []string
 		for _, id := range ids[:min(len(ids), named)] {
 			names = append(names, nameOf(id))
@@ -202,9 +210,23 @@ func (s *Service) whyHeld(r *run) string {
 		if len(ids) > named {
 			names = append(names, fmt.Sprintf("and %d more", len(ids)-named))
 		}
-		if names != nil {
-			parts = append(parts, []string{"the success of ", "the end of "}[i]+strings.Join(names, ", "))
-		}
+		return strings.Join(names, ", ")
+	}
+	var parts []string
+	if len(r.After) > 0 {
+		parts = append(parts, "the success of "+list(r.After))
+	}
+	if len(r.AfterEnd) > 0 {
+		parts = append(parts, "the end of "+list(r.AfterEnd))
 	}
 	return "it starts after " + strings.Join(parts, ", and after ")
+}
+
+// firstNames returns the names of the first runs, for a Row.
+func firstNames(ids []int) (names []string) {
+	const most = 100
+	for _, id := range ids[:min(len(ids), most)] {
+		names = append(names, nameOf(id))
+	}
+	return names
 }

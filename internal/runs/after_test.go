@@ -11,7 +11,7 @@ import (
 	"github.com/proffer-go/proffer/internal/long"
 )
 
-func after(ids ...string) Options { return Options{After: ids} }
+func after(ids ...string) After { return After{Success: ids} }
 
 func TestAHeldRunDelaysNothing(t *testing.T) {
 	w, started := calmWorld(t, 2)
@@ -31,7 +31,7 @@ func TestAHeldRunDelaysNothing(t *testing.T) {
 func TestTheVerdictOutlivesTheRun(t *testing.T) {
 	w, _ := calmWorld(t, 2)
 	short, never := w.submit("ann", job("short", 1, 1)), w.submit("ann", job("never", 1, 9))
-	id := w.submit("ann", job("last", 1, 1), Options{After: []string{short}, AfterEnd: []string{never}})
+	id := w.submit("ann", job("last", 1, 1), After{Success: []string{short}, End: []string{never}})
 	w.Advance(time.Minute)
 	w.skip(keepEnded)
 	require.NotContains(t, w.data, "run/1")

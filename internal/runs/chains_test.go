@@ -77,18 +77,18 @@ func (p *pipeline) isOverdue(s *step) bool {
 func (p *pipeline) submitNext(left int) {
 	s := &step{user: []string{"ann", "bob"}[p.random.IntN(4)/3], count: 1 + p.random.IntN(8), priority: p.random.IntN(3) - 1,
 		fails: p.random.IntN(8) == 0, killed: p.random.IntN(10) == 0, starts: map[string]int{}}
-	o := Options{Priority: s.priority}
+	var o After
 	for _, earlier := range p.steps {
 		switch p.random.IntN(3 + len(p.steps)) {
 		case 0:
-			s.after, o.After = append(s.after, earlier), append(o.After, earlier.id)
+			s.after, o.Success = append(s.after, earlier), append(o.Success, earlier.id)
 		case 1:
-			s.afterEnd, o.AfterEnd = append(s.afterEnd, earlier), append(o.AfterEnd, earlier.id)
+			s.afterEnd, o.End = append(s.afterEnd, earlier), append(o.End, earlier.id)
 		}
 	}
 	spec := job(strconv.Itoa(len(p.steps)), s.count, 1)
 	p.steps = append(p.steps, s)
-	p.request(p.submitting(s.user, spec, o), func(r any, err error) {
+	p.request(p.submitting(s.user, spec, o, Options{Priority: s.priority}), func(r any, err error) {
 		require.NoError(p.t, err)
 		if s.id, s.changed = r.(Receipt).ID, p.Now(); s.killed {
 			p.After(time.Duration(p.random.IntN(30))*time.Second, func() {

@@ -52,12 +52,16 @@ type Client struct {
 }
 
 // Submit stores a run, at most once. Its commands run as a Unix user.
-func (c *Client) Submit(ctx context.Context, user string, s *runner.Spec, o Options) (Receipt, error) {
+func (c *Client) Submit(ctx context.Context, user string, s *runner.Spec, o Options, after ...After) (Receipt, error) {
 	list := listOf(s.Many, func(int) bool { return true })
 	if isTooLong(list) {
 		return Receipt{}, errListSize
 	}
-	return ask[Receipt](ctx, c, Path, append(append(encode(submission{Key: rand.Text(), User: user, Spec: spec{*s}, Options: o}), '\n'), list...))
+	q := submission{Key: rand.Text(), User: user, Spec: spec{*s}, Options: o}
+	for _, a := range after {
+		q.After = After{append(q.Success, a.Success...), append(q.End, a.End...)}
+	}
+	return ask[Receipt](ctx, c, Path, append(append(encode(q), '\n'), list...))
 }
 
 // Retry stores a run with the commands of another one that did not succeed, at most once.
@@ -68,6 +72,11 @@ func (c *Client) Retry(ctx context.Context, user, id string, changes Changes) (R
 // Kill ends a run, or its command with an index. killed is false if that had ended before.
 func (c *Client) Kill(ctx context.Context, id string, index *int) (killed bool, err error) {
 	return ask[bool](ctx, c, pathOf(id, "/kill", withIndex(index)), []byte{})
+}
+
+// KillNow is like Kill, without a grace period. It also ends that of an earlier kill.
+func (c *Client) KillNow(ctx context.Context, id string, index *int) (killed bool, err error) {
+	return ask[bool](ctx, c, pathOf(id, "/kill-now", withIndex(index)), []byte{})
 }
 
 // List returns the runs with a name or an id, or all if name is "".

@@ -72,9 +72,7 @@ func (fw *ownerFramework) open() {
 		})
 	})
 	fw.session, fw.forbidden = x, s.mayRun(fw.owner)
-	for _, r := range fw.runs {
-		r.start()
-	}
+	fw.start(fw.runs...)
 	info := msg.FrameworkInfo{ID: fw.id, Name: "proffer submit by " + cmp.Or(fw.Principal, fw.User), User: fw.User, Principal: fw.Principal, Roles: fw.roles(),
 		FailoverTimeout: failoverTimeout, Checkpoint: true, Labels: []resource.Label{{Key: Label}},
 		Capabilities: msg.Capabilities{MultiRole: true, ReservationRefinement: true, PartitionAware: true, SharedResources: true}}
@@ -87,6 +85,41 @@ func (fw *ownerFramework) open() {
 		return
 	}
 	x.driver = gatedDriver{d, x}
+}
+
+// start adds runs to the session, with all that earlier sessions have done. It leaves out those that cannot go on now.
+func (fw *ownerFramework) start(runs ...*run) {
+	x := fw.session
+	if x == nil {
+		return
+	}
+	var all, killed []*runner.Run
+	for _, r := range runs {
+		if r.ended() || r.isHeld() {
+			continue
+		}
+		r.live = r.newLive(x)
+		all = append(all, r.live)
+		if r.Killed != "" {
+			killed = append(killed, r.live)
+		}
+	}
+	fw.limitQueue()
+	x.scheduler.Add(all...)
+	for _, live := range killed {
+		live.Stop()
+	}
+}
+
+// limitQueue keeps the queue short if the queues of its owner's other roles are long, because they all take the master's memory.
+func (fw *ownerFramework) limitQueue() {
+	queued := 0
+	for _, other := range fw.service.frameworks {
+		if other != fw && other.session != nil && other.account() == fw.account() {
+			queued += other.session.scheduler.Queued()
+		}
+	}
+	fw.session.scheduler.Crowded = queued >= fw.service.maxQueued
 }
 
 // close ends the session. Only if the framework is over, the master removes the framework.

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/runner"
 	"github.com/proffer-go/proffer/internal/strictjson"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -38,6 +37,7 @@ type submission struct {
 	User string `json:"user"`
 	Spec spec   `json:"spec,omitzero"`
 	Options
+	After
 	Changes Changes `json:"changes,omitzero"`
 }
 
@@ -67,6 +67,7 @@ var routes = map[string]func(*Service, request) (any, error){
 	},
 	"GET /runs/{id}/addresses": func(s *Service, q request) (any, error) { return s.addresses(q.principal, q.id) },
 	"POST /runs/{id}/kill":     func(s *Service, q request) (any, error) { return s.kill(q.principal, q.id, q.index) },
+	"POST /runs/{id}/kill-now": func(s *Service, q request) (any, error) { return s.killNow(q.principal, q.id, q.index) },
 	"POST /runs/{id}/retry":    func(s *Service, q request) (any, error) { return s.retry(q.principal, q.id, q.submission, q.list) },
 }
 
@@ -118,11 +119,7 @@ func (h *Host) serve(w http.ResponseWriter, r *http.Request, route func(*Service
 		ask := func(call msg.OperatorCall) (master.Result, error) {
 			return h.Master.Ask(r.Context(), q.principal, call)
 		}
-		if report.home.Agent != "" {
-			report.Reason = whyNotAtHome(ask, report.Framework, report.spec, report.home)
-		} else {
-			report.Reason, report.Never = runner.WhyWaiting(ask, report.Framework, report.spec, report.queued)
-		}
+		report.explain(ask)
 		result = report
 	}
 	w.Header().Set("Content-Type", "application/json")
@@ -143,7 +140,7 @@ func readRequest(w http.ResponseWriter, r *http.Request) (q request, err error) 
 			}
 		}
 	}
-	if r.Method != http.MethodPost || strings.HasSuffix(r.Pattern, "/kill") {
+	if r.Method != http.MethodPost || strings.Contains(r.Pattern, "/kill") {
 		return q, nil
 	}
 	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout)) // not every writer has deadlines

@@ -68,7 +68,24 @@ func (r *run) endMembers(c *runner.Command) Fate {
 	if !c.Succeeded() {
 		f.State, f.Status = Failed, cmp.Or(f.Status, 1)
 	}
+	f.Final = slices.ContainsFunc(r.membersOf(c.Position), func(n int32) bool { return r.fates[n].Final })
 	return f
+}
+
+// undoUnsentLaunches finds the commands whose members are stored with a later launch than the command. Their write was interrupted, so
+// that launch was never sent, and the attempt before it had ended.
+func (r *run) undoUnsentLaunches() {
+	if r.Retries == 0 || r.Spec.Nodes == 0 {
+		return
+	}
+	for _, position := range r.positions(r.launched, Launched, Running) {
+		for _, n := range r.membersOf(position) {
+			if m := r.fates[n]; m.Attempts.Restarts > r.fate(position).Attempts.Restarts {
+				r.set(position, Fate{State: Waiting, Tries: m.Tries, Attempts: m.Attempts})
+				break
+			}
+		}
+	}
 }
 
 // resumedMembers returns the members of a launched command, as a new session needs them.
@@ -92,8 +109,13 @@ func (r *run) resumedMembers(position int) (all []runner.Member) {
 
 // shownMembers returns the members of a command, for a reader of their output.
 func (r *run) shownMembers(position int) (all []Command) {
+	whole := r.fate(position)
 	for _, n := range r.membersOf(position) {
-		all = append(all, Command{Fate: r.fates[n], Index: r.Spec.Many.Index(position), Task: r.task(position, r.fates[n])})
+		f := r.fates[n]
+		if r.Retries > 0 && f.State.Ended() && !whole.State.Ended() { // it may run again
+			f.State = whole.State
+		}
+		all = append(all, Command{Fate: f, Index: r.Spec.Many.Index(position), Task: r.task(position, f)})
 	}
 	return all
 }

@@ -55,10 +55,9 @@ type header struct {
 	Killed    string            `json:"killed,omitempty"` // who has killed it, as a sentence
 	EndedAt   time.Time         `json:"ended,omitzero"`
 
-	// Commit 6b9af8d cannot read the fields from here on, so they are left out if they are not used.
-	RetryOf  int  `json:"retry_of,omitempty"`
-	Priority int  `json:"priority,omitempty"`
-	Restart  bool `json:"restart,omitempty"`
+	// An older master cannot read the fields from here on, so they are left out if they are not used.
+	RetryOf int `json:"retry_of,omitempty"`
+	Options
 	dependencies
 }
 
@@ -92,9 +91,10 @@ type Fate struct {
 	NoStdout bool   `json:"no_stdout,omitempty"`
 	NoStderr bool   `json:"no_stderr,omitempty"`
 
-	// Commit 6b9af8d cannot read these fields.
+	// An older master cannot read these fields, so they are left out if they are not used.
 	Ports    string   `json:"ports,omitempty"` // the first ones of a launched command, with commas
 	Attempts Attempts `json:"attempts,omitzero"`
+	Final    bool     `json:"final,omitempty"` // with Options.Retries: it has reached its limit of time or memory
 }
 
 // Place is an agent, with the address that it had at a launch.

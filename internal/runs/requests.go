@@ -50,9 +50,18 @@ type Row struct {
 	Commands   Counts             `json:"commands"`
 	ExitStatus *int               `json:"exit_status,omitempty"` // after its end
 	Own        bool               `json:"own,omitempty"`         // it has the principal of the request
-	Restarts   *int               `json:"restarts,omitempty"`    // only for a service
+	Restarts   *int               `json:"restarts,omitempty"`    // only with Restart or Retries
 	LastCause  string             `json:"last_cause,omitempty"`  // of a restart
 	Ports      []int              `json:"ports,omitempty"`       // of its launched commands
+	Settings
+}
+
+// Settings has the flags of a run that a list shows if they are set.
+type Settings struct {
+	Options
+	TimeLimit float64  `json:"time_limit,omitempty"` // seconds
+	After     []string `json:"after,omitempty"`      // the first runs whose success it still needs
+	AfterEnd  []string `json:"after_end,omitempty"`  // the same for their ends
 }
 
 // Report says how a run is doing.
@@ -65,7 +74,22 @@ type Report struct {
 
 	spec   *runner.Spec // if only the master can tell the reason
 	queued string       // for runner.WhyWaiting
+	held   bool         // it waits for other runs, and Reason names them
 	home   Place        // the only agent on which its command may restart, if there is one
+}
+
+// explain completes the reason with what only the master knows. It needs a spec.
+func (r *Report) explain(ask runner.Ask) {
+	switch {
+	case r.held:
+		if reason := runner.WhyNever(ask, r.spec); reason != "" {
+			r.Reason, r.Never = reason+". Also, "+r.Reason, true
+		}
+	case r.home.Agent != "":
+		r.Reason = whyNotAtHome(ask, r.Framework, r.spec, r.home)
+	default:
+		r.Reason, r.Never = runner.WhyWaiting(ask, r.Framework, r.spec, r.queued)
+	}
 }
 
 // Command is a command of a run, for a reader of its output.
@@ -143,6 +167,18 @@ func (s *Service) kill(principal, id string, index *int) (bool, error) {
 	return err == nil && r.killOne(position), err
 }
 
+// killNow is like kill, without a grace period.
+func (s *Service) killNow(principal, id string, index *int) (bool, error) {
+	killed, err := s.kill(principal, id, index)
+	if !killed {
+		return false, err
+	}
+	if r := s.runs[parseID(id)]; r.live != nil {
+		r.live.Hurry(index)
+	}
+	return true, nil
+}
+
 func killedBy(principal string) string {
 	return strings.TrimSuffix("it was killed by "+principal, " by ")
 }
@@ -203,10 +239,10 @@ func (r *run) row(principal string, mayRead bool) Row {
 	if r.ended() {
 		row.ExitStatus = new(r.exitStatus())
 	}
-	if r.Restart {
-		row.Restarts = new(int)
-		*row.Restarts, row.LastCause = r.restarts(mayRead)
+	if r.repeats() {
+		row.Restarts, row.LastCause = new(r.restarted), r.lastCause(mayRead)
 	}
+	row.Settings = Settings{r.Options, r.Spec.Time.Seconds(), firstNames(r.After), firstNames(r.AfterEnd)}
 	return row
 }
 
@@ -240,7 +276,7 @@ func (s *Service) report(principal, id string, detailed bool) (Report, error) {
 	switch fw, pause := r.framework, paused.Attempts.pauseLeft(s.now()); {
 	case !detailed || out.Commands.Waiting == 0:
 	case r.isHeld():
-		out.Reason = s.whyHeld(r)
+		out.Reason, out.spec, out.held = s.whyHeld(r), &r.Spec.Spec, true
 	case fw.forbidden != nil:
 		out.Reason = fw.forbidden.Error() + ". The run goes on if that changes"
 	case fw.refusal != "":
@@ -264,8 +300,8 @@ func (r *run) lines(mayRead bool) (lines []string) {
 	if r.Killed != "" {
 		lines = append(lines, r.name()+": "+r.Killed)
 	}
-	if count, cause := r.restarts(mayRead); count > 0 {
-		lines = append(lines, fmt.Sprintf("%s: restarts: %d; the last cause: %s", r.name(), count, cause))
+	if r.restarted > 0 {
+		lines = append(lines, r.attemptsLine(mayRead))
 	}
 	if r.Blocked != nil {
 		lines = append(lines, r.name()+": "+r.Blocked.String())
@@ -285,11 +321,18 @@ func (r *run) lines(mayRead bool) (lines []string) {
 		if f.Host != "" {
 			title += " on " + f.Host
 		}
+		if r.Retries > 0 && r.Spec.Many != nil {
+			title += fmt.Sprint(", attempt ", f.Attempts.Restarts+1)
+		}
 		lines = append(lines, title+": "+text)
 	}
 	var away []string
+	avoided := r.avoided
 	if r.live != nil {
-		away = r.live.Unreachable()
+		away, avoided = r.live.Unreachable(), r.live.Avoided()
+	}
+	for _, a := range avoided[:min(len(avoided), runner.MaxListed)] {
+		lines = append(lines, a.Sentence(r.name()))
 	}
 	if len(away) > 0 {
 		lines = append(lines, fmt.Sprintf("The master has lost the contact to %s. Commands may still run there; %s", someOf(away), r.withoutContact()))
@@ -312,6 +355,8 @@ func (r *run) withoutContact() string {
 		return "they wait for that agent, because it has their volume"
 	case r.Restart && !r.halted():
 		return "they are replaced after 15 minutes without contact"
+	case r.Retries > 0 && !r.halted():
+		return "after 15 minutes without contact they wait again, if they have retries left"
 	}
 	return "they fail after 15 minutes without contact"
 }

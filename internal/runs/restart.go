@@ -13,7 +13,9 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// A service is a run with Options.Restart. When an attempt of one of its commands ends, the command waits again.
+// When an attempt of a command ends, the command may wait again: always in a service, which is a run with Options.Restart, and after a
+// failure in a run with Options.Retries. Only a service pauses between attempts. So only its fates have times; the many commands of
+// another run can share theirs.
 
 const (
 	firstPause   = time.Second
@@ -21,12 +23,18 @@ const (
 	goodTime     = 10 * time.Minute // after such an attempt, the pauses begin anew
 
 	maxServiceCommands = 1000
+	// MaxRetries limits Options.Retries.
+	MaxRetries = 100
+
+	// After a failure a command waits so long for another agent. Then it also takes its last one.
+	serviceLeavesFor = 10 * time.Second
+	retryLeavesFor   = time.Minute
 )
 
-// Attempts is the part of a Fate that only the commands of a service have.
+// Attempts is the part of a Fate that only commands with several attempts have.
 type Attempts struct {
 	Restarts int           `json:"restarts,omitempty"` // also the one that the command waits for
-	Failures int           `json:"failures,omitempty"` // of the attempts before these
+	Failures int           `json:"failures,omitempty"` // of the earlier attempts of a service
 	Cause    string        `json:"cause,omitempty"`    // of the last restart
 	Status   int           `json:"status,omitempty"`   // and the exit status then
 	Ended    time.Time     `json:"ended,omitzero"`     // and its time
@@ -36,7 +44,7 @@ type Attempts struct {
 }
 
 // checkService returns an error if a spec is not valid for a service.
-func (s *spec) checkService() error {
+func checkService(s *runner.Spec) error {
 	switch {
 	case s.Count() > maxServiceCommands:
 		return fmt.Errorf("a run with --restart can have %d commands; split it", maxServiceCommands)
@@ -49,6 +57,40 @@ func (s *spec) checkService() error {
 }
 
 func (s *spec) hasVolume() bool { return !s.Needs.PersistentVolumes().IsEmpty() }
+
+// repeats reports whether a command can have several attempts.
+func (o Options) repeats() bool { return o.Restart || o.Retries > 0 }
+
+func (o Options) leaveFor() time.Duration {
+	if o.Restart {
+		return serviceLeavesFor
+	}
+	return retryLeavesFor
+}
+
+// countAttempts adds a fate n times to the sums of the run.
+func (r *run) countAttempts(f Fate, n int) {
+	a := f.Attempts
+	r.failedAttempts, r.restarted = r.failedAttempts+n*a.Failures, r.restarted+n*a.Restarts
+	if f.isPaused() {
+		r.pausing += n
+	}
+	later := a.Ended.After(r.lastRestart.Ended) || a.Ended.IsZero() && f.isPaused()
+	if n > 0 && a.Restarts > 0 && (later || r.lastRestart.Restarts == 0) {
+		r.lastRestart = a
+	}
+}
+
+// attempt returns what the scheduler must know of the earlier launches of a command.
+func (r *run) attempt(f *Fate) runner.Attempt {
+	a := f.Attempts
+	next := runner.Attempt{Tries: f.Tries, Restarts: a.Restarts, Only: a.Home}
+	failsAgain := a.Status != 0 && a.Failures > 1 && a.Pause > firstPause
+	if f.isPaused() && !r.Spec.hasVolume() && (failsAgain || !r.Restart) {
+		next.Leave = f.Agent
+	}
+	return next
+}
 
 // overwrite is set for a service. Each command has a record of its own, so that the store does not grow with the restarts.
 func (r *run) overwrite(position int, f Fate) {
@@ -83,32 +125,56 @@ func (r *run) unusedRecord() int32 {
 	return int32(n)
 }
 
-// endAttempt stores the end of an attempt, and lets the command wait for the next one if the service goes on.
+// endAttempt stores the end of an attempt, and lets the command wait for the next one if there is one.
 func (r *run) endAttempt(c *runner.Command, f Fate) {
-	now, a := r.framework.service.now(), &f.Attempts
-	failures := 0
-	if f.State == Failed {
-		failures = 1
-	} else {
+	if r.Restart && f.State == Succeeded {
 		f.Text = "it exited with status 0"
 	}
-	if f.Killed || r.halted() || r.tooManyFailures(failures) {
-		f.State, f.Status = Failed, cmp.Or(f.Status, 1) // a service never succeeds
+	if !r.waitsAgain(f) {
+		if r.Restart { // a service never succeeds
+			f.State, f.Status = Failed, cmp.Or(f.Status, 1)
+		}
 		r.set(c.Position, f)
 		r.endPauses()
 		return
 	}
-	a.Pause = min(max(2*a.Pause, firstPause), longestPause)
+	a := &f.Attempts
+	if r.Restart {
+		a.beginPause(r.framework.service.now(), f.State == Failed)
+	}
+	if r.Spec.hasVolume() && r.Spec.Nodes <= 1 && !c.Status.NeverStarted(msg.TaskHistory{}) {
+		a.Home = cmp.Or(a.Home, f.Agent)
+	}
+	a.Restarts, a.Cause, a.Status = a.Restarts+1, runner.WithoutVerdict(f.Text), f.Status
+	f.State, f.Status, f.Text = Waiting, 0, "" // it keeps its place, for proffer logs
+	r.set(c.Position, f)
+	if r.Restart {
+		r.restartLater(c.Position)
+	} else {
+		r.live.Again(c.Position, r.attempt(&f))
+	}
+}
+
+// waitsAgain reports whether a command gets another attempt after one with this outcome.
+func (r *run) waitsAgain(f Fate) bool {
+	switch {
+	case f.Killed || r.halted():
+		return false
+	case r.Restart:
+		return f.State != Failed || !r.tooManyFailures(1)
+	}
+	return f.State == Failed && !f.Final && f.Attempts.Restarts < r.Retries
+}
+
+// beginPause notes the end of an attempt of a service.
+func (a *Attempts) beginPause(now time.Time, failed bool) {
+	a.Pause, a.Ended = min(max(2*a.Pause, firstPause), longestPause), now
 	if now.Sub(a.Began) >= goodTime {
 		a.Pause = firstPause
 	}
-	if r.Spec.hasVolume() && !c.Status.NeverStarted(msg.TaskHistory{}) {
-		a.Home = cmp.Or(a.Home, f.Agent)
+	if failed {
+		a.Failures++
 	}
-	a.Restarts, a.Failures, a.Cause, a.Status, a.Ended = a.Restarts+1, a.Failures+failures, f.Text, f.Status, now
-	f.State, f.Status, f.Text = Waiting, 0, "" // it keeps its place, for proffer logs
-	r.set(c.Position, f)
-	r.restartLater(c.Position)
 }
 
 // isPaused reports whether a command waits for a restart.
@@ -116,7 +182,7 @@ func (f *Fate) isPaused() bool { return f.State == Waiting && f.Attempts.Restart
 
 // paused returns the commands that wait for a restart.
 func (r *run) paused() (positions []int) {
-	for position := 0; r.Restart && position < len(r.commands); position++ {
+	for position := 0; len(positions) < r.pausing; position++ {
 		if r.fates[r.commands[position]].isPaused() {
 			positions = append(positions, position)
 		}
@@ -134,9 +200,18 @@ func (r *run) restartLater(position int) {
 	live, was := r.live, r.fate(position)
 	r.framework.session.driver.After(was.Attempts.pauseLeft(r.framework.service.now()), func() {
 		if live != nil && r.live == live && r.fate(position) == was {
-			live.Again(position, was.Tries, was.Attempts.Home)
+			live.Again(position, r.attempt(&was))
 		}
 	})
+}
+
+// continuePauses lets a new session restart the commands of a service.
+func (r *run) continuePauses() {
+	if r.Restart {
+		for _, position := range r.paused() {
+			r.restartLater(position)
+		}
+	}
 }
 
 // endPauses ends the commands that wait for a restart, if there will be none.
@@ -151,29 +226,34 @@ func (r *run) endPauses() {
 	}
 }
 
-// restarts returns the number of restarts of a service, and the cause of the last one.
-func (r *run) restarts(mayRead bool) (count int, cause string) {
-	if !r.Restart {
-		return 0, ""
+// lastCause returns the cause of the last restart, or "" if there was none.
+func (r *run) lastCause(mayRead bool) string {
+	switch last := r.lastRestart; {
+	case r.restarted == 0:
+		return ""
+	case !mayRead || last.Cause == "": // the text may quote the command
+		return fmt.Sprint("it ended with status ", last.Status)
 	}
-	var last Attempts
-	for _, n := range r.commands {
-		a := r.fates[n].Attempts
-		count += a.Restarts
-		if a.Ended.After(last.Ended) || last.Restarts == 0 {
-			last = a
-		}
+	return r.lastRestart.Cause
+}
+
+// attemptsLine sums up the restarts of a run that has had some.
+func (r *run) attemptsLine(mayRead bool) string {
+	count := fmt.Sprint("restarts: ", r.restarted)
+	switch {
+	case r.Restart:
+	case r.Spec.Many == nil:
+		count = fmt.Sprintf("attempt %d of at most %d", r.restarted+1, r.Retries+1)
+	default:
+		count = fmt.Sprintf("repeated attempts: %d, at most %d for each command", r.restarted, r.Retries)
 	}
-	if count > 0 && !mayRead { // the text may quote the command
-		return count, fmt.Sprint("it ended with status ", last.Status)
-	}
-	return count, last.Cause
+	return fmt.Sprintf("%s: %s; the last cause: %s", r.name(), count, r.lastCause(mayRead))
 }
 
 // firstPaused returns a command that waits for a restart, or the zero Fate if another command waits for its first attempt.
 func (r *run) firstPaused() Fate {
-	if paused := r.paused(); len(paused) >= max(r.waiting, 1) {
-		return r.fate(paused[0])
+	if r.pausing >= max(r.waiting, 1) {
+		return r.fate(r.positions(1, Waiting)[0])
 	}
 	return Fate{}
 }
@@ -181,7 +261,7 @@ func (r *run) firstPaused() Fate {
 // whyNotAtHome explains the wait of a command that may only restart on one agent. It sees only that agent, because others may have a volume
 // with the same id.
 func whyNotAtHome(ask runner.Ask, id offer.FrameworkID, spec *runner.Spec, home Place) string {
-	reason := fmt.Sprintf("it starts again only on %s, which has its volume", cmp.Or(home.Host, string(home.Agent)))
+	reason := fmt.Sprintf("it starts again only on %s, which has its volume", cmp.Or(home.Host, "the agent of its first attempt"))
 	now, never := runner.WhyWaiting(func(call msg.OperatorCall) (master.Result, error) {
 		r, err := ask(call)
 		if all, ok := r.(master.AgentsResult); ok {

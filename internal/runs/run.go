@@ -24,7 +24,8 @@ const (
 	priorityStep = math.MaxInt / 4 / (MaxPriority + 1)
 )
 
-// run is a stored run. It is the [runner.Listener] of its commands.
+// run is a stored run. It is the [runner.Listener] of its commands. A command has a position in the list, from 0, and an index, which users
+// see. A number names a fate.
 type run struct {
 	header
 	id        int
@@ -37,7 +38,10 @@ type run struct {
 	members  []int32        // the same for Spec.Nodes members at each position
 
 	waiting, launched, succeeded, failed int // commands; those that wait may never start
-	failedAttempts                       int // that were followed by a restart
+	failedAttempts                       int // of a service, that were followed by a restart
+	restarted, pausing                   int // restarts of all commands; commands that wait for one
+	lastRestart                          Attempts
+	avoided                              []runner.Avoidance // at its end
 
 	dependents []*run   // whose stored headers may name it
 	final      bool     // its end is stored, or follows from what is stored
@@ -122,7 +126,7 @@ func (r *run) move(position int, n int32) {
 
 func (r *run) count(f Fate, n int) {
 	*r.counter(f.State) += n
-	r.failedAttempts += n * f.Attempts.Failures
+	r.countAttempts(f, n)
 }
 
 func (r *run) counter(s State) *int {
@@ -165,7 +169,7 @@ func (r *run) number(f Fate) int32 {
 		}
 	}
 	if _, known := r.numbers[f]; !known && len(r.fates) >= manyFates {
-		f.Text = ""
+		f.Text, f.Attempts.Cause = "", ""
 	}
 	n, known := r.numbers[f]
 	if !known {
@@ -205,6 +209,9 @@ func (r *run) settle() {
 	r.framework.used, r.charged = r.framework.used.plus(1, now).plus(-1, r.charged), now
 	if r.ended() && r.EndedAt.IsZero() {
 		s := r.framework.service
+		if r.live != nil {
+			r.avoided = r.live.Avoided()
+		}
 		r.EndedAt, r.live, r.numbers = s.now(), nil, nil
 		r.storeHeader()
 		s.journal.after(func() { s.conclude(r) })
@@ -225,7 +232,7 @@ func (r *run) dropItems() {
 	r.Spec.Many.Items = nil
 }
 
-// failOversized fails the commands that no system could start. Commit 6b9af8d has accepted them, and they may not fit into memory.
+// failOversized fails the commands that no system could start. An older master has accepted them, and they may not fit into memory.
 func (r *run) failOversized() {
 	const most = 2 << 20
 	sizeOf := r.Spec.sizes()
@@ -240,32 +247,24 @@ func (r *run) storeHeader() {
 	r.framework.service.journal.put(headerKey(r.id), func() []byte { return encode(r.header) })
 }
 
-// start adds the run to the session of its framework, with all that earlier ones have done. It does nothing if the run cannot go on now.
-func (r *run) start() {
-	x := r.framework.session
-	if x == nil || r.ended() || r.isHeld() {
-		return
-	}
-	live := &runner.Run{Spec: &r.Spec.Spec, Unique: r.name(), Suffix: x.suffix, Listener: r, Patient: r.Restart && r.Spec.hasVolume(),
-		Failures: r.failed + r.failedAttempts,
+// newLive returns the run for the scheduler of a session.
+func (r *run) newLive(x *session) *runner.Run {
+	live := &runner.Run{Spec: &r.Spec.Spec, Unique: r.name(), Suffix: x.suffix, Listener: r, Patient: r.repeats() && r.Spec.hasVolume(),
+		Failures: r.failed + r.failedAttempts, LeaveFor: r.leaveFor(), Endless: r.Restart,
 		Priority: r.Priority*priorityStep - min(r.place, priorityStep-1), Vars: []runner.Pair{{Name: "PROFFER_RUN", Value: r.name()}},
-		Past: func(position int) (int, bool) {
+		Past: func(position int) (runner.Attempt, bool) {
 			f := &r.fates[r.commands[position]]
-			return f.Tries, f.State == Waiting && !f.isPaused()
+			return r.attempt(f), f.State == Waiting && !(r.Restart && f.isPaused()) // restartLater queues the others
 		}}
 	for _, position := range r.positions(r.launched, Launched, Running) {
 		f := r.fate(position)
-		c := &runner.Command{Position: position, Tries: f.Tries, Killed: f.Killed, Only: f.Attempts.Home, Members: r.resumedMembers(position)}
+		c := &runner.Command{Position: position, Attempt: r.attempt(&f), Killed: f.Killed, Members: r.resumedMembers(position)}
 		if c.Members == nil {
 			c.Members = []runner.Member{r.resumed(position, f)}
 		}
 		live.Resumed = append(live.Resumed, c)
 	}
-	r.live = live
-	x.scheduler.Add(live)
-	if r.Killed != "" {
-		live.Stop()
-	}
+	return live
 }
 
 // resumed returns the task that a fate describes.
@@ -322,15 +321,11 @@ func (r *run) Returned(c *runner.Command) {
 
 // Ended implements [runner.Listener].
 func (r *run) Ended(c *runner.Command) {
-	live := r.live
-	switch {
-	case r.Restart:
-		r.endAttempt(c, r.outcome(c))
-	case r.Spec.Nodes > 0:
-		r.set(c.Position, r.endMembers(c))
-	default:
-		r.set(c.Position, r.outcome(c))
+	live, f := r.live, r.outcome(c)
+	if r.Spec.Nodes > 0 {
+		f = r.endMembers(c)
 	}
+	r.endAttempt(c, f)
 	live.Release()
 }
 
@@ -341,6 +336,7 @@ func (r *run) outcome(c *runner.Command) Fate {
 		text, status := r.Spec.Outcome(c)
 		f.State, f.Status, f.Text = Failed, cmp.Or(status, 1), msg.CutText(text, maxTextBytes)
 	}
+	f.Final = r.Retries > 0 && c.ReachedLimit()
 	noFiles := last.State == msg.TaskError || last.State == msg.TaskDropped || last.Reason == msg.ReasonContainerLaunchFailed ||
 		last.Reason == msg.ReasonTaskKilledDuringLaunch
 	f.NoStdout, f.NoStderr = noFiles || builtin.IsEmpty(last, "stdout"), noFiles || builtin.IsEmpty(last, "stderr")
@@ -372,6 +368,9 @@ func (r *run) killOne(position int) bool {
 	f.Killed = true
 	if f.State == Waiting {
 		f.State, f.Status, f.Text = Failed, 1, "it was killed before its start"
+		if f.Attempts.Restarts > 0 {
+			f.Text = "it was killed before its next attempt"
+		}
 	}
 	r.set(position, f)
 	r.endPauses()

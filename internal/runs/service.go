@@ -61,8 +61,9 @@ type Config struct {
 
 // Service has the runs during one lead. Any goroutine may call it. If a write fails, close it, and make a new one from the store.
 type Service struct {
-	cfg    Config
-	limits usage
+	cfg       Config
+	limits    usage
+	maxQueued int // see limitQueue
 
 	mu            sync.Mutex
 	journal       journal
@@ -85,7 +86,8 @@ func NewService(cfg Config, data map[string][]byte) (*Service, error) {
 	}
 	discard := slog.New(slog.DiscardHandler)
 	cfg.Log, cfg.Events = cmp.Or(cfg.Log, discard), cmp.Or(cfg.Events, discard)
-	s := &Service{cfg: cfg, limits: defaultLimits, journal: journal{changes: map[string]func() []byte{}, wake: cfg.Wake}, next: c.next,
+	s := &Service{cfg: cfg, limits: defaultLimits, maxQueued: 20_000,
+		journal: journal{changes: map[string]func() []byte{}, wake: cfg.Wake}, next: c.next,
 		runs: map[int]*run{}, byKey: map[[2]string]*run{}, retries: map[int]int{}, setAside: c.setAside, setAsideBytes: c.setAsideBytes,
 		closed: make(chan struct{})}
 	for _, key := range c.orphans {
@@ -95,6 +97,7 @@ func NewService(cfg Config, data map[string][]byte) (*Service, error) {
 	for _, r := range c.runs {
 		s.add(r)
 		r.failOversized()
+		r.undoUnsentLaunches()
 	}
 	return s, nil
 }
@@ -135,6 +138,9 @@ func (s *Service) Tick() {
 			fw.close(!s.hasSetAside(fw.id))
 		case fw.session != nil:
 			fw.checkRights()
+			if fw.session.scheduler.Crowded {
+				fw.limitQueue()
+			}
 		case !fw.removed:
 			fw.open()
 		}

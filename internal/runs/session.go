@@ -36,9 +36,7 @@ func (x *session) Registered(_ framework.Driver, id offer.FrameworkID, m msg.Mas
 		if !x.begun {
 			x.begun = true
 			for _, r := range x.framework.runs {
-				for _, position := range r.paused() {
-					r.restartLater(position)
-				}
+				r.continuePauses()
 			}
 		}
 	})

@@ -29,7 +29,7 @@ func TestUnreadableRunsAreSetAside(t *testing.T) {
 		spec := job("r1", 3, 1)
 		spec.AtOnce = 2
 		id := w.submit("ann", spec)
-		dependent := w.submit("ann", job("dependent", 1, 1), Options{After: []string{id}})
+		dependent := w.submit("ann", job("dependent", 1, 1), after(id))
 		w.Advance(5 * time.Second)
 		w.crash()
 		header := w.data["run/2"]
@@ -171,7 +171,7 @@ func TestWithdrawnRightsFailNoCommand(t *testing.T) {
 func TestWhoWaits(t *testing.T) {
 	w, _ := calmWorld(t, 1)
 	w.submit("ann", job("long", 5000, 1))
-	w.submit("ann", job("held", 7, 1), Options{After: []string{"r1"}})
+	w.submit("ann", job("held", 7, 1), after("r1"))
 	for range 3 {
 		w.submit("ann", job("later", 2, 1))
 	}

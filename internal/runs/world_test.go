@@ -140,20 +140,28 @@ func (w *world) ask(f func(*Service) (any, error)) (result any, err error) {
 	return result, err
 }
 
-// submitting returns the request for a run. Its name is its only argument.
-func (w *world) submitting(principal string, s runner.Spec, o ...Options) func(*Service) (any, error) {
+// submitting returns the request for a run. flags are Options and After.
+func (w *world) submitting(principal string, s runner.Spec, flags ...any) func(*Service) (any, error) {
 	w.keys++
 	key, list := strconv.Itoa(w.keys), listOf(s.Many, func(int) bool { return true })
 	return func(service *Service) (any, error) {
 		var sent spec
 		require.NoError(w.t, strictjson.Unmarshal(encode(spec{s}), &sent))
 		require.NoError(w.t, sent.check(list))
-		return service.submit(principal, submission{Key: key, User: principal, Spec: sent, Options: append(o, Options{})[0]}, list)
+		q := submission{Key: key, User: principal, Spec: sent}
+		for _, f := range flags {
+			if o, ok := f.(Options); ok {
+				q.Options = o
+			} else {
+				q.After = f.(After)
+			}
+		}
+		return service.submit(principal, q, list)
 	}
 }
 
-func (w *world) submit(principal string, s runner.Spec, o ...Options) string {
-	r, err := w.ask(w.submitting(principal, s, o...))
+func (w *world) submit(principal string, s runner.Spec, flags ...any) string {
+	r, err := w.ask(w.submitting(principal, s, flags...))
 	require.NoError(w.t, err)
 	return r.(Receipt).ID
 }

@@ -51,7 +51,9 @@ var executorCommand = cli.Command{Name: "executor", Usage: "usage: proffer execu
 func agentFlags(f *cli.Flags) (check, run cli.Action) {
 	cfg := daemon.AgentConfig{ExecutorArguments: []string{executorCommand.Name}}
 	master := f.String("master", "", "`URL` of the master, such as http://10.0.0.1:5050, or URLs of several masters, separated by commas")
-	authorities := f.String("tls-ca", "", authoritiesUsage+" (default: those of this system)")
+	authorities := f.String("tls-ca", "", authoritiesUsage+". SIGHUP reads it again (default: those of this system)")
+	f.StringVar(&cfg.TicketIssuer, "ticket-issuer", "", "PEM `FILE` with the public key of the masters' --ticket-key. "+
+		"The agent then accepts their tickets, and needs nobody's password")
 	credentials := f.String("master-credentials", "", "`FILE` with credentials; the agent uses the first one to join the master (default: the file of --credentials)")
 	f.StringVar(&cfg.WorkDir, "work-dir", "", "`DIR` for sandboxes, volumes and the agent's state; it is created if it is missing")
 	f.StringVar(&cfg.Resources, "resources", "", "`RESOURCES` of the agent, such as cpus:4;mem:1024. Missing ones are detected")

@@ -171,7 +171,7 @@ func (c *nodes) startAgent(ctx context.Context, a *agentNode, l net.Listener, ob
 	c.closeLast(health.start(a.node.SetSick))
 	c.agents = append(c.agents, a)
 	c.serveHTTP(c.certificate.listenForExecutors(l), c.certificate.protect(c.protect(api.Handler,
-		a.withAttach(mesosv1.AgentAPI{Files: mesosv1.Sandboxes{WorkDir: a.dir}, Authorize: c.rules(), Do: a.node.Do}))))
+		a.withAttach(mesosv1.AgentAPI{Files: mesosv1.Sandboxes{WorkDir: a.dir}, Authorize: c.rules(), Do: a.node.Do, MoreMetrics: c.writeExpiries}))))
 	return nil
 }
 

@@ -26,7 +26,8 @@ import (
 func (c *nodes) newLauncher(a *agentNode, info msg.AgentInfo) (api *mesosv1.ExecutorAPI, err error) {
 	api = mesosv1.WrapAgent(c.network, net.JoinHostPort(info.IP, strconv.Itoa(info.Port)),
 		mesosv1.Options{Files: &mesosv1.Sandboxes{WorkDir: a.dir}, ExecutorKey: a.executorKey})
-	options := process.Options{SwitchUser: a.SwitchUser || c.Authorize != nil, ExecutorEnv: api.Env, FixedEnv: a.share.gpuEnv, Apptainer: a.Apptainer,
+	options := process.Options{SwitchUser: a.SwitchUser || c.Authorize != nil || len(c.Admins) > 0, MinUID: c.minUID(),
+		ExecutorEnv: api.Env, FixedEnv: a.share.gpuEnv, Apptainer: a.Apptainer,
 		MaxOutput: cmp.Or(a.MaxOutput, math.MaxInt64)} // output is counted only if it has a limit
 	if path := os.Getenv("PATH"); path != "" { // so that tasks find the same programs as the user
 		options.Env = []msg.EnvVar{{Name: "PATH", Value: path}}

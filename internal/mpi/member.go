@@ -176,7 +176,7 @@ func runInShell(ctx context.Context, text string) int {
 	return status
 }
 
-// rankVariables returns the variables of mpiexec, with those of this member in place of the ones that cannot travel.
+// rankVariables takes the variables that can travel from mpiexec, and all others from this member.
 func rankVariables(member, mpiexec []string) (all []string) {
 	keepTemp := slices.ContainsFunc(mpiexec, func(v string) bool { // a script may have made it on its own machine
 		dir, ok := strings.CutPrefix(v, "TMPDIR=")

@@ -178,7 +178,8 @@ func TestIntelMPINeedsItsOption(t *testing.T) {
 		t.Skip("Intel MPI runs only on Linux")
 	}
 	for option, want := range map[string]string{"-ppn": `^255 .*Intel MPI.*-genvnone`, "-genvnone": `^0 $`} {
-		g := newGang(t, 2, `ln -s "$(command -v env)" hydra_bstrap_proxy; "$HYDRA_LAUNCHER_EXEC" member+0 ./hydra_bstrap_proxy true; exit $?`)
+		g := newGang(t, 2, `ln -s "$(command -v env)" hydra_bstrap_proxy;
+			"$HYDRA_LAUNCHER_EXEC" member+0 ./hydra_bstrap_proxy true; exit $?`)
 		g.command = append(g.command, option)
 		other := g.start(1)
 		require.Regexp(t, want, g.start(0).end())

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -18,9 +19,10 @@ import (
 // This file has all that mpiexec sees: its variables, its list of hosts, and the stand-in for ssh.
 
 const (
-	standInName = "proffer-rsh"     // of a link to this program
-	launchFile  = "launch.json"     // for the stand-in
-	dirVariable = "PROFFER_MPI_DIR" // has these files
+	standInName = "proffer-rsh"        // of a link to this program
+	launchFile  = "launch.json"        // for the stand-in
+	dirVariable = "PROFFER_MPI_DIR"    // has these files
+	intelDaemon = "hydra_bstrap_proxy" // the program that Intel MPI starts in each member
 )
 
 // A member is known to mpiexec by a prefix and its rank. The name must not be that of a machine: mpiexec would start the ranks of a local
@@ -107,8 +109,13 @@ func standIn(args []string) (int, error) {
 	if len(args) < 2 {
 		return 0, fmt.Errorf("usage: %s MEMBER COMMAND…", standInName)
 	}
-	if err := l.checkIntel(args[1]); err != nil {
-		return 0, err
+	if filepath.Base(args[1]) == intelDaemon {
+		if err := l.checkIntel(); err != nil {
+			return 0, err
+		}
+		if at := slices.Index(args, "--upstream-host") + 1; at > 0 && at < len(args) { // the other agents may not know this one's name
+			args[at], _, _ = net.SplitHostPort(l.Peers[0])
+		}
 	}
 	line := strings.Join(args[1:], " ")
 	if dir, err := os.Getwd(); err == nil {
@@ -125,10 +132,9 @@ func standIn(args []string) (int, error) {
 	return 0, fmt.Errorf("%q is no member of this command; do not give hosts to mpiexec", args[0])
 }
 
-// checkIntel returns an error if daemon is that of Intel MPI, and its mpiexec would give all ranks the gpus of member 0. No variable can
-// prevent that.
-func (l launch) checkIntel(daemon string) error {
-	if filepath.Base(daemon) != "hydra_bstrap_proxy" || len(l.Peers) == 1 || os.Getenv("CUDA_VISIBLE_DEVICES") == "" {
+// checkIntel returns an error if the mpiexec of Intel MPI would give all ranks the gpus of member 0. No variable can prevent that.
+func (l launch) checkIntel() error {
+	if len(l.Peers) == 1 || os.Getenv("CUDA_VISIBLE_DEVICES") == "" {
 		return nil
 	}
 	args, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", os.Getppid())) // Intel MPI runs only on Linux

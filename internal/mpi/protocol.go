@@ -167,7 +167,7 @@ func (l launch) call(ctx context.Context, rank int, o order, line string) (*sess
 	}
 }
 
-// run lets a member run a line, and returns its exit status. If there are variables, they replace those of the member that can travel.
+// run lets a member run a line, and returns its exit status. variables are those of mpiexec; see rankVariables.
 func (l launch) run(ctx context.Context, rank int, line string, variables ...string) (int, error) {
 	if len(line) > maxLine {
 		return 0, fmt.Errorf("the command line has %d bytes, but at most %d are allowed", len(line), maxLine)

@@ -89,14 +89,17 @@ func TestImages(t *testing.T) {
 		{"missing file", `id=$(proffer submit --image /no/such.sif -- true); proffer wait $id 2>&1 | grep -c 'Apptainer: .*/no/such.sif'`, "1"},
 		{"missing in the registry", `proffer run --env APPTAINER_CACHEDIR --image docker://$REGISTRY/none:1 -- true 2>&1 | grep -c 'TASK_FAILED.*Apptainer: .*no such image here'`, "1"},
 		{"time and grace", `proffer run --time 15s --grace 1m --image $SIF -- sh -c 'trap "echo term" TERM; sleep 600 & wait; sleep 4; cat /etc/image' || echo $?`, "term\ntiny\n1"},
-		{"own signal", `id=$(proffer submit --here --signal USR1 --grace 10m --image $SIF -- sh -c 'trap "kill -0 \$! && echo child lives; exit" USR1
+		{"own signal", `id=$(proffer submit --here --signal USR1 --grace 10m --image $SIF -- \
+				sh -c 'trap "kill -0 \$! && echo child lives; exit" USR1
 				sleep 600 & touch trapped; wait'); until test -e trapped; do sleep 0.1; done
 			proffer kill $id >/dev/null; proffer logs -f $id || true`, "child lives"},
 		{"stdin", `echo in | proffer run --stdin --image $SIF -- cat - /etc/image`, "in\ntiny"},
-		{"pty", `script -qec "proffer run --pty --image $SIF -- sh -ic 'test -t 0 && echo \$- >/dev/tty'" /dev/null < <(sleep 600 2>&1 & echo $! >pid) |
+		{"pty", `script -qec "proffer run --pty --image $SIF -- sh -ic 'test -t 0 && echo \$- >/dev/tty'" /dev/null \
+			< <(sleep 600 2>&1 & echo $! >pid) |
 			grep -c '^[a-z]*m'; kill $(cat pid); rm pid`, "1"},
 		{"home below /tmp", `home=$(mktemp -d -p /tmp); trap 'rm -r $home' EXIT; mkdir $home/project; cd $home/project
-			HOME=$home TMPDIR=$home/none LD_LIBRARY_PATH=/own proffer run --here --env-all --image $SIF -- sh -c 'touch ~/a b; env' | grep -e =/own -e /none || ls`, "b"},
+			HOME=$home TMPDIR=$home/none LD_LIBRARY_PATH=/own proffer run --here --env-all --image $SIF -- sh -c 'touch ~/a b; env' |
+			grep -e =/own -e /none || ls`, "b"},
 		{"kill", `id=$(proffer submit --here --grace 0s --image $SIF -- sh -c 'trap "" TERM; echo $$ >pid; sleep 600')
 			until test -s pid; do sleep 0.1; done; proffer kill $id >/dev/null; proffer wait $id || echo failed; test ! -e /proc/$(cat pid)`, "failed"},
 	} {

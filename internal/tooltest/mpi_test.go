@@ -93,7 +93,7 @@ func TestIntelMPI(t *testing.T) {
 		s.startAgent(i, "--resources", "cpus:8;mem:8192;disk:1000;gpus:1")
 	}
 	const run, show = "proffer run --nodes 2 --cpus 2 --gpus 1 --mpi --script job", ` sh -c 'echo $COLOR$CUDA_VISIBLE_DEVICES'`
-	s.write("job", "export COLOR=red\n"+mpiexec+" -localhost ${PROFFER_PEERS%%:*} -genvnone"+show)
+	s.write("job", "export COLOR=red\n"+mpiexec+" -genvnone"+show)
 	require.ElementsMatch(t, []string{"redGPU-0", "redGPU-0", "redGPU-1", "redGPU-1"}, strings.Fields(s.sh(run)))
 	s.write("job", mpiexec+show)
 	status, out, told := s.try(run)

@@ -83,7 +83,8 @@ func (v *Server) Serve(w http.ResponseWriter, r *http.Request, principal string)
 	s := newSession(newConn(socket, buffered), terminal)
 	defer s.Close()
 	defer v.list(s)()
-	_, _ = fmt.Fprintf(socket, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n\r\n", protocol) // the session sees an error
+	// The session notices an error.
+	_, _ = fmt.Fprintf(socket, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n\r\n", protocol)
 	select {
 	case command.client <- s:
 	case <-command.ctx.Done():
@@ -121,7 +122,7 @@ func (v *Server) take(t Task, secret, principal string) (*waiter, int) {
 	return w, 0
 }
 
-// list adds a session to those that Close ends.
+// list registers a session, so that Close can end it.
 func (v *Server) list(s *Session) (remove func()) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -15,8 +15,10 @@ import (
 
 func TestUnwrapUndoesWrap(t *testing.T) {
 	args, env := []string{"a=b", "", "-c"}, []msg.EnvVar{{Name: "a.b", Value: "c"}}
-	for _, s := range []Setup{{}, {Dir: "/a b"}, {Dir: "/", Umask: "0027"}, {Script: true}, {MPI: true}, {MPI: true, Script: true}, {Dir: "/d", Umask: "7", Script: true},
-		{Options: Options{Signal: "USR1"}}, {Dir: "/a\n\"b", Umask: "7", Script: true, MPI: true, Options: Options{Signal: "TERM", Attach: "00"}}} {
+	for _, s := range []Setup{{}, {Dir: "/a b"}, {Dir: "/", Umask: "0027"}, {Script: true}, {MPI: true}, {MPI: true, Script: true},
+		{Dir: "/d", Umask: "7", Script: true},
+		{Options: Options{Signal: "USR1"}},
+		{Dir: "/a\n\"b", Umask: "7", Script: true, MPI: true, Options: Options{Signal: "TERM", Attach: "00"}}} {
 		task := msg.TaskInfo{Command: s.Wrap(args, env)}
 		if s.Script {
 			task.Data = []byte("true")

@@ -46,13 +46,15 @@ func TestLeaveOutACard(t *testing.T) {
 	agent, id := startWithDriver(t, driver, nil, append(flags, "cpus:4;mem:1024;disk:10;gpus:3")...)
 	var runs []string
 	for i := range 3 {
-		runs = append(runs, s.do("submit --gpus 1 --env CUDA_DEVICE_ORDER=FASTEST_FIRST", "echo $CUDA_DEVICE_ORDER $CUDA_VISIBLE_DEVICES; exec sleep 300"))
+		runs = append(runs, s.do("submit --gpus 1 --env CUDA_DEVICE_ORDER=FASTEST_FIRST",
+			"echo $CUDA_DEVICE_ORDER $CUDA_VISIBLE_DEVICES; exec sleep 300"))
 		s.await("logs "+runs[i], fmt.Sprint("PCI_BUS_ID ", i))
 	}
 	require.NoError(t, agent.Process.Signal(syscall.SIGUSR2))
 	require.NoError(t, agent.Wait())
 
-	_, again := startWithDriver(t, driver, []string{"CUDA_VISIBLE_DEVICES=2,1"}, append(flags, "cpus:4;mem:1024;disk:10", "--detect", "gpus")...)
+	_, again := startWithDriver(t, driver, []string{"CUDA_VISIBLE_DEVICES=2,1"},
+		append(flags, "cpus:4;mem:1024;disk:10", "--detect", "gpus")...)
 	require.Equal(t, id, again)
 	next := s.do("submit --gpus 1 --on gpu=a100", "echo $CUDA_VISIBLE_DEVICES")
 	for _, run := range runs[:2] {
@@ -67,7 +69,8 @@ func TestHealthCheckOfTheManual(t *testing.T) {
 	t.Parallel()
 	script := blocksOfManual(t, "gpus.md", "A broken card")[0]
 	for answer, healthy := range map[string]bool{
-		`[ $1 = --id=0,2 ] && echo 0, 41`: true, "echo GPU is lost; exit 15": false, "echo '0, [Unknown Error]'": false, "echo '2, [GPU requires reset]'": false,
+		`[ $1 = --id=0,2 ] && echo 0, 41`: true, "echo GPU is lost; exit 15": false,
+		"echo '0, [Unknown Error]'": false, "echo '2, [GPU requires reset]'": false,
 	} {
 		dir := t.TempDir()
 		check := exec.Command("sh", "-c", `printf '#!/bin/sh\n%s\n' "$0" >nvidia-smi; chmod +x nvidia-smi; PATH=.:$PATH; `+script, answer)

@@ -22,7 +22,8 @@ type attachOptions struct {
 
 func attachFlags(f *cli.Flags) attachOptions {
 	return attachOptions{flags: f,
-		pty:   f.Bool("pty", false, "give the command a terminal, and connect yours to it. Without a command, your $SHELL runs. The output is not stored"),
+		pty: f.Bool("pty", false, "give the command a terminal, and connect yours to it. "+
+			"Without a command, your $SHELL runs. The output is not stored"),
 		stdin: f.Bool("stdin", false, "pass your standard input on to the command. The output is not stored"),
 	}
 }

@@ -144,7 +144,8 @@ func TestTerminalOnACluster(t *testing.T) {
 	master, words := startDaemon(t, "master", "--registry", filepath.Join(dir, "registry"), "--credentials", credentials)
 	defer master.finish(t)
 	to := []string{"--master", words[1], "--credentials", credentials, "--env", "DIR=" + dir}
-	c := &lastingCluster{args: []string{"agent", "--master", words[1], "--work-dir", filepath.Join(dir, "agent"), "--credentials", credentials,
+	c := &lastingCluster{args: []string{"agent", "--master", words[1], "--work-dir", filepath.Join(dir, "agent"),
+		"--credentials", credentials,
 		"--limits=false", "--resources", "cpus:4;mem:1024;disk:100"}}
 	c.start(t)
 
@@ -153,7 +154,8 @@ func TestTerminalOnACluster(t *testing.T) {
 	k.enter("\x03", "")
 	require.Equal(t, cli.ExitInterrupted, k.end())
 
-	k = runInTerminal(t, append(to, "--", "sh", "-c", `trap 'echo $$ >$DIR/hung-up; exit' HUP; echo private; while :; do sleep 0.1; done`)...)
+	k = runInTerminal(t, append(to, "--", "sh", "-c",
+		`trap 'echo $$ >$DIR/hung-up; exit' HUP; echo private; while :; do sleep 0.1; done`)...)
 	k.enter("", "private")
 	require.NoError(t, k.run.Process.Kill())
 	_ = k.run.Wait()
@@ -165,7 +167,8 @@ func TestTerminalOnACluster(t *testing.T) {
 		require.Empty(t, string(text))
 	}
 
-	for signal, want := range map[syscall.Signal]string{syscall.SIGUSR2: "stopped the agent", syscall.SIGKILL: "lost the connection to the agent"} {
+	for signal, want := range map[syscall.Signal]string{syscall.SIGUSR2: "stopped the agent",
+		syscall.SIGKILL: "lost the connection to the agent"} {
 		k = runInTerminal(t, append(to, "--", "sh", "-c", "echo $$ >$DIR/pid; echo ready; exec cat")...)
 		k.enter("", "ready")
 		require.NoError(t, c.agent.Process.Signal(signal))
@@ -217,7 +220,8 @@ func TestStdinWaitsForTheRightAgent(t *testing.T) {
 	programs := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(programs, "own-cat"), []byte("#!/bin/sh\nexec cat\n"), 0o700))
 	for i, path := range []string{"", programs + ":"} {
-		agent := exec.Command(os.Args[0], "agent", "--master", words[1], "--work-dir", t.TempDir(), "--listen", "127.0.0.1:0", "--limits=false",
+		agent := exec.Command(os.Args[0], "agent", "--master", words[1], "--work-dir", t.TempDir(), "--listen", "127.0.0.1:0",
+			"--limits=false",
 			"--resources", fmt.Sprint("mem:512;disk:10;cpus:", 1+i))
 		agent.Env = append(os.Environ(), asProffer+"=1", "PATH="+path+os.Getenv("PATH"))
 		joined, err := agent.StdoutPipe()
@@ -229,7 +233,8 @@ func TestStdinWaitsForTheRightAgent(t *testing.T) {
 	}
 	for range 3 {
 		var out, told sharedBuffer
-		require.Zero(t, run([]string{"run", "--master", words[1], "--stdin", "own-cat"}, strings.NewReader("all"), &out, &told), told.String())
+		require.Zero(t, run([]string{"run", "--master", words[1], "--stdin", "own-cat"},
+			strings.NewReader("all"), &out, &told), told.String())
 		require.Equal(t, "all", out.String())
 	}
 }
@@ -238,7 +243,8 @@ func TestAttachingIsRefused(t *testing.T) {
 	t.Parallel()
 	for args, want := range map[string]string{
 		"--pty true": "not a terminal", "--stdin --array 1-2 cat": "--array does not work", "--stdin --each - cat": "--each does not work",
-		"--pty --nodes 2": "--nodes does not work", "--stdin --script -": "name a file", "--stdin": "name a command", "--signal KILL true": "USR1",
+		"--pty --nodes 2": "--nodes does not work", "--stdin --script -": "name a file", "--stdin": "name a command",
+		"--signal KILL true": "USR1",
 	} {
 		var told strings.Builder
 		require.Equal(t, cli.ExitUsage, run(strings.Fields("run "+args), strings.NewReader(""), io.Discard, &told), args)

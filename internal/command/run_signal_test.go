@@ -78,5 +78,6 @@ func TestOwnVariablesStayBehind(t *testing.T) {
 	got := s.do("run --nodes 2 --mpi --array 1 --ports 1 --env SELF="+self, inner)
 	require.NotRegexp(t, `(?m)^(PET_|HYDRA_|I_MPI_|OMPI_|PRTE_|PORT|HOSTNAME=outer|PROFFER_(RANK|PEERS|INDEX|MPI|MASTER))`, got)
 	require.Subset(t, strings.Fields(got), []string{"COLOR=red", "PROFFER_CPUS=0.5", "PROFFER_MEM=256", "TMPDIR=" + missing})
-	require.Zero(t, run([]string{"run", s.flags[0], s.flags[1], "--env", "TMPDIR=/dev/null/a", "sh", "-c", `test -z "$TMPDIR"`}, nil, io.Discard, io.Discard))
+	require.Zero(t, run([]string{"run", s.flags[0], s.flags[1], "--env", "TMPDIR=/dev/null/a", "sh", "-c", `test -z "$TMPDIR"`},
+		nil, io.Discard, io.Discard))
 }

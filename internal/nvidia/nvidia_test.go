@@ -35,7 +35,8 @@ func TestShortModel(t *testing.T) {
 	for model, want := range map[string]string{
 		"NVIDIA A100-SXM4-80GB": "a100", "NVIDIA A100 80GB PCIe": "a100", "NVIDIA H100 80GB HBM3": "h100", "NVIDIA H100 NVL": "h100",
 		"Tesla V100-PCIE-32GB": "v100", "NVIDIA A10G": "a10g", "NVIDIA L40S": "l40s", "NVIDIA GeForce RTX 4090": "rtx-4090",
-		"NVIDIA RTX 6000 Ada Generation": "rtx-6000-ada", "GeForce GTX 1080 Ti": "gtx-1080-ti", "NVIDIA GH200 480GB": "gh200", "": "", "[;]": "",
+		"NVIDIA RTX 6000 Ada Generation": "rtx-6000-ada", "GeForce GTX 1080 Ti": "gtx-1080-ti", "NVIDIA GH200 480GB": "gh200",
+		"": "", "[;]": "",
 	} {
 		require.Equal(t, want, Card{Model: model}.ShortModel())
 	}

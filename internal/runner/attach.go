@@ -38,7 +38,8 @@ func (s *session) attachTo(ctx context.Context, client *attach.Client, m Member)
 			f.errs[0] = fmt.Errorf("%w: %w", attach.ErrLost, mesosv1.ErrNoFile)
 			return
 		case errors.Is(err, attach.ErrLost):
-			err = fmt.Errorf("%w on %s; a command with --pty or --stdin ends when its agent restarts, or the network fails", err, m.On.Hostname)
+			err = fmt.Errorf("%w on %s; a command with --pty or --stdin ends when its agent restarts, or the network fails",
+				err, m.On.Hostname)
 		case err != nil:
 			err = fmt.Errorf("the input and output of the command on %s: %w", m.On.Hostname, err)
 		}

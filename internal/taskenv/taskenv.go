@@ -13,7 +13,8 @@ var own = matchAny(
 	// Shells set these.
 	`HOSTNAME`, `HOST`,
 	// These select gpus.
-	`.*_VISIBLE_DEVICES`, `CUDA_DEVICE_ORDER`, `GPU_DEVICE_ORDINAL`, `NV_GPU`, `ZE_AFFINITY_MASK`, `ONEAPI_DEVICE_SELECTOR`, `SYCL_DEVICE_FILTER`,
+	`.*_VISIBLE_DEVICES`, `CUDA_DEVICE_ORDER`, `GPU_DEVICE_ORDINAL`, `NV_GPU`,
+	`ZE_AFFINITY_MASK`, `ONEAPI_DEVICE_SELECTOR`, `SYCL_DEVICE_FILTER`,
 	// A member of a gang has these for torchrun.
 	`PET_(NNODES|NODE_RANK|MASTER_ADDR|MASTER_PORT)`,
 	// With --mpi, member 0 has these for mpiexec.

@@ -48,8 +48,8 @@ func (c Config) restoredCards(devices []string) (cards []string) {
 	return cards
 }
 
-// withoutLostCards returns a checkpoint in which no task needs a card that the agent no longer has. So an operator can leave out a
-// broken card while a task has it.
+// withoutLostCards removes the gpus from each task whose card the agent no longer has. So an operator can leave out a broken card
+// while a task has it.
 func (c Config) withoutLostCards(k checkpoint) checkpoint {
 	if len(c.Cards) == 0 {
 		return k

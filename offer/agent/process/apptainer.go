@@ -67,8 +67,8 @@ func (l *Launcher) inImage(c *reaper.Command, m image, own []msg.EnvVar, has res
 	return nil
 }
 
-// deviceFlags returns the flags that show a command the devices which --contain hides. An image for AMD's cards has its own libraries,
-// and those of --rocm may not fit them.
+// deviceFlags returns the flags that show a command the devices which --contain hides. It avoids --rocm, because the host's
+// libraries for AMD's cards may not fit the image.
 func deviceFlags(root fs.FS, gpus bool) (flags []string) {
 	devices := []string{"dev/infiniband"}
 	if gpus {

@@ -40,7 +40,8 @@ func (l *Launcher) identify(named, frameworks string) (*reaper.User, *user.User,
 	case l.opts.SwitchUser && u.Username != name: // access control lists have the users' names
 		return nil, nil, fmt.Errorf("%w: its user %q is called %q here; use that name", ErrCommand, name, u.Username)
 	case l.opts.SwitchUser && isBelow(u.Uid, l.opts.MinUID):
-		return nil, nil, fmt.Errorf("%w: its user %q is a system account (uid %s, below %d); commands of this cluster run only as ordinary users",
+		return nil, nil, fmt.Errorf("%w: its user %q is a system account (uid %s, below %d); "+
+			"commands of this cluster run only as ordinary users",
 			ErrCommand, name, u.Uid, l.opts.MinUID)
 	case u.Uid == strconv.Itoa(me):
 		return nil, u, nil

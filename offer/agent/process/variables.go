@@ -29,7 +29,8 @@ func ensureTemp(ctx context.Context, c *reaper.Command) {
 	if info, err := os.Stat(dir); err == nil && info.IsDir() {
 		return
 	}
-	p, err := reaper.Start(reaper.Command{Program: "mkdir", Args: []string{"mkdir", "-p", "-m", "700", dir}, Env: []string{"PATH=" + defaultPath},
+	p, err := reaper.Start(reaper.Command{Program: "mkdir", Args: []string{"mkdir", "-p", "-m", "700", dir},
+		Env: []string{"PATH=" + defaultPath},
 		Dir: c.Dir, User: c.User, Name: c.Name, Group: c.Group}, nil, nil)
 	if err == nil {
 		defer context.AfterFunc(ctx, func() { p.Signal(true) })()

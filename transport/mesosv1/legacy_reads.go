@@ -144,6 +144,9 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
 	}
 	var text bytes.Buffer
 	prometheus.WriteMaster(&text, own, roles, frameworks)
+	if s.o.MoreMetrics != nil {
+		s.o.MoreMetrics(&text)
+	}
 	s.answers.sendDocument(w, r, prometheus.ContentType, text.Bytes(), nil, l.endTurn)
 }
 

@@ -14,6 +14,7 @@ type claim struct {
 	place    claimPlace
 	limit    *team // the role whose limit is too small for the job; nil for a claim on agents
 	resource int   // of that limit
+	jobs     int   // of a claim for a target: for how many jobs like job it keeps room; otherwise 0
 
 	state       claimState
 	force       force
@@ -78,6 +79,7 @@ type setbacks struct {
 	passed    uint8 // jobs that have started before it, out of turn; up to patience
 	missed    uint8 // how often its expected start has moved to a later time
 	displaced uint8 // how often its kept room went to a job that stopped others
+	overtaken uint8 // how often a job within its guarantee has taken its kept room, since the last look
 	late      bool  // it is in keeper.late
 }
 
@@ -98,11 +100,19 @@ type teamClaims struct {
 	head      *job  // of a leaf: its senior job at the last review
 	headSince int64 // Queue.starts when it became the senior
 	reviewAt  int64 // Queue.starts from which it may be late
+
+	target    vec   // of a leaf: what it is due, while dues.known is set. It is replaced, and never changed
+	isShort   bool  // it is in dues.short
+	retryAt   int64 // Queue.starts from which it may get a claim for its target
+	keptOn    set   // the agents of the last plan for its target
+	nextAgent int   // see openings
 }
 
 func (c *claim) isAwake() bool   { return c != nil && c.state >= claimLoose }
 func (c *claim) isFirm() bool    { return c.state == claimFirm || c.state == claimRecalled }
 func (c *claim) isBinding() bool { return c != nil && c.force != advises }
+
+func (c *claim) isForTarget() bool { return c.jobs > 0 }
 
 // keepsAgents reports whether c, which may be nil, is awake and on agents.
 func (c *claim) keepsAgents() bool { return c.isAwake() && c.place == onAgents }
@@ -114,8 +124,17 @@ func (c *claim) outranks(d *claim) bool {
 	return c.rank < d.rank
 }
 
-// mayGet reports whether the plan of c may use g.
-func (c *claim) mayGet(g *agent) bool { return g.claim == nil || g.claim == c || c.outranks(g.claim) }
+// mayGet reports whether the plan of c may use g. A claim for a target loses no agent, and takes only those of claims that advise.
+func (c *claim) mayGet(g *agent) bool {
+	switch d := g.claim; {
+	case d == nil || d == c:
+		return true
+	case d.isForTarget() || c.isForTarget():
+		return !d.isBinding()
+	default:
+		return c.outranks(d)
+	}
+}
 
 // isOverAfter reports whether a job that starts now is expected to end before the job of c can start.
 func (c *claim) isOverAfter(now offer.Time, d demand) bool {

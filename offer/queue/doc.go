@@ -1,4 +1,4 @@
-// Package queue is a job queue. Use it in programs that place jobs on machines: a batch system, a pool of CI runners, a
+// Package queue decides which job starts next, and on which machines. Use it in a batch system, a pool of CI runners, or a
 // service that trains models. Start from [New], and give the [Queue] jobs, agents and the time. [Queue.Poll] returns
 // the jobs to start, and their agents. [The manual] begins with the loop, and [a page of recipes] maps the needs of
 // schedulers to calls.

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,7 +13,8 @@ func (q *Queue) Why(id JobID) Reason {
 	return r
 }
 
-// Explain says in one sentence why a job does not start, or where it runs. It changes nothing.
+// Explain says in one sentence why a job does not start, or where it runs. If the job's role holds less than it is due,
+// the sentence has both amounts, and names the agents where room is kept for the role. It changes nothing.
 func (q *Queue) Explain(id JobID) string {
 	j := q.jobs[id]
 	r, text := q.why(j)
@@ -23,7 +25,7 @@ func (q *Queue) Explain(id JobID) string {
 	if q.cfg.MinRun == 0 || q.stops.safe.First != nil {
 		young = "; it would have to stop jobs that have not run long enough"
 	}
-	return text + j.turnText() + [...]string{
+	return text + q.guaranteeText(j, r) + j.turnText() + q.targetText(j, r) + [...]string{
 		NotEntitled:      "; it may stop no running job",
 		VictimsProtected: "; it would have to stop protected jobs",
 		VictimsTooYoung:  young,
@@ -115,11 +117,19 @@ func (q *Queue) whyNotStarted(j *job) (Reason, string) {
 
 // where lists the agents of r.
 func (r *run) where() string {
+	return listAgents(len(r.places), func(i int) *agent { return r.places[i].agent })
+}
+
+// listAgents names the first of n agents.
+func listAgents(n int, at func(int) *agent) string {
 	var list []string
-	for _, p := range r.places[:min(len(r.places), 3)] {
-		list = append(list, string(p.agent.spec.ID))
+	for i := range min(n, 3) {
+		list = append(list, string(at(i).spec.ID))
 	}
-	if more := len(r.places) - len(list); more > 0 {
+	if n == len(list)+1 {
+		return strings.Join(list, ", ") + " and 1 more agent"
+	}
+	if more := n - len(list); more > 0 {
 		return strings.Join(list, ", ") + fmt.Sprintf(" and %d more agents", more)
 	}
 	return strings.Join(list, ", ")
@@ -300,4 +310,64 @@ func (j *job) turnText() string {
 		return fmt.Sprintf("; 1 job of role %s comes before it", j.leaf.name)
 	}
 	return fmt.Sprintf("; %d jobs of role %s come before it", before, j.leaf.name)
+}
+
+// guaranteeText names another role that gets free room before j because of its guarantee, and needs what j lacks.
+func (q *Queue) guaranteeText(j *job, why Reason) (text string) {
+	if why.Cause != TooFull || j.leaf.fillsGuarantee(j.needs()) {
+		return ""
+	}
+	lacked := q.names.Index[why.Resource]
+	q.eachLeaf(true, func(leaf *team) bool {
+		for _, l := range leaf.lanes {
+			k := l.first()
+			if t, r := leaf.unmetGuarantee(k.needs()); t != nil && k.needs().At(lacked) > 0 && !q.shortageOf(k).isLimit() && q.overlaps(k, j) {
+				text = fmt.Sprintf("; role %s comes first until it has its guarantee of %s", t.name, q.names.Text(r, t.guarantee[r]))
+				return false
+			}
+		}
+		return true
+	})
+	return text
+}
+
+// explainsTargets is the number of running jobs, agents and teams up to which Explain computes targets that are not known.
+const explainsTargets = 500
+
+// targetText says what the role of j is due and holds, if it lacks a job like j, and where room is kept for the role.
+func (q *Queue) targetText(j *job, why Reason) (text string) {
+	t := j.leaf
+	if !q.usesTargets() || why.Cause != TooFull && why.Cause != KeptRoom && why.Cause != Limit && why.Cause != Guarantee {
+		return ""
+	}
+	target := t.target
+	if !q.kept.known && q.running+len(q.agentOf)+len(q.teams) <= explainsTargets && q.isPoor(t) {
+		list, _ := q.targets()
+		target = list[slices.Index(q.leaves, t)]
+	}
+	if j.jobsWithin(target, 1) > 0 {
+		text = fmt.Sprintf("; role %s is due %s, and holds %s", t.name, q.amountsText(target), q.amountsText(t.held(nil)))
+	}
+	var agents []*agent
+	for _, c := range t.holders {
+		if c.isBinding() {
+			agents = append(agents, c.agents...)
+		}
+	}
+	if len(agents) == 0 {
+		return text
+	}
+	slices.SortFunc(agents, func(g, h *agent) int { return cmp.Compare(g.spec.ID, h.spec.ID) })
+	return text + fmt.Sprintf("; room is kept for role %s on %s", t.name, listAgents(len(agents), func(i int) *agent { return agents[i] }))
+}
+
+// amountsText returns a text such as "cpus:4 and mem:512".
+func (q *Queue) amountsText(v vec) string {
+	var list []string
+	for r, amount := range v {
+		if amount > 0 {
+			list = append(list, q.names.Text(r, amount))
+		}
+	}
+	return cmp.Or(strings.Join(list, " and "), "nothing")
 }

@@ -13,10 +13,8 @@ import (
 func (q *Queue) Fork() *Queue { return q.forkWith(q.cfg) }
 
 func (q *Queue) forkWith(cfg Config) *Queue {
-	f := newQueue(cfg)
-	f.now, f.weights, f.quota, f.changed = q.now, q.weights, q.quota, q.changed
-	f.names = vector.Names{Index: maps.Clone(q.names.Index), List: slices.Clone(q.names.List)}
-	c := copier{from: q, to: f, teams: map[*team]*team{}, matches: map[*match]*match{}, runs: map[*run]*run{}}
+	c := q.newCopier(cfg)
+	f := c.to
 	c.roles()
 	c.agents()
 	c.jobs()
@@ -32,6 +30,14 @@ type copier struct {
 	teams    map[*team]*team
 	matches  map[*match]*match
 	runs     map[*run]*run
+}
+
+// newCopier begins a copy of q that has no roles, agents and jobs yet.
+func (q *Queue) newCopier(cfg Config) copier {
+	f := newQueue(cfg)
+	f.now, f.weights, f.quota, f.changed = q.now, q.weights, q.quota, q.changed
+	f.names = vector.Names{Index: maps.Clone(q.names.Index), List: slices.Clone(q.names.List)}
+	return copier{from: q, to: f, teams: map[*team]*team{}, matches: map[*match]*match{}, runs: map[*run]*run{}}
 }
 
 func (c *copier) team(t *team) *team { return c.teams[t] }
@@ -136,7 +142,7 @@ func (c *copier) jobs() {
 		}
 		return &k
 	}
-	f.lasts, f.updates, f.jobs = q.lasts, q.updates, make(map[JobID]*job, len(q.jobs))
+	f.lasts, f.longest, f.updates, f.jobs = q.lasts, q.longest, q.updates, make(map[JobID]*job, len(q.jobs))
 	for r := q.oldest; r != nil; r = r.next {
 		f.link(c.copyRun(r, add(r.job)), offer.Time(r.job.node.Key[0]))
 	}
@@ -197,8 +203,13 @@ func (k *keeper) copy(c *copier) {
 		}
 	}
 	for _, t := range append([]*team{q.root}, q.teams...) {
-		c.team(t).teamClaims = teamClaims{c.team(t).holders, copies(t.claims, c.claim), copies(t.waiters, c.claim), c.job(t.head), t.headSince, t.reviewAt}
+		u := t.teamClaims
+		u.holders, u.claims, u.waiters = c.team(t).holders, copies(t.claims, c.claim), copies(t.waiters, c.claim)
+		u.head, u.keptOn = c.job(t.head), slices.Clone(t.keptOn)
+		c.team(t).teamClaims = u
 	}
+	k.dues, k.pauseEnds = from.dues, from.pauseEnds
+	k.short = copies(from.short, c.team)
 	k.barrier, k.loose, k.doubtful = c.claim(from.barrier), copies(from.loose, c.claim), copies(from.doubtful, c.claim)
 	k.late = copies(from.late, c.job)
 	for j := range from.hopeless { // any order: it fills a map

@@ -37,6 +37,9 @@ type keeper struct {
 	hopeless   map[*job]bool
 	late       []*job // jobs that have waited for too long, in the order in which they were found
 	nextReview int64
+	pauseEnds  int64 // Queue.starts from which paused jobs may keep room again, or 0
+
+	dues
 }
 
 const (
@@ -231,6 +234,9 @@ func (k *keeper) tendAll() {
 		k.again = false
 		k.lookAtFreed()
 		k.tending = append(k.tending[:0], k.onAgents...)
+		if k.known {
+			slices.SortStableFunc(k.tending, k.largeTargetsFirst)
+		}
 		for _, c := range k.tending {
 			k.tend(c)
 		}
@@ -259,6 +265,12 @@ func (k *keeper) tend(c *claim) {
 		return
 	}
 	if c.place == onAgents && c.isBinding() && k.q.startIfFits(c.job) {
+		if c.isForTarget() {
+			k.continueTarget(c.job.leaf)
+		}
+		return
+	}
+	if c.job.overtaken == maxOvertaken && k.pauseBesideGuarantees(c.job) {
 		return
 	}
 	if c.freshness == planStale || c.freshness == planEased && k.isTight(c) {

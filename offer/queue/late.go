@@ -12,7 +12,7 @@ const turnovers = 100
 // senior returns the job that was submitted first, of the hopeful jobs of a leaf with the highest priority. It is the
 // first job, unless requeued jobs have come before it.
 func (t *team) senior() *job {
-	best := firstHopeful(t.lanes, nil, anyLane, anyJob)
+	best := t.firstJob()
 	if best == nil || !best.front {
 		return best
 	}
@@ -38,6 +38,10 @@ func (k *keeper) review() {
 		return
 	}
 	k.nextReview = q.starts + int64(max(len(q.leaves), 16))
+	if k.pauseEnds > 0 && q.starts >= k.pauseEnds {
+		k.pauseEnds = 0
+		k.hopeAgain()
+	}
 	for _, t := range q.leaves {
 		j := t.senior()
 		if j != t.head && (t.head == nil || !t.head.demand().hopeless()) {
@@ -76,7 +80,7 @@ func (k *keeper) review() {
 // tendLate starts the jobs that have waited for too long, or gives them claims.
 func (k *keeper) tendLate() {
 	k.late = slices.DeleteFunc(k.late, func(j *job) bool {
-		j.late = !j.demand().hopeless() && firstHopeful(j.leaf.lanes, nil, anyLane, anyJob).priority == j.priority
+		j.late = !j.demand().hopeless() && j.leaf.firstJob().priority == j.priority
 		return !j.late
 	})
 	for _, j := range slices.Clone(k.late) {
@@ -108,8 +112,35 @@ func (k *keeper) giveUp(j *job) {
 	}
 }
 
+// maxOvertaken is how often guaranteed jobs take the room of a job, before the keeper asks whether that room is kept in vain.
+const maxOvertaken = 16
+
+// pauseBesideGuarantees gives up j for a while if it cannot fit beside the jobs that run within guarantees, and reports
+// whether it did. Such jobs take kept room again and again, so the rest of that room would stay idle for ever.
+func (k *keeper) pauseBesideGuarantees(j *job) bool {
+	q := k.q
+	j.overtaken = 0
+	t := q.newTrial(j, func(g *agent) bool { return !g.isDown(q.now, q.now, j.demand().takes()) }, true)
+	for r := q.youngest; r != nil && !t.done(); r = r.prev {
+		if r.job.leaf == j.leaf || !r.isGuaranteed() {
+			t.lift(r)
+		}
+	}
+	fits := t.done()
+	t.putBack(0)
+	if fits {
+		return false
+	}
+	k.giveUp(j)
+	if k.pauseEnds == 0 {
+		k.pauseEnds = q.starts + turnovers*int64(max(q.running, maxOvertaken))
+	}
+	return true
+}
+
 // reconsider is called after agents, quota or expectations have changed.
 func (k *keeper) reconsider() {
+	k.calm = 0
 	k.doubtAll()
 	k.hopeAgain()
 }
@@ -125,7 +156,7 @@ func (k *keeper) hopeAgain() {
 // firstPossible returns the first job of a leaf that can get room, or nil. It gives up the jobs before that one.
 func (k *keeper) firstPossible(t *team) *job {
 	for {
-		j := firstHopeful(t.lanes, nil, anyLane, anyJob)
+		j := t.firstJob()
 		if j == nil || j.claim.isAwake() || !k.q.isStranded(j) && k.isPossible(&claim{job: j}) {
 			return j
 		}

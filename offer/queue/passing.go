@@ -7,6 +7,13 @@ import "slices"
 // enqueued is called when j has entered its lane.
 func (k *keeper) enqueued(j *job) {
 	k.wanted.Add(j.class.id)
+	if j.leaf.waiting == 1 {
+		k.calm = 0
+	}
+	if j.leaf.jobs == 1 && j.attempt == 0 { // its target was for other jobs
+		j.leaf.target = nil
+	}
+	k.mayBeShort(j.leaf)
 	for _, c := range j.leaf.holders {
 		c.rival = max(c.rival, j.priority)
 		if j.priority > c.job.priority && c.place != onAgents {
@@ -47,6 +54,7 @@ func (k *keeper) displace(g *agent, j *job) {
 // ended is called after the room of r has become free.
 func (k *keeper) ended(r *run) {
 	k.again = true
+	k.mayBeShort(r.job.leaf)
 	for t := r.job.leaf.parent; t != k.q.root; t = t.parent {
 		k.doubt(t.claims...)
 	}
@@ -82,8 +90,11 @@ func (k *keeper) started(a *query, r *run) {
 		g, c := p.agent, p.agent.claim
 		switch {
 		case !c.isBinding() || c.job == r.job:
-		case !a.obeys(c):
+		case !a.obeysOnAgents(c):
 			k.doubt(c)
+			if a.passes == passesUnguaranteed {
+				c.job.overtaken = min(c.job.overtaken+1, maxOvertaken)
+			}
 		case !c.isOverAfter(k.q.now, a.demand):
 			g.later.give(p.parts, -1)
 			if k.q.cfg.Pull {

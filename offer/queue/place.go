@@ -62,10 +62,25 @@ func (a *query) obeys(c *claim) bool {
 		return false
 	case c.place != onAgents && a.job != nil && a.job.late: // or each could wait for the other
 		return false
-	case a.passes == passesUnguaranteed && c.job.leaf != a.leaf && !a.q.isGuaranteed(c.job.leaf, c.job.demand()):
+	case a.passes == passesUnguaranteed && c.job.leaf != a.leaf && !a.q.isGuaranteed(c.job.leaf, c.job.demand()) && !a.sharesGuarantee(c):
 		return false
 	}
 	return a.job == nil || !a.job.claim.isBinding() || !a.job.claim.outranks(c)
+}
+
+// obeysOnAgents is obeys for the agents of c. Those of a claim for a target are also safe from older claims.
+func (a *query) obeysOnAgents(c *claim) bool {
+	return a.obeys(c) || c.isForTarget() && a.passes == obeysAll && c.job != a.job
+}
+
+// sharesGuarantee reports whether c keeps room for the target of a role that the job's guarantee is meant for, too. Then
+// smaller jobs of a sibling must not take that guarantee again and again.
+func (a *query) sharesGuarantee(c *claim) bool {
+	t := a.leaf
+	for t != nil && t.guarantee == nil {
+		t = t.parent
+	}
+	return c.isForTarget() && t != nil && c.job.leaf.within(t) && !a.q.lends()
 }
 
 func (a *query) ledger() ledger {
@@ -317,7 +332,7 @@ func (q *Queue) consider(a *query, g *agent, most int, spare bool) {
 			n = vector.Often(max(reserved, need*int64(have))+budget, need, n)
 		}
 	}
-	if c := g.claim; n > have && c != nil && a.obeys(c) && !c.isOverAfter(q.now, a.demand) {
+	if c := g.claim; n > have && c != nil && a.obeysOnAgents(c) && !c.isOverAfter(q.now, a.demand) {
 		n = q.besideClaim(g, j, n, spare)
 	}
 	if n <= have {

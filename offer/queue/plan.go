@@ -43,7 +43,7 @@ func (k *keeper) renew(c *claim) bool {
 	j := c.job
 	k.detach(c)
 	c.freshness, k.contested = planCurrent, false
-	if (c.place == onAgents || k.isPossible(c)) && (k.planByEnds(c) || k.planByAge(c)) {
+	if (c.place == onAgents || k.isPossible(c)) && (k.planForTarget(c) || k.planByEnds(c) || k.planByAge(c)) {
 		if c.place != onAgents {
 			c.until = min(c.until, c.possible)
 		}

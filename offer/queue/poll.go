@@ -97,7 +97,7 @@ func (q *Queue) startNext() bool {
 		if j == nil {
 			continue
 		}
-		orderChanged := q.stops.beforeLending(j) || q.kept.keepAhead(j, st) || st == byShares && q.blockFailed(j.leaf)
+		orderChanged := q.stops.beforeLending(j) || q.kept.serveTargets(j, st) || q.kept.keepAhead(j, st) || st == byShares && q.blockFailed(j.leaf)
 		if !orderChanged {
 			q.start(q.queryFor(j, obeysAll))
 		}

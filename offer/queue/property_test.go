@@ -197,10 +197,20 @@ func TestPropertyAForkDecidesAlike(t *testing.T) {
 }
 
 // If a program restarts and restores its running and waiting jobs, the new queue makes the same decisions as the old
-// one.
+// one. It does not know which jobs were passed. Under Backfill that matters as soon as one role passes another.
 func TestPropertyRestoredQueuesDecideAlike(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		cfg := anyConfig.Draw(t, "config")
+		cfg, roles, needs := anyConfig.Draw(t, "config"), anyRole, anyNeeds
+		switch rapid.SampledFrom([]string{"any jobs", "one role", "equal jobs"}).Draw(t, "case") {
+		case "any jobs":
+			if cfg.Behind == queue.Backfill {
+				cfg.Behind = queue.Pass
+			}
+		case "one role":
+			roles = rapid.Just(anyRole.Draw(t, "role"))
+		case "equal jobs":
+			needs = rapid.Just(anyNeeds.Draw(t, "needs"))
+		}
 		m := newModel(t, cfg)
 		for i := range 4 {
 			require.NoError(t, m.AddAgent(0, offer.AgentSpec{ID: agentID(i), Total: resource.MustParse("cpus:6;mem:20")}))
@@ -208,7 +218,7 @@ func TestPropertyRestoredQueuesDecideAlike(t *testing.T) {
 		}
 		var served []role.Name
 		for i := range rapid.IntRange(1, 40).Draw(t, "jobs") {
-			j := queue.Job{ID: queue.JobID(fmt.Sprint(i)), Role: anyRole.Draw(t, "role"), Needs: anyNeeds.Draw(t, "needs")}
+			j := queue.Job{ID: queue.JobID(fmt.Sprint(i)), Role: roles.Draw(t, "role"), Needs: needs.Draw(t, "needs")}
 			require.NoError(t, m.Submit(0, j))
 			m.waiting = append(m.waiting, j)
 			if i%5 == 0 {

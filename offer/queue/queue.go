@@ -29,7 +29,8 @@ type Behind uint8
 const (
 	// Backfill lets later jobs start if they do not delay the first job that does not fit. If no estimates say when
 	// that job can start, a number of jobs may pass it. Then room is kept for it until it starts. Jobs that wait for
-	// different agents, or under different limits, are protected at the same time.
+	// different agents, or under different limits, are protected at the same time. A role that holds less than it is due
+	// keeps room at once, for all the jobs that it lacks.
 	Backfill Behind = iota
 	// Wait lets no other job start before it: first come, first served. A job that waits for a limit holds up only the
 	// jobs under that limit.

@@ -120,7 +120,7 @@ func TestMembersStartTogetherOrNotAtAll(t *testing.T) {
 	r.submit("y", "b", "cpus:1", count(100))
 	require.Equal(t, []queue.JobID{"x"}, r.poll())
 	require.Len(t, r.out.Start[0].On, 100)
-	require.Equal(t, "waits: of 2 agents 2 are too full (not enough cpus)", r.Explain("y"))
+	require.Equal(t, "waits: of 2 agents 2 are too full (not enough cpus); role b is due cpus:100, and holds nothing", r.Explain("y"))
 	require.Empty(t, r.poll())
 	r.finish("x")
 	require.Equal(t, []queue.JobID{"y"}, r.poll())

@@ -268,14 +268,20 @@ func (q *Queue) checkLack(t *team) {
 
 // fillsGuarantee reports whether a job of leaf t with these needs counts towards an unmet guarantee.
 func (t *team) fillsGuarantee(needs vec) bool {
+	owner, _ := t.unmetGuarantee(needs)
+	return owner != nil
+}
+
+// unmetGuarantee returns the nearest role and the resource of such a guarantee, or nil.
+func (t *team) unmetGuarantee(needs vec) (*team, int) {
 	for ; t != nil; t = t.parent {
 		for r := range t.guarantee {
 			if needs.At(r) > 0 && t.missing(present, r) > 0 {
-				return true
+				return t, r
 			}
 		}
 	}
-	return false
+	return nil, 0
 }
 
 // guarantor returns the team within whose guarantee a job of leaf t is if nothing is lent, or nil. It is the nearest role with a

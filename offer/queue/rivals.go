@@ -24,17 +24,25 @@ func (k *keeper) findRivals(j *job) {
 
 // hasUnclaimedRoom reports whether j can do without the agents that other jobs have claimed, or wait to claim.
 func (k *keeper) hasUnclaimedRoom(j *job) bool {
+	if k.isLateJobWaiting(j) {
+		return false
+	}
+	a := k.q.queryIn(emptyAgents, j, passesAll)
+	a.claim, a.crews = &claim{rank: k.ranks + 1}, k.q.cfg.Pull
+	return len(k.onAgents) == 0 || len(k.onAgents) < maxClaims && k.q.fits(&a)
+}
+
+// isLateJobWaiting reports whether a job that was late before j waits for a claim on an agent that j can use.
+func (k *keeper) isLateJobWaiting(j *job) bool {
 	for _, l := range k.late[:min(len(k.late), maxFailures)] {
 		if l == j {
 			break
 		}
 		if (l.claim == nil || l.claim.place != onAgents) && !k.q.shortageOf(l).isLimit() && k.q.overlaps(j, l) {
-			return false
+			return true
 		}
 	}
-	a := k.q.queryIn(emptyAgents, j, passesAll)
-	a.claim, a.crews = &claim{rank: k.ranks + 1}, k.q.cfg.Pull
-	return len(k.onAgents) == 0 || len(k.onAgents) < maxClaims && k.q.fits(&a)
+	return false
 }
 
 // overlaps reports whether j and k can use the same agent.
@@ -52,7 +60,7 @@ func (k *keeper) contestedSizes(m *match, reserver *team) set {
 	k.rivalSizes = k.rivalSizes[:0]
 	for _, c := range k.onAgents {
 		h := c.job
-		if c.isAwake() && (h.class.match == nil || h.class.match == m) && (reserver == nil || reserver == h.leaf.reserver()) {
+		if c.isAwake() && !c.isForTarget() && (h.class.match == nil || h.class.match == m) && (reserver == nil || reserver == h.leaf.reserver()) {
 			k.rivalSizes.Join(k.sizesOf(c))
 		}
 	}

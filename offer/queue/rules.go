@@ -72,6 +72,15 @@ func (t *team) covers(d demand, more int64) (named bool) {
 	return named
 }
 
+// isGuaranteed reports whether a running job is within a guarantee.
+func (r *run) isGuaranteed() bool {
+	t := r.job.leaf
+	for t != nil && !t.covers(r.job.demand(), 0) {
+		t = t.parent
+	}
+	return t != nil
+}
+
 // isBelowGuarantee reports whether t, or a role above it, has an unmet guarantee.
 func (t *team) isBelowGuarantee() bool {
 	for ; t != nil; t = t.parent {

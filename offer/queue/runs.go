@@ -21,6 +21,8 @@ type runs struct {
 	// A job that has run this long, and twice its estimate, is expected to run for ever. No job waits for its room.
 	// It is at least twice the longest run that has ended, of the runs that no estimate explains.
 	lasts time.Duration
+	// longest is the longest run that has ended.
+	longest time.Duration
 }
 
 // The first values of runs.lasts. Users of Wait care more about the order than about idle agents.
@@ -194,6 +196,7 @@ func (q *Queue) end(r *run) {
 	j.run, r.prev, r.next = nil, nil, nil
 	q.running--
 	takes := j.demand().takes()
+	q.longest = max(q.longest, q.now.Sub(r.since))
 	for r.since.Add(q.lasts/2) < q.now && r.since.Add(takes).Add(takes) <= q.now && q.lasts <= math.MaxInt64/2 {
 		q.lasts *= 2
 		q.kept.reconsider()
@@ -246,6 +249,16 @@ func (q *Queue) updateEnds() *node {
 func (q *Queue) lastsFrom(r *run) offer.Time {
 	takes := r.job.demand().takes()
 	return max(r.since.Add(q.lasts), r.since.Add(takes).Add(takes))
+}
+
+// staysFrom returns the time from which targets count r as a service. They guess that sooner than lastsFrom, because
+// a wrong guess only leaves a role to the ordinary claims.
+func (q *Queue) staysFrom(r *run) offer.Time {
+	if q.longest == 0 {
+		return q.lastsFrom(r)
+	}
+	twice := max(q.longest, r.job.demand().takes())
+	return min(q.lastsFrom(r), r.since.Add(twice).Add(twice))
 }
 
 // agents appends the agent of each member.

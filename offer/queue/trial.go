@@ -24,6 +24,7 @@ type agentTrial struct {
 	number      uint64
 	usable      bool
 	units, room int // its part of trial.fit and trial.room
+	chosen      int // the units that a plan for a target keeps
 	lacked      resourceSet
 	pending     []victim // jobs that may be stopped here, but were not yet enough for a member
 }

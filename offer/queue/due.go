@@ -1,0 +1,219 @@
+package queue
+
+import (
+	"cmp"
+	"slices"
+)
+
+// This file gives each role what it is due. The order of shares alone does not do that: a poor role gets nothing from
+// its turn if the room that comes free is always too small for its jobs. So a role below its target keeps room at once,
+// for all the jobs that it lacks.
+
+// dues is what the keeper knows of targets. They cost about as much as starting all jobs again. So they are computed
+// now and then, and only while a poor role is being passed.
+type dues struct {
+	known bool    // the leaves have targets
+	short []*team // the leaves that may be below their targets
+	ticks int     // starts since the last computation: all while targets are known, and otherwise those that pass a role
+	jobs  int     // the waiting jobs that the last computation has looked at
+	calm  uint8   // how often in a row the targets have not changed
+}
+
+const (
+	// Targets are computed again after a part of the jobs has started. That time doubles up to maxCalm times.
+	partBetweenTargets = 4
+	maxCalm            = 6
+	// poor is the part of a sibling's share below which a role makes the keeper compute targets.
+	poor = 0.9
+	// maxKept is the part of the cluster that is kept for targets, besides one job for each role.
+	maxKept = 0.2
+)
+
+// usesTargets reports whether targets can matter.
+func (q *Queue) usesTargets() bool { return q.cfg.Behind == Backfill && q.busyRoles > 1 }
+
+// serveTargets is called before next starts. For a role below its target, it starts a job instead or keeps room, and
+// reports whether it did.
+func (k *keeper) serveTargets(next *job, st stage) bool {
+	if q := k.q; !q.usesTargets() || q.oldest == nil || q.oldest.fresh { // a Poll that fills an empty cluster reaches the targets
+		return false
+	}
+	k.reviewTargets(next)
+	for i := 0; i < len(k.short); i++ {
+		t := k.short[i]
+		if t == next.leaf || t.retryAt > k.q.starts || slices.ContainsFunc(t.holders, (*claim).isForTarget) {
+			continue
+		}
+		j := t.firstWithin(t.target)
+		if j == nil {
+			t.isShort, k.short = false, slices.Delete(k.short, i, i+1)
+			i--
+		} else if k.serveTarget(j, next, st) {
+			return true
+		}
+	}
+	return false
+}
+
+// serveTarget is serveTargets for one job, which its role lacks.
+func (k *keeper) serveTarget(j, next *job, st stage) bool {
+	q, t := k.q, j.leaf
+	if next.class == j.class && next.demand().atLeast(j.demand(), false) { // j could use its room, so the order of shares is enough
+		return false
+	}
+	t.retryAt = q.starts + 1
+	if q.mayHaveRoom(t, j.class, j.demand()) && q.fitsNow(j, passesAll) {
+		return q.goesBefore(j, next) && (st == byShares || t.fillsGuarantee(j.needs())) && q.startIfFits(j)
+	}
+	if q.isStranded(j) {
+		k.giveUp(j)
+		return false
+	}
+	if q.stops.stopFor(j) || k.claimTarget(j) {
+		return true
+	}
+	t.retryAt += int64(len(q.agentOf) / fewAgents) // a plan that fails has looked at all agents
+	return false
+}
+
+// goesBefore reports whether j, which its role lacks, takes free room although it is the turn of next. A smaller job finds
+// room sooner than j would. A role that holds nothing keeps its turn, so that roles take turns if only one job fits.
+func (q *Queue) goesBefore(j, next *job) bool {
+	switch {
+	case j.priority < j.leaf.firstJob().priority:
+		return false
+	case next.jobsWithin(next.leaf.target, 1) > 0:
+		return q.sizeOfJob(next) < q.sizeOfJob(j)
+	}
+	return len(next.leaf.runs) > 0
+}
+
+// largeTargetsFirst orders claims for free room that is kept for none of them. A small job finds other room sooner.
+func (k *keeper) largeTargetsFirst(c, d *claim) int {
+	size := func(c *claim) float64 {
+		if !c.isForTarget() {
+			return 0
+		}
+		return k.q.sizeOfJob(c.job)
+	}
+	return cmp.Compare(size(d), size(c))
+}
+
+// continueTarget is called when the job of a claim for the target of t has started. The rest of that room stays kept.
+func (k *keeper) continueTarget(t *team) {
+	if j := t.firstWithin(t.target); j != nil && k.q.usesTargets() {
+		k.claimTarget(j)
+	}
+}
+
+// claimTarget gives j a claim for the target of its role, and reports whether the claims have changed.
+func (k *keeper) claimTarget(j *job) bool {
+	if k.isLateJobWaiting(j) {
+		return false
+	}
+	if c := j.claim; c.keepsAgents() { // it keeps its rank
+		c.jobs, c.state, k.again = 1, claimFirm, true
+		k.version, k.failures = k.version+1, 0
+		if k.renew(c) && !c.isForTarget() {
+			j.leaf.retryAt += int64(len(k.q.agentOf) / fewAgents)
+		}
+		return true
+	}
+	old := j.claim
+	c := &claim{job: j, rank: k.ranks + 1, state: claimFirm, jobs: 1, rival: j.leaf.firstJob().priority}
+	t := k.trialForTarget(c)
+	defer t.putBack(0)
+	if c.jobs == 0 {
+		return false
+	}
+	k.drop(old)
+	k.ranks, k.again = k.ranks+1, true
+	k.list(c)
+	k.adoptForTarget(c, t)
+	k.attach(c)
+	return true
+}
+
+func (t *team) firstJob() *job { return firstHopeful(t.lanes, nil, anyLane, anyJob) }
+
+// firstWithin returns the first job of a leaf that it can start within a target, or nil.
+func (t *team) firstWithin(target vec) *job {
+	return firstHopeful(t.lanes, nil, anyLane, func(j *job) bool { return j.jobsWithin(target, 1) > 0 })
+}
+
+// mayBeShort records that a leaf may have fallen below its target.
+func (k *keeper) mayBeShort(t *team) {
+	if k.known && !t.isShort && t.waiting > 0 {
+		t.isShort, k.short = true, append(k.short, t)
+	}
+}
+
+// reviewTargets computes or forgets the targets, when it is time for that. next is about to start.
+func (k *keeper) reviewTargets(next *job) {
+	q := k.q
+	if !k.known && q.isFirstInOrder(next.leaf) {
+		return
+	}
+	k.ticks++
+	if k.ticks*partBetweenTargets < (q.running+k.jobs+len(q.teams))<<k.calm {
+		return
+	}
+	k.ticks = 0
+	needed := slices.ContainsFunc(q.leaves, func(t *team) bool { return t.waiting > 0 && q.isPoor(t) })
+	if !needed {
+		k.setTargets(nil)
+		return
+	}
+	list, jobs := q.targets()
+	k.jobs = max(jobs-q.running, 0)
+	k.setTargets(list)
+}
+
+// setTargets replaces the target of each of Queue.leaves. nil forgets them.
+func (k *keeper) setTargets(list []vec) {
+	same := true
+	k.known, k.short = list != nil, k.short[:0]
+	for i, t := range k.q.leaves {
+		var target vec
+		if k.known {
+			target = list[i]
+		}
+		same = same && slices.Equal(t.target, target)
+		t.target, t.isShort = target, false
+		for _, c := range t.holders {
+			if c.isForTarget() {
+				k.doubt(c)
+			}
+		}
+	}
+	k.q.eachLeaf(false, func(t *team) bool {
+		k.mayBeShort(t)
+		return true
+	})
+	k.calm = min(k.calm+1, maxCalm)
+	if !same || !k.known {
+		k.calm = 0
+	}
+}
+
+// isFirstInOrder reports whether leaf t has the next turn.
+func (q *Queue) isFirstInOrder(t *team) bool {
+	q.settle()
+	for ; t != q.root; t = t.parent {
+		if t.parent.order.teams()[0] != t {
+			return false
+		}
+	}
+	return true
+}
+
+// isPoor reports whether leaf t, or a role above it, has much less than a sibling, or less than its guarantee.
+func (q *Queue) isPoor(t *team) bool {
+	q.settle()
+	for ; t != q.root; t = t.parent {
+		if t.lacks || len(t.parent.kids) > 1 && t.plain < poor*t.parent.richestKid() {
+			return true
+		}
+	}
+	return false
+}

@@ -71,6 +71,7 @@ func (o *operator) printAgents(id offer.AgentID) error {
 		return err
 	}
 	rows := slices.DeleteFunc(agentRows(all), func(a agentRow) bool { return id != "" && a.ID != id })
+	o.addAvoidances(rows)
 	if err := printRows(o, agentHeader, rows); err != nil || o.json {
 		return err
 	}

@@ -173,7 +173,7 @@ func (e *explainer) explain(w WaitingRow, constraints []offer.ConstraintGroup) (
 	}
 	// Agents with room come first: their reasons matter most, and not all may be asked about.
 	slices.SortStableFunc(large, func(a, b room) int { return countIf(b.unused.Contains(w.Unit)) - countIf(a.unused.Contains(w.Unit)) })
-	var withheld, busy, away, unfit string
+	var withheld, busy, away, unfit, unwanted string
 	for _, r := range large[:min(len(large), e.questions)] {
 		if cmp.Or(withheld, busy) != "" && !r.unused.Contains(w.Unit) {
 			break // the other agents have no room either
@@ -186,14 +186,16 @@ func (e *explainer) explain(w WaitingRow, constraints []offer.ConstraintGroup) (
 		case v.Gate == offer.GateConstraints:
 			unfit = cmp.Or(unfit, "no agent that is large enough meets its constraints")
 		case v.Gate == offer.GateScarce || v.Gate == offer.GateRegion:
-			unfit = fmt.Sprintf("on %s: %s", r.hostname, v.Reason)
+			unfit = forUsers(v, w, r)
 		case !r.unused.Contains(w.Unit):
 			busy = cmp.Or(busy, fmt.Sprintf("other tasks use the resources: it needs %s, and %s has only %s free", w.Unit, r.hostname, lack(r.unused, w.Unit)))
+		case v.Gate == offer.GateHint && e.alloc.Metrics().Unmet == 0: // its tasks may avoid this agent, so other agents say more
+			unwanted = cmp.Or(unwanted, forUsers(v, w, r))
 		case withheld == "":
 			withheld = e.withheld(r, w, v)
 		}
 	}
-	if passing := cmp.Or(withheld, busy); passing != "" {
+	if passing := cmp.Or(withheld, busy, unwanted); passing != "" {
 		return cmp.Or(limit, passing) + e.keptFor(w), false
 	}
 	byAmount := slices.ContainsFunc(constraints, func(g offer.ConstraintGroup) bool { return !g.AtLeast.IsEmpty() || g.ReservedOnly })
@@ -211,7 +213,16 @@ func (e *explainer) withheld(r room, w WaitingRow, v offer.Verdict) string {
 	case (v.Gate == 0 || v.Gate == offer.GateHint || v.Gate == offer.GateHeadroom) && e.alloc.Metrics().Unmet > 0:
 		return fmt.Sprintf("the free resources of %s are held back for the guarantees of other roles", r.hostname)
 	}
-	return fmt.Sprintf("on %s: %s", r.hostname, v.Reason)
+	return forUsers(v, w, r)
+}
+
+// forUsers returns the allocator's reason without hints and ids, which users do not know.
+func forUsers(v offer.Verdict, w WaitingRow, r room) string {
+	if v.Gate == offer.GateHint {
+		return r.hostname + " has room, but it waits for other agents, or its other tasks come first"
+	}
+	plain := strings.NewReplacer(fmt.Sprintf("framework %q", w.Framework), "its scheduler", fmt.Sprintf("agent %q", r.id), "this agent")
+	return fmt.Sprintf("on %s: %s", r.hostname, plain.Replace(v.Reason))
 }
 
 // keptFrom explains why w cannot have the free room of an agent: it names the task that the room is kept for.

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/proffer-go/proffer/internal/sandbox"
@@ -43,7 +44,7 @@ func (n *AgentNode) noteUser(s agent.Start) error {
 	if _, written := sandbox.ReadNote(note); written {
 		return nil
 	}
-	return sandbox.WriteNote(note, sandbox.User(s.Framework, s.Executor.Command))
+	return cmp.Or(sandbox.WriteNote(note, sandbox.User(s.Framework, s.Executor.Command)), n.noteForRemoval(s))
 }
 
 // noteEnd makes the end of a run the modification time of its sandbox.
@@ -62,9 +63,12 @@ type sandboxes struct {
 	root string        // the agent's WorkDir
 	age  time.Duration // below 0: none is removed
 
-	mu    sync.Mutex // one sweep at a time
-	swept time.Time  // the last sweep
-	young bool       // it has kept sandboxes only for their readers
+	mu    sync.Mutex               // one sweep at a time
+	swept time.Time                // the last sweep
+	young bool                     // it has kept sandboxes only for their readers
+	facts map[string]*sandboxFacts // by directory
+
+	newAttempts atomic.Bool // a service has started since the last look
 }
 
 // sweepSandboxes starts the sweeps.
@@ -98,6 +102,10 @@ func (s *sandboxes) watch() {
 		sandbox.CloseRest(s.root)
 	}
 	for due := time.Now().Add(firstSweep); s.age > 0; {
+		newAttempts := s.newAttempts.Swap(false)
+		if newAttempts && time.Until(due) > firstSweep {
+			due = time.Now().Add(firstSweep)
+		}
 		if now := time.Now(); !now.Before(due) {
 			s.sweep(0)
 			due = now.Add(max(firstSweep, min(sweepInterval, s.age/10)))
@@ -157,7 +165,7 @@ func (s *sandboxes) ended(now time.Time) (all []endedRun) {
 	return all
 }
 
-// sweep removes sandboxes that are too old, and then more of them while the disk is crowded. Those that cannot be removed are skipped
+// sweep removes the sandboxes that toRemove names. Those that cannot be removed are skipped
 // until the next sweep. It reports whether more sandboxes can soon be removed. If a sweep within the last interval has reported that, it
 // does not look again, because many starts may wait at once.
 func (s *sandboxes) sweep(interval time.Duration) (more bool) {
@@ -169,9 +177,8 @@ func (s *sandboxes) sweep(interval time.Duration) (more bool) {
 	}
 	s.swept, s.young = now, false
 	var around []string // parent directories, which may be empty now; inner ones first
-	for _, run := range s.ended(now) {
-		if s.n.isEnded() || run.age < s.age && (run.age < readingTime || !crowded(s.root)) {
-			s.young = run.age < readingTime
+	for run := range s.toRemove(s.ended(now)) {
+		if s.n.isEnded() {
 			break
 		}
 		if removeAll(run.dir) != nil {

@@ -22,6 +22,27 @@ export async function readBacklogs() {
   return response.ok ? response.json() : {};
 }
 
+/** limit writes seconds as 2d, 1h30m or 90.5s. */
+function limit(seconds) {
+  if (seconds % 60) return `${seconds}s`;
+  const parts = [[seconds / 86400, "d"], [seconds / 3600 % 24, "h"], [seconds / 60 % 60, "m"]];
+  return parts.map(([n, unit]) => (n >= 1 ? Math.floor(n) + unit : "")).join("");
+}
+
+/** some lists the first ids. */
+const some = (ids) => ids.slice(0, 5).join(", ") + (ids.length > 5 ? ", …" : "");
+
+/** settings lists what is set for a run. */
+const settings = (r) => [
+  r.priority && `priority ${r.priority}`,
+  r.time_limit && `time limit ${limit(r.time_limit)}`,
+  r.nodes && `members: ${count(r.nodes)}`,
+  r.retries && `retries: up to ${r.retries}`,
+  (r.restart || r.restarts) && `restarts: ${count(r.restarts)}`,
+  r.after && `after ${some(r.after)}`,
+  r.after_end && `after the end of ${some(r.after_end)}`,
+].filter(Boolean).join(" · ");
+
 export const runs = (page, hash, now, data) => [
   h("h2", {}, "Submitted runs"),
   data?.problem && h("p", { class: "problem" }, data.problem),
@@ -30,7 +51,8 @@ export const runs = (page, hash, now, data) => [
   data.rows.map((r) => ({
     key: r.id,
     cells: [
-      [r.name, h("span", { class: "note" }, ` ${r.id}`), r.command && h("div", { class: "note command", title: r.command }, r.command)],
+      [r.name, h("span", { class: "note" }, ` ${r.id}`), r.command && h("div", { class: "note command", title: r.command }, r.command),
+        settings(r) && h("div", { class: "note", title: r.last_cause ?? "" }, settings(r))],
       state(r.state === "succeeded" ? "finished" : r.state, r.state),
       ...["waiting", "running", "succeeded", "failed"].map((name) => count(r.commands[name])),
       r.user, r.role, amounts(r.needs), age(Date.parse(r.submitted), now),

@@ -208,7 +208,7 @@ func TestStdinThroughCat(t *testing.T) {
 	require.Equal(t, 3, run([]string{"run", "--stdin", "--", "sh", "-c", "cat; echo own error >&2; exit 3"}, in, out, &told), told.String())
 	require.Equal(t, size, out.read.Load())
 	require.Equal(t, sent.Sum32(), got.Sum32())
-	require.Less(t, out.ahead, int64(8<<20))
+	require.Less(t, out.ahead, int64(64<<20)) // Linux may let the buffers of a socket grow to 36 MiB
 	require.Contains(t, told.String(), "own error\n")
 }
 

@@ -53,7 +53,8 @@ func (f *Flags) readSettings(c *Call) error {
 	}
 	warn := func(name, inFile string) {
 		if slices.Contains(clientFlags, name) && slices.Contains(inherited, name) && os.Getenv(Variable(name)) != inFile {
-			c.Tell(fmt.Sprintf("warning: %s in the environment overrides %s of --config; unset it if it is meant for clients", Variable(name), name))
+			c.Tell(fmt.Sprintf("warning: %s in the environment overrides %s of --config; unset it if it is meant for clients",
+				Variable(name), name))
 		}
 	}
 	if file := f.Lookup(configFlag).Value.String(); file != "" {

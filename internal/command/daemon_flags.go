@@ -37,7 +37,8 @@ func serverFlags(f *cli.Flags, cfg *daemon.Server, address, usage string) *serve
 	f.StringVar(&cfg.Listen, "listen", address, usage)
 	f.StringVar(&cfg.Advertise, "advertise", "", "`HOST:PORT` at which other machines reach --listen, such as behind NAT (default: the address of --listen)")
 	f.StringVar(&cfg.Hostname, "hostname", "", "`NAME` of this machine in offers and URLs (default: the name in --advertise, or the system's)")
-	f.StringVar(&s.credentials, "credentials", "", "`FILE` with the users of the cluster and their passwords: NAME SECRET on each line, or "+`{"credentials":[{"principal":"NAME","secret":"SECRET"}]}`+", or the hashes that proffer user writes. SIGHUP reads it again")
+	f.StringVar(&s.credentials, "credentials", "", "`FILE` with the users of the cluster and their passwords: NAME SECRET on each line, or "+
+		`{"credentials":[{"principal":"NAME","secret":"SECRET"}]}`+", or the hashes that proffer user writes. SIGHUP reads it again")
 	f.StringVar(&s.admins, "admins", "", "`NAME,…` of users who may see and change everything. It turns on built-in rules: "+
 		"others read and end only their own runs, and commands run as the Unix user with their principal's name")
 	f.StringVar(&s.acls, "acls", "", "`FILE` with access control lists in the format of Mesos, or their JSON: what each principal of --credentials may do and read (default: everything). SIGHUP reads it again")
@@ -143,7 +144,8 @@ func (s *serverOptions) warnOfOpenFiles() {
 // workerFlags adds the flags for what agents detect, and how they run tasks. check completes cfg.
 func workerFlags(f *cli.Flags, cfg *daemon.Worker) (check func() error) {
 	detected := f.String("detect", "", "`LIST` of what to detect, beside cpus, mem and disk. gpus: offer the gpus. attributes: add those of proffer detect. cgroup: stay within the limits of this process's control group")
-	f.BoolVar(&cfg.SwitchUser, "switch-user", false, "run a task as its framework's user, unless its command names another one. It needs root; --acls and --admins turn it on, too")
+	f.BoolVar(&cfg.SwitchUser, "switch-user", false, "run a task as its framework's user, unless its command names another one. "+
+		"It needs root; --acls and --admins turn it on, too")
 	f.Alias("switch_user", switchAlias{alias{f, "switch-user"}})
 	f.Alias("work_dir", alias{f, "work-dir"})
 	mib := f.Int64("max-output", 100, "largest size in `MIB` of a task's files stdout and stderr. A full file is renamed to stdout.1 or stderr.1, which replaces the previous one. 0: no limit")
@@ -216,9 +218,9 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 
 // flagOf names the flags that set the fields of a daemon's configuration.
 var flagOf = map[string]string{"Listen": "--listen", "Advertise": "--advertise", "Hostname": "--hostname", "CertFile": "--tls-cert, --tls-key", "WorkDir": "--work-dir",
-	"Resources": "--resources", "Attributes": "--attributes", "RegistryDir": "--registry", "Registry": "--registry", "Agents": "--agents", "Apptainer": "--apptainer",
-	"HealthCheck": "--health-check",
-	"Accounts":    "--credentials", "Admins": "--admins", "TicketKey": "--ticket-key", "TicketIssuer": "--ticket-issuer"}
+	"Resources": "--resources", "Attributes": "--attributes", "RegistryDir": "--registry", "Registry": "--registry",
+	"Agents": "--agents", "Apptainer": "--apptainer", "HealthCheck": "--health-check",
+	"Accounts": "--credentials", "Admins": "--admins", "TicketKey": "--ticket-key", "TicketIssuer": "--ticket-issuer"}
 
 // inFlags makes an error of package daemon name a flag instead of a field.
 func inFlags(err error) error {

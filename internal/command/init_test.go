@@ -1,10 +1,11 @@
-//go:build unix
+//go:build linux
 
 package command
 
 import (
 	"crypto/x509"
 	"encoding/pem"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -13,7 +14,9 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -55,18 +58,19 @@ func TestMistakesWithAdmins(t *testing.T) {
 	s.do("init " + dir + " --master head --admin ops")
 	require.NoError(t, os.WriteFile(dir+"/plain", []byte("ops secret"), 0o600))
 	for line, why := range map[string]string{
-		"master --registry DIR/r --credentials USERS --admins ops --acls {}": "remove one",
-		"master --registry DIR/r --admins ops":                               "--admins: needs credentials",
-		"agent --master head:1 --work-dir DIR/w --credentials USERS":         "--master-credentials",
-		"local --credentials USERS --admins ops --switch-user=false":         "does not work with --admins",
-		"ps --master 127.0.0.1:1 --credentials USERS":                        "logs nobody in",
-		"init DIR --agents https://gpu1":                                     "want HOST or HOST:PORT",
-		"user add DIR ann --role #x":                                         "--role",
-		"user add ann":                                                       "FOLDER NAME",
+		"master --registry DIR/r --credentials USERS --admins ops --acls {}":      "remove one",
+		"master --registry DIR/r --admins ops":                                    "--admins: needs credentials",
+		"agent --master head:1 --work-dir DIR/w --credentials USERS":              "--master-credentials",
+		"local --credentials USERS --admins ops --switch-user=false":              "does not work with --admins",
+		"ps --master 127.0.0.1:1 --credentials USERS":                             "logs nobody in",
+		"init DIR --agents https://gpu1":                                          "want HOST or HOST:PORT",
+		"user add DIR ann --role #x":                                              "--role",
+		"master --registry DIR/r --admins ops --credentials DIR/plain":            "who is an agent",
+		"master --registry DIR/r --credentials USERS --ticket-key DIR/ca-key.pem": "no private key of Ed25519",
+		"user add ann": "FOLDER NAME",
 	} {
 		s.fails(strings.NewReplacer("USERS", dir+"/machines/head/master-users", "DIR", dir).Replace(line), cli.ExitUsage, why)
 	}
-	s.fails("master --listen 127.0.0.1:0 --registry "+dir+"/r --admins ops --credentials "+dir+"/plain", cli.ExitFail, "who is an agent")
 }
 
 // The password of the user's file reaches no server that the file does not name: neither by --master nor by a redirect.
@@ -101,4 +105,43 @@ func TestPasswordOfTheUsersFile(t *testing.T) {
 		}
 	}
 	require.Equal(t, []int32{2, 0}, []int32{atMaster.Load(), atOther.Load()})
+}
+
+// An agent trusts the wrong authority, and then has the wrong password. Each time SIGHUP mends it. A new password ends the old link.
+func TestAgentLearnsAuthorityAndPassword(t *testing.T) {
+	t.Parallel()
+	dir, s := t.TempDir(), submitter{t, nil}
+	address, err := setup.ParseAddress(freePort(t, rand.New(rand.NewPCG(rand.Uint64(), 0))), 0)
+	require.NoError(t, err)
+	o := setup.Options{Masters: []setup.Address{address}, Agents: []setup.Address{{Host: address.Host, Port: 1}}, Admins: []string{"ops"}}
+	almostTwoYearsAgo := time.Now().AddDate(-2, 0, 10)
+	_, err = setup.Init(dir+"/lab", o, almostTwoYearsAgo)
+	require.NoError(t, err)
+	s.do("init " + dir + "/other --master head --admin ops")
+	etc := dir + "/lab/machines/" + address.Host + "/"
+	logs := func(p *server, text string) {
+		t.Helper()
+		require.Eventually(t, func() bool { return strings.Contains(p.errs.String(), text) }, time.Minute, 10*time.Millisecond, "%s", &p.errs)
+	}
+	master, _ := startProffer(t, "master", "--listen", address.String(), "--registry", dir+"/registry", "--credentials", etc+"master-users",
+		"--tls-cert", etc+"master.pem", "--tls-key", etc+"master-key.pem")
+	logs(master, "the certificate expires soon")
+	logs(master, "msg=leading")
+	url := "https://" + address.String()
+	agent, _ := startProffer(t, "agent", "--master", url+","+url, "--tls-ca", dir+"/other/ca.pem",
+		"--master-credentials", etc+"agent-password", "--listen", "127.0.0.1:0", "--work-dir", dir+"/agent", "--limits=false")
+	logs(agent, "unknown authority")
+	require.NoError(t, os.Rename(etc+"ca.pem", dir+"/other/ca.pem"))
+	require.NoError(t, agent.Process.Signal(syscall.SIGHUP))
+	logs(agent, "joined the master")
+
+	require.NoError(t, os.Remove(etc+"agent-password"))
+	s.do("init " + dir + "/lab")
+	require.NoError(t, master.Process.Signal(syscall.SIGHUP))
+	logs(master, "agent disconnected")
+	require.NoError(t, agent.Process.Signal(syscall.SIGHUP))
+	hasRejoined := func() bool { return strings.Count(agent.errs.String(), "joined the master") == 2 }
+	require.Eventually(t, hasRejoined, time.Minute, 10*time.Millisecond)
+	agent.finish(t)
+	master.finish(t)
 }

@@ -33,7 +33,8 @@ func masterFlags(f *cli.Flags) (check, run cli.Action) {
 	var cfg daemon.MasterConfig
 	f.StringVar(&cfg.RegistryDir, "registry", "", "`REGISTRY` for the state of the masters: a directory, which is created if it is missing"+registryForms())
 	server := serverFlags(f, &cfg.Server, defaultMaster, "`HOST:PORT` for agents, frameworks and operators")
-	f.StringVar(&cfg.TicketKey, "ticket-key", "", "PEM `FILE` with the key that signs tickets, which clients show to agents instead of passwords")
+	f.StringVar(&cfg.TicketKey, "ticket-key", "",
+		"PEM `FILE` with the key that signs tickets, which clients show to agents instead of passwords")
 	rules := offerFlags(f, &cfg.Allocator, &cfg.MaxSubscriptions, "v1")
 	choose := registryFlags(f)
 	workDir := new(mesosValue)
@@ -46,7 +47,10 @@ func masterFlags(f *cli.Flags) (check, run cli.Action) {
 				return errors.New("name a directory with --registry DIR; the master remembers its agents there")
 			}
 			driver, address, err = choose(cfg.RegistryDir)
-			return errors.Join(rules(), server.check(c), err)
+			if err := errors.Join(rules(), server.check(c), err); err != nil {
+				return err
+			}
+			return inFlags(cfg.Check())
 		}, func(c *cli.Call) (err error) {
 			s := server.begin(c, true)
 			defer s.end()

@@ -34,7 +34,8 @@ const defaultMaster = "127.0.0.1:5050"
 // does if no master is named: then r.masters stays nil. If it is "", the command uses the default address of proffer local and proffer
 // master. check completes r.
 func (r *remote) flags(f *cli.Flags, without string) (check func() error) {
-	master := f.String("master", "", "`URL` of a master, such as http://127.0.0.1:5050, or URLs of several masters, separated by commas (default: $PROFFER_MASTER, else those of ~/"+loginFile+", else "+cmp.Or(without, defaultMaster)+")")
+	master := f.String("master", "", "`URL` of a master, such as http://127.0.0.1:5050, or URLs of several masters, separated by commas "+
+		"(default: $PROFFER_MASTER, else those of ~/"+loginFile+", else "+cmp.Or(without, defaultMaster)+")")
 	authorities := f.String("tls-ca", "", authoritiesUsage+" (default: $PROFFER_TLS_CA, else those of this system)")
 	credentials := f.String("credentials", "", "`FILE` with credentials, as for proffer local; the first one is used (default: $PROFFER_CREDENTIALS)")
 	return func() (err error) {
@@ -109,7 +110,8 @@ func (r *remote) complete(masters, authorities, credentials string, login *userL
 
 // client returns a client of the masters.
 func (r *remote) client() *mesosv1.Client {
-	return &mesosv1.Client{URL: strings.Join(r.masters, ","), HTTP: r.masterHTTP(), User: r.credential.Principal, Password: r.credential.Secret}
+	return &mesosv1.Client{URL: strings.Join(r.masters, ","), HTTP: r.masterHTTP(),
+		User: r.credential.Principal, Password: r.credential.Secret}
 }
 
 // masterHTTP returns an HTTP client for the masters. With the password of the user's file, it follows no redirect to another server.

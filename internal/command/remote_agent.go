@@ -28,7 +28,8 @@ func (r *remote) agentClient(hostname, ip string, port int, secure bool) (*mesos
 		return nil, errors.New("the agent speaks plain HTTP, which would show the password to others; start it with --tls-cert")
 	}
 	client := httpClient(cfg, agentConnections, func(*url.URL) []string { return []string{net.JoinHostPort(cmp.Or(hostname, ip), strconv.Itoa(port))} })
-	agent := &mesosv1.AgentClient{URL: scheme + net.JoinHostPort(cmp.Or(ip, hostname), strconv.Itoa(port)), HTTP: client, Timeout: agentTimeout}
+	agent := &mesosv1.AgentClient{URL: scheme + net.JoinHostPort(cmp.Or(ip, hostname), strconv.Itoa(port)), HTTP: client,
+		Timeout: agentTimeout}
 	if r.tickets != nil {
 		agent.HTTP = r.tickets.For(client)
 	} else {

@@ -194,12 +194,14 @@ func TestConcurrentChangesAreAllKept(t *testing.T) {
 }
 
 func TestAddresses(t *testing.T) {
-	for text, want := range map[string]string{"Head.Example.org": "head.example.org:1", "3com:7": "3com:7", "::1": "[::1]:1", "[::1]:7": "[::1]:7"} {
+	for text, want := range map[string]string{"Head.Example.org": "head.example.org:1", "3com:7": "3com:7",
+		"::1": "[::1]:1", "[::1]:7": "[::1]:7"} {
 		a, err := ParseAddress(text, 1)
 		require.NoError(t, err)
 		require.Equal(t, want, a.String())
 	}
-	for _, text := range []string{"", "..", "a/b", "a b", "-a", "a:0", "a:x", "a:70000", "https://a", "0.0.0.0", "10.0.0.256", "a;b", "fe80::1%x"} {
+	for _, text := range []string{"", "..", "a/b", "a b", "-a", "a:0", "a:x", "a:70000", "https://a",
+		"0.0.0.0", "10.0.0.256", "a;b", "fe80::1%x"} {
 		_, err := ParseAddress(text, 1)
 		require.Error(t, err, text)
 	}

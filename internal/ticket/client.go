@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"sync/atomic"
 	"time"
 
@@ -85,14 +86,17 @@ func (s *Source) issueAt(ctx context.Context, master string, c claims) (string, 
 		return "", err
 	}
 	defer answer.Body.Close()
-	switch answer.StatusCode {
-	case http.StatusOK:
+	if answer.StatusCode == http.StatusOK {
 		ticket, err := io.ReadAll(io.LimitReader(answer.Body, maxSize))
 		return string(ticket), err
-	case http.StatusNotFound, http.StatusMethodNotAllowed: // no challenge of an agent can cause these
+	}
+	// A proxy may pass only the paths that it knows. No challenge of an agent must lead to these cases.
+	refused := (*mesosv1.StatusError)(httpclient.ReadRefusal(answer))
+	if code := refused.Code; code == http.StatusNotFound || code == http.StatusMethodNotAllowed ||
+		code == http.StatusForbidden && refused.Proxy != "" {
 		return "", errNoTickets
 	}
-	return "", (*mesosv1.StatusError)(httpclient.ReadRefusal(answer))
+	return "", refused
 }
 
 // holder has the ticket for one agent.
@@ -168,6 +172,8 @@ func (h *holder) current(r *http.Request, refused string) (string, error) {
 	return h.ticket, nil
 }
 
+var challengeForm = regexp.MustCompile(`^[\w.-]{1,200}$`)
+
 // fetch gets a new ticket for the agent at an address.
 func (h *holder) fetch(ctx context.Context, address string) (string, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+address+"/health", nil)
@@ -180,7 +186,7 @@ func (h *holder) fetch(ctx context.Context, address string) (string, error) {
 	}
 	answer.Body.Close()
 	// Only the master may say that there are no tickets. Otherwise an agent could get the password by saying so.
-	challenge := answer.Header.Get(ChallengeHeader)
+	challenge := challengeForm.FindString(answer.Header.Get(ChallengeHeader))
 	ticket, err := h.source.issue(ctx, claims{Agent: keyOf(answer.TLS.PeerCertificates[0]), Challenge: challenge})
 	if err == nil && challenge == "" {
 		err = &mesosv1.StatusError{Code: http.StatusUnauthorized, Text: "the agent takes no tickets; start it with --ticket-issuer"}

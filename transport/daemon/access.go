@@ -219,7 +219,8 @@ func (a *access) whileListed(next http.Handler) http.Handler {
 func (s *server) byOwnName(r *http.Request) *http.Request {
 	advertised, _, _ := net.SplitHostPort(s.Advertise)
 	name := (&url.URL{Host: r.Host}).Hostname()
-	if s.authenticates() || s.Access.Insecure || !isName(name) || !strings.EqualFold(name, s.Hostname) && !strings.EqualFold(name, advertised) {
+	if s.authenticates() || s.Access.Insecure || !isName(name) ||
+		!strings.EqualFold(name, s.Hostname) && !strings.EqualFold(name, advertised) {
 		return r
 	}
 	r = r.Clone(r.Context())

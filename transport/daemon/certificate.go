@@ -59,7 +59,7 @@ func (c *certificate) read() error {
 	if err != nil {
 		return fmt.Errorf("%s with %s: %w", c.certFile, c.keyFile, err)
 	}
-	if c.good != nil {
+	if c.good != nil && !c.good.Leaf.Equal(pair.Leaf) {
 		c.log.Info("certificate renewed", "file", c.certFile, "expires", pair.Leaf.NotAfter)
 	}
 	if c.good != nil && time.Now().After(pair.Leaf.NotAfter) { // warnOfExpiry logs the first one

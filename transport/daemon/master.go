@@ -33,7 +33,7 @@ func StartMaster(ctx context.Context, cfg MasterConfig) (*Daemon, error) {
 	if (cfg.RegistryDir == "") == (cfg.Registry == nil) {
 		return nil, &ConfigError{"RegistryDir", errors.New("set either this field or Registry")}
 	}
-	if err := cfg.checkAccess(); err != nil {
+	if err := cfg.Check(); err != nil {
 		return nil, err
 	}
 	return start(ctx, cfg.Server, func(d *Daemon) error {
@@ -47,15 +47,17 @@ func StartMaster(ctx context.Context, cfg MasterConfig) (*Daemon, error) {
 	})
 }
 
-// checkAccess refuses the settings with which a master would start, but could not work.
-func (cfg MasterConfig) checkAccess() error {
-	switch {
+// Check is [Server.Check] with the settings that only a master has. It does not look at the registry.
+func (cfg MasterConfig) Check() error {
+	switch err := cfg.Server.Check(); {
+	case err != nil:
+		return err
 	case len(cfg.Admins) > 0 && len(cfg.Accounts) == 0:
 		return &ConfigError{"Admins", errors.New("needs accounts, which say who is an agent; proffer init writes such a file of users")}
 	case cfg.TicketKey != "" && !cfg.authenticates():
 		return &ConfigError{"TicketKey", errors.New("needs credentials: a ticket names an authenticated principal")}
 	}
-	_, err := withTickets(cfg.TicketKey, nil) // a standby must not find a bad key only when it takes over
+	_, err := withTickets(cfg.TicketKey, nil)
 	return err
 }
 

@@ -190,7 +190,8 @@ func TestTwoEmptiedMasters(t *testing.T) {
 	m.programs[survivor].await(t, "have founded a new cluster")
 	m.programs[survivor].kill()
 	require.Contains(t, m.programs[survivor].log.String(), "proffer restore")
-	require.Regexp(t, "(?s)warning: this master is stopped.*1 role with", mustProffer(t, "backup --registry etcd:"+in(survivor), filepath.Join(m.dir, "file")))
+	require.Regexp(t, "(?s)warning: this master is stopped.*1 role with",
+		mustProffer(t, "backup --registry etcd:"+in(survivor), filepath.Join(m.dir, "file")))
 	checkOldData(t, in(survivor), filepath.Join(m.dir, "file"))
 	refused(t, fmt.Sprintf("master --listen 127.0.0.1:0 --registry etcd:%s --etcd-member m%d --etcd-cluster %s", in(survivor), (survivor+1)%3, m.cluster),
 		"the directory belongs to the member")

@@ -75,6 +75,19 @@ func (l *lab) apply(n int) {
 	})
 }
 
+// leader returns the machine whose last word about the lead is that it leads.
+func (l *lab) leader() (found int) {
+	l.await(func() bool {
+		for found = 1; found <= 3; found++ {
+			if text := l.daemons[found].log.String(); strings.LastIndex(text, "msg=leading") > strings.LastIndex(text, "standby") {
+				return true
+			}
+		}
+		return false
+	})
+	return found
+}
+
 func (l *lab) await(done func() bool) {
 	l.Helper()
 	require.Eventually(l, done, 2*time.Minute, 50*time.Millisecond)
@@ -167,8 +180,8 @@ func (l *lab) ask(who setup.Login, withTicket bool, n int, request string) (stat
 
 // The routes of a master that read, and those that change the cluster. AGENT and FRAMEWORK stand for ids.
 var (
-	reads = append(each("GET %s", "/ /state /state-summary /slaves /frameworks /tasks /roles /flags /metrics /metrics/snapshot /weights /quota "+
-		"/maintenance/schedule /maintenance/status /version /runs?all /runs/waiting /runs/r1?why /console/history"),
+	reads = append(each("GET %s", "/ /state /state-summary /slaves /frameworks /tasks /roles /flags /metrics /metrics/snapshot "+
+		"/weights /quota /maintenance/schedule /maintenance/status /version /runs?all /runs/waiting /runs/r1?why"),
 		each(`POST /api/v1 {"type":"GET_%s"}`, "STATE AGENTS FRAMEWORKS EXECUTORS TASKS OPERATIONS ROLES WEIGHTS QUOTA MASTER")...)
 	changes = []string{
 		`PUT /weights [{"role":"physics","weight":9}]`,
@@ -232,7 +245,7 @@ func TestClusterOfInit(t *testing.T) {
 		require.Regexp(t, "(?m)^nobody$", out)
 		l.mayNot("daemon", "run --cpus 0.1 -- true", "system account")
 	}
-	require.Contains(t, l.may("nobody", "run --cpus 0.1 --pty -- echo attached"), "attached")
+	require.Contains(t, l.may("nobody", "run --cpus 0.1 --stdin -- echo attached"), "attached")
 	l.may("ann", "submit --name waits --role physics --cpus 9999 -- true")
 	require.Regexp(t, `(?s)lasts .* nobody .*waits .* ann `, l.may("ann", "ps"))
 	for _, line := range []string{"ps --all --json", "why r1", "agents", "roles", "volume list"} {
@@ -242,7 +255,7 @@ func TestClusterOfInit(t *testing.T) {
 		l.mayNot("ann", line, "owner|only the user|no admin has given")
 	}
 	for _, line := range []string{"weight physics 2", "quota physics --limit cpus:2", "reserve 127.0.0.5 physics disk:2",
-		"unreserve 127.0.0.5 physics disk:2", "volume create 127.0.0.5 physics v 1", "volume destroy 127.0.0.5 physics v"} {
+		"unreserve 127.0.0.5 physics disk:2", "volume create 127.0.0.5 physics v 1", "volume destroy 127.0.0.5 physics v --yes"} {
 		l.mayNot("ann", line, "only an admin")
 		l.may("ops", line)
 	}
@@ -252,7 +265,8 @@ func TestClusterOfInit(t *testing.T) {
 	l.may("ann", "ps --master https://"+l.address(2))
 	l.mayNot("ann", "PROFFER_MASTER= ps --master https://"+l.address(2), "unknown authority")
 	l.mayNot("ann", "PROFFER_CREDENTIALS="+l.in("etc4/agent-password")+" ps", "may only register")
-	l.mayNot("", "PROFFER_CREDENTIALS="+l.in("etc4/agent-password")+" master --config "+l.in("etc1/master.conf"), "warning: PROFFER_CREDENTIALS")
+	l.mayNot("", "PROFFER_CREDENTIALS="+l.in("etc4/agent-password")+" master --config "+l.in("etc1/master.conf"),
+		"warning: PROFFER_CREDENTIALS")
 
 	// Routes.
 	_, row := l.ask(ann, false, 1, "GET /runs/r1")
@@ -269,7 +283,7 @@ func TestClusterOfInit(t *testing.T) {
 		}
 	}
 	everything := append(append([]string{"POST " + ticket.Path + " {}", "POST /api/v1/scheduler {}", "POST /runs {}"}, reads...), changes...)
-	wants(http.StatusOK, ann, false, 1, reads...)
+	wants(http.StatusOK, ann, false, l.leader(), reads...)
 	wants(http.StatusForbidden, ann, false, 2, changes...)
 	wants(http.StatusForbidden, agent, false, 3, everything...)
 	wants(http.StatusUnauthorized, thief, false, 1, everything...)
@@ -332,13 +346,9 @@ func TestClusterOfInit(t *testing.T) {
 		}
 		return expiries(1)[0] != old[0][0] && expiries(1)[1] != old[0][1] && expiries(4)[0] != old[1][0]
 	})
-	for n := 1; n <= 3; n++ {
-		if p := l.daemons[n]; strings.Contains(p.log.String(), "msg=leading") {
-			require.NoError(t, p.Process.Signal(syscall.SIGTERM))
-			p.ended <- <-p.ended
-			break
-		}
-	}
+	leader := l.daemons[l.leader()]
+	require.NoError(t, leader.Process.Signal(syscall.SIGTERM))
+	leader.ended <- <-leader.ended
 	l.may("nobody", "run --cpus 0.1 --nodes 2 -- true")
 	require.Regexp(t, `r1 +lasts +running`, l.may("nobody", "ps"))
 	require.Equal(t, secret+"\n", l.may("nobody", "logs r1"))

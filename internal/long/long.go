@@ -61,14 +61,6 @@ func OrMore(t testing.TB, all, some int) int {
 	return some
 }
 
-// IfTimeIsLeft skips a test after LONG_TESTS_UNTIL. It is for one of many slow cases of the same kind.
-func IfTimeIsLeft(t testing.TB) {
-	t.Helper()
-	if late() {
-		t.Skip("LONG_TESTS_UNTIL has passed")
-	}
-}
-
 // beganLate is decided once, so that the numbers of one test fit together.
 var beganLate = late()
 

@@ -40,7 +40,7 @@ func TestSwitch(t *testing.T) {
 func TestDeadline(t *testing.T) {
 	late := runAlone(t, "TestNumbers", "PROFFER_TESTS=long", "LONG_TESTS_UNTIL=1")
 	require.Contains(t, late, "2 cases, 20 checks")
-	require.Contains(t, late, "--- SKIP")
+	require.Contains(t, late, "--- PASS")
 	early := runAlone(t, "TestNumbers", "PROFFER_TESTS=long", "LONG_TESTS_UNTIL=99999999999")
 	require.Contains(t, early, "10 cases, 100 checks")
 	require.Contains(t, early, "--- PASS")
@@ -50,7 +50,6 @@ func TestDeadline(t *testing.T) {
 func TestNumbers(t *testing.T) {
 	long.Only(t, "is a part of TestDeadline")
 	t.Logf("%d cases, %s checks", long.Or(t, 10, 2), flag.Lookup("rapid.checks").Value)
-	long.IfTimeIsLeft(t)
 }
 
 // runAlone runs a test in a new process, because the deadline is read at the start.

@@ -24,7 +24,7 @@ Runs a command on a cluster, prints its output, and exits with its status. A sta
 command. No command is started twice. An interrupt kills the command; a second one exits at once.
 
 The command runs in an empty directory of its own, unless you give --here. Its standard input is empty, unless you give --stdin
-or --pty. Without --master or $PROFFER_MASTER, it runs on a temporary cluster on this machine.
+or --pty. Without --master, $PROFFER_MASTER or a file ~/.config/proffer/config, it runs on a temporary cluster on this machine.
 
 With --array or --each it runs many commands, as many at once as there is room for. Their lines are not mixed; for output that is
 not text, add --in-order. A summary names those that failed, and then the status is 1.

@@ -39,11 +39,12 @@ func specFlags(f *cli.Flags, name string, spec *runner.Spec) (check cli.Action) 
 	on := repeated(f, "on", "use only agents with the attribute `NAME=VALUE`")
 	env := repeated(f, "env", "set the variable `NAME=VALUE` for the command, or pass on your own variable NAME")
 	envAll := f.Bool("env-all", false, "pass on your variables, with PATH. Those that belong to your machine, user or task are left out")
-	script := f.String("script", "", "run the script in `FILE` (- is standard input), with the arguments after --. It is read now, so you may delete it then. "+
-		"Its first lines may have flags: #PROFFER --gpus 1")
+	script := f.String("script", "", "run the script in `FILE` (- is standard input), with the arguments after --. "+
+		"It is read now, so you may delete it then. Its first lines may have flags: #PROFFER --gpus 1")
 	image := f.String("image", "", "run the command in this container `IMAGE`: a file that the agents can read, or a URI such as docker://python:3.13")
 	here := f.Bool("here", false, "run in your current directory, which the agents must have, too")
-	limit := f.String("time", "", "end the command after this `DURATION`, such as 90s, 2h30m, 2d or 1:30:00: with SIGTERM, and after --grace with SIGKILL")
+	limit := f.String("time", "", "end the command after this `DURATION`, such as 90s, 2h30m, 2d or 1:30:00: "+
+		"with SIGTERM, and after --grace with SIGKILL")
 	grace := f.String("grace", "3s", "`DURATION` from SIGTERM to SIGKILL, in which the command can save its state; at most 1h. "+
 		"All its processes get SIGTERM, unless you give --signal")
 	signalFlag(f, &spec.Signal)
@@ -83,7 +84,8 @@ func specFlags(f *cli.Flags, name string, spec *runner.Spec) (check cli.Action) 
 			return err
 		}
 		if spec.Time, err = readTimeLimit(*limit); f.Has("time") && (err != nil || spec.Time <= 0) {
-			return fmt.Errorf("--time %q: want a duration above 0 with its units, such as 90s, 2h30m or 2d, or HOURS:MINUTES:SECONDS", *limit)
+			return fmt.Errorf("--time %q: want a duration above 0 with its units, such as 90s, 2h30m or 2d, "+
+				"or HOURS:MINUTES:SECONDS", *limit)
 		}
 		if f.Has("grace") {
 			d, err := readTimeLimit(*grace)

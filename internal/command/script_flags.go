@@ -34,7 +34,8 @@ func setScriptFlags(c *cli.Call, f *cli.Flags, script string) (used []scriptFlag
 	}
 	for _, one := range all {
 		if f.Lookup(one.name) == nil {
-			warnings = append(warnings, fmt.Sprintf("--%s in line %d of the script is ignored, because only proffer submit has it", one.name, one.line))
+			warnings = append(warnings,
+				fmt.Sprintf("--%s in line %d of the script is ignored, because only proffer submit has it", one.name, one.line))
 		} else if !f.Has(one.name) {
 			used = append(used, one)
 		}
@@ -85,7 +86,8 @@ func readScriptFlags(script string) (all []scriptFlag, warnings []string, err er
 			}
 			all = append(all, some...)
 		case inHead && nearFlagLine.MatchString(line):
-			warnings = append(warnings, fmt.Sprintf("line %d of the script is ignored; a line with flags begins with #PROFFER and a space", number))
+			warnings = append(warnings,
+				fmt.Sprintf("line %d of the script is ignored; a line with flags begins with #PROFFER and a space", number))
 		case flagLine.MatchString(line) && nearFlagLine.MatchString(line):
 			warnings = append(warnings, fmt.Sprintf("line %d of the script is ignored, because it comes after the first command", number))
 		}
@@ -107,7 +109,8 @@ func readFlagLine(text string, line int) (all []scriptFlag, err error) {
 		case !strings.HasPrefix(words[0], "-") || name == "":
 			return nil, fmt.Errorf("%.80q is not a flag; put a value with spaces into quotes", words[0])
 		case !isSwitch && !slices.Contains(scriptFlags, name):
-			return nil, fmt.Errorf("a script cannot have the flag %.80q, but only flags that describe the work; give it on the command line", "--"+name)
+			return nil, fmt.Errorf("a script cannot have the flag %.80q, but only flags that describe the work; "+
+				"give it on the command line", "--"+name)
 		case hasValue:
 		case isSwitch:
 			value = "true"

@@ -40,7 +40,8 @@ func otherSystems(script string, advise bool) (warnings []string) {
 	return warnings
 }
 
-var slurmLetters = map[byte]string{'J': "job-name", 'c': "cpus-per-task", 'n': "ntasks", 'N': "nodes", 't': "time", 'a': "array", 'G': "gpus"}
+var slurmLetters = map[byte]string{'J': "job-name", 'c': "cpus-per-task", 'n': "ntasks", 'N': "nodes", 't': "time",
+	'a': "array", 'G': "gpus"}
 
 // slurmOptions returns the values of sbatch's options by their long names, and those names in their order.
 func slurmOptions(words []string) (values map[string]string, names []string) {

@@ -97,7 +97,8 @@ func checkNoLooseID(c *cli.Call, f *cli.Flags) error {
 		return nil
 	}
 	if first, _, _ := strings.Cut(strings.TrimPrefix(c.Args[0], ","), ","); runs.IsID(first) {
-		return fmt.Errorf("%.80q looks like the id of a run; join ids with commas, as in --after r1,r2, or put -- before the command", c.Args[0])
+		return fmt.Errorf("%.80q looks like the id of a run; join ids with commas, as in --after r1,r2, "+
+			"or put -- before the command", c.Args[0])
 	}
 	return nil
 }

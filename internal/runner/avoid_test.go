@@ -19,7 +19,8 @@ import (
 
 func playedCluster(t *testing.T, seed uint64, agents int, play func(*offertest.Task)) *offertest.Cluster {
 	c := offertest.New(t, offertest.WithAgents(agents, "cpus:2;mem:128;ports:[1-9]"), offertest.WithSeed(seed), offertest.WithEvents(50),
-		offertest.WithRules(offer.DefaultRules(offer.V1)), offertest.WithLatency(time.Millisecond, 3*time.Millisecond), offertest.WithTasks(play))
+		offertest.WithRules(offer.DefaultRules(offer.V1)), offertest.WithLatency(time.Millisecond, 3*time.Millisecond),
+		offertest.WithTasks(play))
 	c.Advance(5 * time.Second)
 	return c
 }
@@ -142,15 +143,17 @@ func TestTheLastAgentIsNotAvoided(t *testing.T) {
 	require.True(t, o.Done())
 }
 
+func agentWith(t *testing.T, name, attribute string) offertest.Option {
+	attributes, err := resource.ParseAttributes(attribute)
+	require.NoError(t, err)
+	info := msg.AgentInfo{Hostname: name, Resources: resource.MustParse("cpus:1;mem:64"), Attributes: attributes}
+	return offertest.WithAgent(msg.Node(name), info)
+}
+
 // With the most constraints, a command has no room for one that avoids an agent. It fails, and is not launched there again and again.
 func TestAFailedStartWithTheMostConstraints(t *testing.T) {
 	launches := 0
-	attributes, err := resource.ParseAttributes("rack:a")
-	require.NoError(t, err)
-	agent := func(name string) offertest.Option {
-		return offertest.WithAgent(msg.Node(name), msg.AgentInfo{Hostname: name, Resources: resource.MustParse("cpus:1;mem:64"), Attributes: attributes})
-	}
-	c := offertest.New(t, agent("a"), agent("b"), offertest.WithTasks(func(task *offertest.Task) {
+	c := offertest.New(t, agentWith(t, "a", "rack:a"), agentWith(t, "b", "rack:a"), offertest.WithTasks(func(task *offertest.Task) {
 		launches++
 		task.Send(cannotStart)
 	}))
@@ -165,14 +168,8 @@ func TestAFailedStartWithTheMostConstraints(t *testing.T) {
 
 // With --on, the reason is about the agent that the command can use. It names no framework, hint or id of an agent.
 func TestWhyIsAboutTheUsableAgent(t *testing.T) {
-	var options []offertest.Option
-	for _, name := range []string{"left", "right"} {
-		attributes, err := resource.ParseAttributes("box:" + name)
-		require.NoError(t, err)
-		options = append(options,
-			offertest.WithAgent(msg.Node(name), msg.AgentInfo{Hostname: name, Resources: resource.MustParse("cpus:1;mem:64"), Attributes: attributes}))
-	}
-	c := offertest.New(t, append(options, offertest.WithRules(offer.DefaultRules(offer.V1)))...)
+	c := offertest.New(t, agentWith(t, "left", "box:left"), agentWith(t, "right", "box:right"),
+		offertest.WithRules(offer.DefaultRules(offer.V1)))
 	c.Advance(5 * time.Second)
 	ask := func(call msg.OperatorCall) (master.Result, error) { return c.Ask(call) }
 	all, err := ask(msg.GetAgents{})

@@ -75,5 +75,6 @@ func (s *Spec) portReason(all master.AgentsResult) (reason string, never bool) {
 	if all = withoutDrains(all); len(s.suitableAgents(all)) > 0 || len(anyPort.suitableAgents(all)) == 0 {
 		return "", false
 	}
-	return fmt.Sprintf("no agent that could run it offers port %d to role %q; proffer agent --resources sets the ports", s.Port, s.Role), true
+	return fmt.Sprintf("no agent that could run it offers port %d to role %q; proffer agent --resources sets the ports",
+		s.Port, s.Role), true
 }

@@ -91,7 +91,8 @@ func (s *session) withCure(err, cause error) error {
 	refused, _ := errors.AsType[*mesosv1.StatusError](cause)
 	switch {
 	case refused != nil && refused.Code == http.StatusUnauthorized:
-		return errors.New("the master answers 401 Unauthorized: name a file with a valid credential by --credentials or PROFFER_CREDENTIALS")
+		return errors.New("the master answers 401 Unauthorized: name a file with a valid credential by --credentials or " +
+			"PROFFER_CREDENTIALS, or ask your admin for a new ~/.config/proffer/config")
 	case errors.As(cause, new(x509.UnknownAuthorityError)):
 		return fmt.Errorf("%w; name the authority's certificate by --tls-ca or PROFFER_TLS_CA", err)
 	case s.framework == "" && s.cfg.Role == role.Default && !errors.Is(cause, transport.ErrPermanent):

@@ -263,7 +263,8 @@ func (s *Spec) whyDrained(agents []master.AgentRow, left int, possible []offer.A
 		drained += fmt.Sprintf(" and %d more", others)
 	}
 	if s.Nodes > 1 {
-		return fmt.Sprintf("it needs %d agents with %v, but can use only %d, because an operator has drained %s", s.Nodes, s.amounts(), left, drained)
+		return fmt.Sprintf("it needs %d agents with %v, but can use only %d, because an operator has drained %s",
+			s.Nodes, s.amounts(), left, drained)
 	}
 	return "it can only use " + drained + ", which an operator has drained"
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
+	"github.com/proffer-go/proffer/offer/registry"
 )
 
 // numberIn returns the number in a variable, or 0.
@@ -85,9 +86,11 @@ func TestRetriesWhileMastersDie(t *testing.T) {
 		w.Advance(10 * time.Minute)
 		w.restart()
 		r := w.report("ann", id)
-		require.Equal(t, []any{want, restarts, want.Failed == 0}, []any{r.Commands, *r.Restarts, nextStarted}, "seed %d: %v", seed, r.Lines)
+		require.Equal(t, []any{want, restarts, want.Failed == 0}, []any{r.Commands, *r.Restarts, nextStarted},
+			"seed %d: an attempt is lost: %v", seed, r.Lines)
 		for member, got := range attempts {
-			require.Equal(t, []int{1, 2, 3}[:min(fails[member[0]], retries)+1], got, "seed %d: a command has started %d times", seed, len(got))
+			require.Equal(t, []int{1, 2, 3}[:min(fails[member[0]], retries)+1], got,
+				"seed %d: a command has started %d times", seed, len(got))
 		}
 	}
 }
@@ -115,9 +118,10 @@ func TestWhatIsRetriedAndWhere(t *testing.T) {
 			w.KillAgent(task.Agent)
 			w.Advance(20 * time.Minute)
 		}},
-		"a kill":            {agents: 2, event: func(w *world, _ *offertest.Task) { w.kill("ann", "r1") }},
-		"its time":          {agents: 2, event: end(msg.TaskStatus{State: msg.TaskFailed, Reason: msg.ReasonMaxCompletionTimeReached})},
-		"a member's memory": {agents: 3, nodes: 2, event: end(msg.TaskStatus{State: msg.TaskFailed, Reason: msg.ReasonContainerLimitationMemory})},
+		"a kill":   {agents: 2, event: func(w *world, _ *offertest.Task) { w.kill("ann", "r1") }},
+		"its time": {agents: 2, event: end(msg.TaskStatus{State: msg.TaskFailed, Reason: msg.ReasonMaxCompletionTimeReached})},
+		"a member's memory": {agents: 3, nodes: 2,
+			event: end(msg.TaskStatus{State: msg.TaskFailed, Reason: msg.ReasonContainerLimitationMemory})},
 	} {
 		var second []msg.Node
 		w := playedWorld(t, 1, c.agents, func(task *offertest.Task) {
@@ -232,4 +236,28 @@ func TestKillNowEndsAGracePeriod(t *testing.T) {
 	require.NoError(t, err)
 	w.Advance(time.Second)
 	require.Equal(t, Counts{Running: 1, Failed: 1}, w.report("ann", id).Commands)
+}
+
+// A write is interrupted after the members of a gang's second launch, and before the state of the gang. The first attempt still counts.
+func TestAnInterruptedWriteLosesNoAttempt(t *testing.T) {
+	var attempts []int
+	w := playedWorld(t, 1, 2, func(task *offertest.Task) {
+		task.Running()
+		attempts = append(attempts, numberIn(task, "PROFFER_ATTEMPT"))
+	})
+	s := job("a", 1, 1)
+	s.Nodes = 2
+	w.submit("ann", s, Options{Retries: 1})
+	w.Advance(5 * time.Second)
+	w.service.journal.writing = true // so that all changes meet in one write
+	w.Tasks()[0].Fail("no")
+	w.Advance(5 * time.Second)
+	w.service.journal.writing = false
+	commits, _ := w.service.Write()
+	ops := slices.Concat(commits...)
+	require.Equal(t, "state/1/0", ops[len(ops)-1].Key)
+	registry.Apply(w.data, ops[:len(ops)-1])
+	w.restart()
+	w.Advance(time.Minute)
+	require.Equal(t, []int{1, 1, 2, 2}, attempts)
 }

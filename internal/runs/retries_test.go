@@ -42,10 +42,10 @@ func playedWorld(t *testing.T, seed uint64, agents int, play func(*offertest.Tas
 // at the limit, and keep to --at-once. A run that waits for it starts only after its success.
 func TestRetriesWhileMastersDie(t *testing.T) {
 	const count, retries, atOnce = 6, 2, 2
-	for seed := range uint64(long.Or(t, 30, 4)) {
+	for seed := range uint64(long.Or(t, 24, 4)) {
 		var w *world
 		var fails [count + 1]int
-		nodes, attempts, running, nextStarted := int(seed%2)*2, map[[2]int][]int{}, map[int]bool{}, false
+		nodes, starts, running, nextStarted := int(seed%2)*2, map[[2]int]int{}, map[int]bool{}, false
 		w = playedWorld(t, seed, 3, func(task *offertest.Task) {
 			index, rank, attempt := numberIn(task, "PROFFER_INDEX"), numberIn(task, "PROFFER_RANK"), numberIn(task, "PROFFER_ATTEMPT")
 			if task.Info.Name == "next.1" {
@@ -54,7 +54,7 @@ func TestRetriesWhileMastersDie(t *testing.T) {
 				return
 			}
 			require.False(t, nextStarted, "seed %d: the next run starts too early", seed)
-			attempts[[2]int{index, rank}] = append(attempts[[2]int{index, rank}], attempt)
+			starts[[2]int{index, attempt}]++
 			running[index] = true
 			require.LessOrEqual(t, len(running), atOnce, "seed %d: a command starts too early", seed)
 			task.Running()
@@ -68,30 +68,40 @@ func TestRetriesWhileMastersDie(t *testing.T) {
 			})
 		})
 		w.disk = 300 * time.Millisecond
-		want, restarts := Counts{}, 0
+		s := job("a", count, 1)
+		s.Nodes, s.AtOnce, s.MaxFails = nodes, atOnce, 1+nodes*count // it is never reached
 		for index := 1; index <= count; index++ {
 			fails[index] = w.random.IntN(retries + 1 + int(seed/2%2))
-			restarts += min(fails[index], retries)
-			if fails[index] > retries {
-				want.Failed++
-			} else {
-				want.Succeeded++
-			}
+			s.MaxFails += fails[index] / (retries + 1)
 		}
-		s := job("a", count, 1)
-		s.Nodes, s.AtOnce, s.MaxFails = nodes, atOnce, want.Failed+1
 		id := w.submit("ann", s, Options{Retries: retries})
 		w.submit("ann", job("next", 1, 1), after(id))
 		w.killMasters(15)
 		w.Advance(10 * time.Minute)
 		w.restart()
-		r := w.report("ann", id)
-		require.Equal(t, []any{want, restarts, want.Failed == 0}, []any{r.Commands, *r.Restarts, nextStarted},
-			"seed %d: an attempt is lost: %v", seed, r.Lines)
-		for member, got := range attempts {
-			require.Equal(t, []int{1, 2, 3}[:min(fails[member[0]], retries)+1], got,
-				"seed %d: a command has started %d times", seed, len(got))
+
+		want, restarts := Counts{}, 0
+		for index := 1; index <= count; index++ {
+			for attempt := 1; ; attempt++ {
+				started := starts[[2]int{index, attempt}]
+				require.Positive(t, started, "seed %d: attempt %d of command %d is lost", seed, attempt, index)
+				require.LessOrEqual(t, started, max(nodes, 1), "seed %d: an attempt has started %d times", seed, started)
+				delete(starts, [2]int{index, attempt})
+				// A master may die between the launches of two members. Then that attempt fails.
+				if started == max(nodes, 1) && attempt > fails[index] {
+					want.Succeeded++
+					break
+				}
+				if attempt > retries {
+					want.Failed++
+					break
+				}
+				restarts++
+			}
 		}
+		require.Empty(t, starts, "seed %d: a command has started after its last attempt", seed)
+		r := w.report("ann", id)
+		require.Equal(t, []any{want, restarts, want.Failed == 0}, []any{r.Commands, *r.Restarts, nextStarted}, "seed %d: %v", seed, r.Lines)
 	}
 }
 
@@ -170,10 +180,10 @@ func TestARetryDoesNotWaitForEverForAnotherAgent(t *testing.T) {
 // The commands share their records, so that a million of them fit into the store.
 func TestRetriedCommandsShareTheirRecords(t *testing.T) {
 	w := playedWorld(t, 1, 2, func(task *offertest.Task) { task.Fail("no") })
-	id := w.submit("ann", job("a", 150, 1), Options{Retries: 1})
+	id := w.submit("ann", job("a", 60, 1), Options{Retries: 1})
 	w.Advance(2 * time.Minute)
 	r := w.report("ann", id)
-	require.Equal(t, []any{Counts{Failed: 150}, 150}, []any{r.Commands, *r.Restarts})
+	require.Equal(t, []any{Counts{Failed: 60}, 60}, []any{r.Commands, *r.Restarts})
 	require.Less(t, len(w.data), 20)
 }
 

@@ -162,6 +162,8 @@ func (m *Machine) register() {
 		Health: m.health(),
 	}
 	m.addLeftovers(&report)
+	m.addAges(report.Tasks)
+	m.addAges(report.LeftTasks)
 	m.master.report = report.Parts()
 	m.sendPart()
 }

@@ -1,9 +1,11 @@
 package agent
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -22,16 +24,31 @@ type task struct {
 	mounts    []string        // mounts of exec that this task uses
 	devices   []string        // its GPUs, until it ends
 	stream    stream
-	recorded  bool // is in the checkpoint
-	drained   bool // told to end by a drain
+	arrived   offer.Time // 0: at a former run of the agent
+	recorded  bool       // is in the checkpoint
+	drained   bool       // told to end by a drain
 }
 
 // delivered reports whether the task was sent to its executor.
 func (t *task) delivered() bool { return t.exec != nil && t.launch == nil }
 
+// addAges sets the ages of the reported tasks that the agent has. After a restart, a task is at least as old as its last update.
+func (m *Machine) addAges(reports []msg.TaskReport) {
+	for i, r := range reports {
+		f := m.frameworks[r.Framework]
+		if f == nil || f.tasks[r.Info.ID] == nil {
+			continue
+		}
+		t := f.tasks[r.Info.ID]
+		if since := cmp.Or(t.arrived, t.stream.forwarded.Time); since > 0 {
+			reports[i].Age = max(m.now.Sub(since), 1)
+		}
+	}
+}
+
 // newTask adds a task. e may be nil.
 func (m *Machine) newTask(f *framework, r role.Name, exec msg.ExecutorID, e *executor, i msg.TaskInfo) *task {
-	t := m.bookTask(&task{framework: f, executor: exec, exec: e, role: r, info: i})
+	t := m.bookTask(&task{framework: f, executor: exec, exec: e, role: r, info: i, arrived: m.now})
 	m.keepTask(t)
 	return t
 }

@@ -226,6 +226,9 @@ func (m *Machine) readTask(r *agentReport, t msg.TaskReport) error {
 	row := TaskReport{Framework: t.Framework, Agent: r.info.ID, ID: t.Info.ID, Name: msg.CutText(t.Info.Name, m.cfg.Bounds.Text), Role: t.Role,
 		Executor: t.Executor, Resources: t.Info.Resources.Unallocate(),
 		Labels: msg.CutLabels(t.Info.Labels, m.cfg.Bounds.Labels, m.cfg.Bounds.LabelBytes), State: t.State, Launched: m.now}
+	if t.Age > 0 && t.Age < m.now.Sub(0) {
+		row.Launched = m.now.Add(-t.Age)
+	}
 	if m.validContainer(subject{what: "a task"}, t.Info.Container, t.Info.Discovery) == nil && m.validHealthCheck(t.Info.HealthCheck) == nil {
 		row.Details = detailsOf(t.Info)
 	}

@@ -99,8 +99,9 @@ type (
 	// LeftoverChanged: a task or an executor has ended for its framework, but still holds its resources; or with Gone, it has freed
 	// them. For an executor, Task has no ID. A Snapshot has no leftovers, but reads of tasks list them.
 	LeftoverChanged struct {
-		Task *TaskReport
-		Gone bool
+		Task      *TaskReport
+		Framework *msg.FrameworkInfo // read-only
+		Gone      bool
 	}
 	// TaskRefused: a task was not launched. Status is the answer to the framework.
 	TaskRefused struct {

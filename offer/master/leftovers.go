@@ -114,7 +114,7 @@ func (m *Machine) addLeftover(a *agent, info msg.FrameworkInfo, row *TaskReport)
 	a.leftovers[row.holder()] = l
 	owner.agents[row.Agent]++
 	m.counters.used.add(row.Agent, row.Resources, 1)
-	m.emit(LeftoverChanged{Task: row})
+	m.emit(LeftoverChanged{Task: row, Framework: &owner.info})
 }
 
 // dropLeftover frees the resources of a leftover, if the agent has it.
@@ -133,7 +133,7 @@ func (m *Machine) dropLeftover(a *agent, h msg.Holder) {
 	}
 	m.dropIdleOwner(owner)
 	m.noteMaybeDrained(a)
-	m.emit(LeftoverChanged{Task: l.row, Gone: true})
+	m.emit(LeftoverChanged{Task: l.row, Framework: &owner.info, Gone: true})
 }
 
 func (m *Machine) dropIdleOwner(owner *leftoverOwner) {

@@ -153,7 +153,7 @@ type TaskReport struct {
 	Labels      []resource.Label
 	State       msg.TaskState  // the latest known state
 	Forwarded   msg.TaskStatus // the last update that was forwarded; without a Task: none
-	Launched    offer.Time     // when this master first knew it
+	Launched    offer.Time     // when it was launched; if an older agent has reported it, the time of that report
 	Killing     bool           // its framework asked to kill it
 	Unreachable offer.Time     // when its agent became unreachable; else 0
 	Details     *TaskDetails   // nil: none

@@ -80,6 +80,8 @@ type TaskReport struct {
 	Executor  ExecutorID
 	State     TaskState
 	Forwarded TaskStatus // without a UUID: none yet
+	// Age is the time since the agent got the task, or less; 0: unknown. Only a registration has it.
+	Age time.Duration `digest:"-"`
 }
 
 // Messages of the master to an agent.

@@ -26,7 +26,9 @@ import (
 	"io"
 	"time"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
+	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry"
 	"github.com/proffer-go/proffer/offer/replay"
@@ -59,6 +61,7 @@ type options struct {
 	leader    msg.Node
 	entropy   [16]byte
 	observe   Observer
+	onEvent   func(offer.Time, master.Event)
 	hand      bool
 	spawn     func(*ExecutorNode)
 	draw      func() [16]byte
@@ -93,6 +96,12 @@ func Entropy(e [16]byte) Option { return func(o *options) { o.entropy = e } }
 // Observe calls f for everything that happens at the node. Live nodes call it from their goroutines, several at the same time. It
 // must return soon.
 func Observe(f Observer) Option { return func(o *options) { o.observe = f } }
+
+// OnMasterEvent calls f with each event of a master and the time of its step, on the node's goroutine. It must return soon. Unlike a
+// stream it misses no event, and it costs less than [Observe]. Other nodes ignore it.
+func OnMasterEvent(f func(offer.Time, master.Event)) Option {
+	return func(o *options) { o.onEvent = f }
+}
 
 // ObserveWhile is like [Observe] while listens returns true. While it returns false, observations cost nothing.
 func ObserveWhile(listens func() bool, f Observer) Option {

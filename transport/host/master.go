@@ -186,6 +186,9 @@ func (n *MasterNode) carryOut() bool {
 	}
 	for _, e := range n.rd.Events {
 		tell(n.node, MasterEvent{e})
+		if n.opts.onEvent != nil {
+			n.opts.onEvent(n.now, e)
+		}
 	}
 	n.transmit(nil, n.rd.Sends, n.rd.Closes)
 	for _, a := range n.rd.Answers {

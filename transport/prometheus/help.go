@@ -35,6 +35,7 @@ var helps = [][2]string{
 	{"submitted_runs_set_aside", "Stored runs that this master cannot read."},
 	{"submitted_commands_waiting", "Commands of submitted runs that wait for their start."},
 	{"submitted_stored_bytes", "Approximate size of all stored runs."},
+	{"usage_", "The * that tasks of the role have held, as this master has counted them."},
 	{"role_weight", "Weight of the role."},
 	{"role_dominant_share", "Largest fraction of any resource that the role has."},
 	{"role_guarantee", "Resources that the role is guaranteed."},

@@ -59,6 +59,11 @@ func (f figures) metric(x master.Metric) {
 	if strings.HasPrefix(x.Name, "allocator/mesos/") || strings.HasPrefix(x.Name, "master/slave_shutdowns_") {
 		return
 	}
+	if rest, ok := strings.CutPrefix(x.Name, "usage/"); ok { // usage/cpu_seconds/ROLE
+		name, role, _ := strings.Cut(rest, "/")
+		f.counter("usage_"+name, x.Value, label{"role", role})
+		return
+	}
 	if part := ofResource.FindStringSubmatch(x.Name); part != nil {
 		switch part[3] {
 		case "total":

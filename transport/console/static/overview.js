@@ -5,8 +5,9 @@ import { chart } from "./chart.js";
 import { reason } from "./frameworks.js";
 import { bar, fill, legend, link, table } from "./parts.js";
 import { taskTable } from "./tasks.js";
+import { usagePlots } from "./usage.js";
 
-export function overview(page, hash, now, history, backlogs) {
+export function overview(page, hash, now, history, backlogs, used) {
   const { head, view } = page;
   return [
     h("section", { "aria-labelledby": "full" }, h("h2", { id: "full" }, "How full it is"), usage(head), legend()),
@@ -15,6 +16,7 @@ export function overview(page, hash, now, history, backlogs) {
     history?.times.length > 1 && h("section", { class: "charts", "aria-label": "The last hour" },
       chart("Used, of the cluster", history.times, history.use.map((r) => ({ ...r, name: resourceName(r.name) })), now),
       history.roles.length > 0 && chart("Shares of roles", history.times, history.roles, now)),
+    usagePlots(used),
     view.failed.total > 0 && h("section", { "aria-labelledby": "failed" },
       h("h2", { id: "failed" }, "Tasks that failed last"), taskTable(view.failed.rows, now)),
   ].filter(Boolean);

@@ -8,6 +8,7 @@ import { overview } from "./overview.js";
 import { readBacklogs, readRuns, runs } from "./runs.js";
 import { read, task } from "./task.js";
 import { tasks } from "./tasks.js";
+import { readUsage } from "./usage.js";
 import { ask, change, question, whatif } from "./whatif.js";
 import { why } from "./why.js";
 
@@ -18,6 +19,7 @@ let hash = readHash();
 let shown = null; // the master's last document, and the view that it belongs to
 const extra = {}; // data that is loaded separately: the history, the runs, the output of a task, the answer to a question
 let backlogs = {}; // the submitted runs that wait, by framework
+let usage = null; // by team and day
 
 const content = document.getElementById("content");
 const connection = document.getElementById("connection");
@@ -33,6 +35,7 @@ const live = new Live((page) => {
   render();
   load();
   loadBacklogs();
+  loadUsage();
 }, (state) => {
   connection.className = state;
   connection.textContent = { connected: "Live", lost: "Connection lost. Trying again …", paused: "Paused" }[state];
@@ -54,7 +57,7 @@ function render() {
   const { page } = shown;
   const output = document.getElementById("output");
   const atEnd = !output || output.scrollHeight - output.scrollTop - output.clientHeight < 5;
-  morph(content, page.problem ? [h("p", { class: "problem" }, page.problem, page.standby && [" ", h("a", { href: "redirect" }, "Go to the master that leads")])] : views[hash.view](page, hash, Date.now(), extra[hash.view], backlogs));
+  morph(content, page.problem ? [h("p", { class: "problem" }, page.problem, page.standby && [" ", h("a", { href: "redirect" }, "Go to the master that leads")])] : views[hash.view](page, hash, Date.now(), extra[hash.view], backlogs, usage));
   content.dataset.view = hash.view;
   if (atEnd) document.getElementById("output")?.scrollTo(0, 1e9);
 }
@@ -75,6 +78,16 @@ async function loadBacklogs() {
     counting = false;
     if (shown.page !== page) loadBacklogs();
   }, 1000);
+}
+
+let usageRead = 0;
+
+/** loadUsage fetches the use of the last days for the overview, at most once a minute. */
+async function loadUsage() {
+  if (hash.view !== "overview" || Date.now() - usageRead < 60_000) return;
+  usageRead = Date.now();
+  usage = await readUsage(usageRead).catch(() => null);
+  render();
 }
 
 /** load fetches the data that a view needs in addition to the cluster's state. */
@@ -114,6 +127,7 @@ setInterval(() => {
   if (document.hidden || !shown) return;
   render(); // update the displayed ages
   if (hash.view === "task" || hash.view === "runs") load();
+  loadUsage();
 }, 1000);
 
 function go(view, query) {

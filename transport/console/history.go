@@ -158,7 +158,9 @@ func (c *Console) serveHistory(w http.ResponseWriter, r *http.Request) {
 	for _, name := range seen {
 		d.Roles = append(d.Roles, line(samples, name, func(s sample) map[role.Name]float32 { return s.roles }))
 	}
-	slices.SortStableFunc(d.Roles, func(x, y historyRow) int { return -cmp.Compare(slices.Max(x.Values), slices.Max(y.Values)) })
+	if len(samples) > 0 {
+		slices.SortStableFunc(d.Roles, func(x, y historyRow) int { return -cmp.Compare(slices.Max(x.Values), slices.Max(y.Values)) })
+	}
 	d.Use, d.Roles = d.Use[:min(len(d.Use), maxLines)], d.Roles[:min(len(d.Roles), maxLines)]
 	answer(w, d, 0, nil)
 }

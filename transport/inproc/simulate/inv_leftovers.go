@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/transport/host"
 )
 
@@ -50,12 +52,26 @@ func (x *leftovers) quiet() error {
 	}
 	for _, a := range m.Agents() {
 		books, _ := m.Books(a.Info.ID)
-		running := x.space.used(x.w.nodeOf(a.Info.ID)).NonShared().ScalarQuantities()
+		running := x.running(x.w.nodeOf(a.Info.ID))
 		if counted := books.Allocated.NonShared().ScalarQuantities(); !running.Contains(counted) {
 			return fmt.Errorf("tasks on agent %s use %s, but the master counts %s", a.Info.ID, running, counted)
 		}
 	}
 	return nil
+}
+
+// running adds up the executors on an agent, and their tasks. An executor may have none, if its only one was lost on the way.
+func (x *leftovers) running(agent msg.Node) (sum resource.Quantities) {
+	for _, p := range x.w.players { // any order: it only adds
+		if p.info.Agent != agent {
+			continue
+		}
+		sum = sum.Add(p.info.Executor.Resources.ScalarQuantities())
+		for _, t := range p.running { // the same
+			sum = sum.Add(t.Resources.NonShared().ScalarQuantities())
+		}
+	}
+	return sum
 }
 
 func (x *leftovers) over() error { return x.quiet() }

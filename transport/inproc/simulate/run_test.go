@@ -109,6 +109,12 @@ func TestOverlappingPauses(t *testing.T) {
 	}
 }
 
+// An executor whose only task was lost on the way keeps running, and so keeps its resources.
+func TestExecutorWithoutTask(t *testing.T) {
+	long.Only(t, "runs a whole plan")
+	require.Nil(t, simulate.NewPlan(simulate.Config{Seed: 8102355}).Run(context.Background(), simulate.Options{CheckEvery: 100}).Violation)
+}
+
 // A run can be recorded.
 //
 // docs/design.md §7

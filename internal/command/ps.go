@@ -128,6 +128,7 @@ type taskRow struct {
 	Restarts      *int              `json:"restarts,omitempty"`    // of a run with --restart or --retries
 	LastCause     string            `json:"last_cause,omitempty"`  // of these
 	runs.Settings
+	usedColumns
 
 	own       bool               // the caller has started it
 	principal string             // of Framework
@@ -241,7 +242,7 @@ func taskRows(state master.StateResult, waiting master.WaitingResult) (rows []ta
 			row.ID, row.Name, row.Role, row.Command, row.Message = t.ID, t.Name, t.Role, t.Command, cmp.Or(t.Forwarded.Message, string(t.Forwarded.Reason))
 			row.State, row.Ended = strings.ToLower(strings.TrimPrefix(t.State.String(), "TASK_")), i == 0 || i == 1 && t.State.Terminal()
 			row.User, row.Resources, row.Since = cmp.Or(t.User, row.User), amountsIn(t.Resources.Quantities().All()), timeOf(t.Launched)
-			row.Rank, row.Ports = rankOf(t), portsIn(t.Resources)
+			row.Rank, row.Ports, row.usedColumns = rankOf(t), portsIn(t.Resources), usedColumnsOf(t)
 			if row.Agent, row.agent, row.report = t.Agent, agents[t.Agent], t; row.agent != nil {
 				row.Host = row.agent.Hostname
 			}

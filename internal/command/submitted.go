@@ -150,14 +150,17 @@ func (o *operator) printTasks(submitted, tasks []taskRow) error {
 	if !o.json {
 		tasks = joinMembers(tasks)
 	}
-	if o.json || len(submitted) == 0 {
+	if o.json {
 		return printRows(o, taskHeader, append(submitted, tasks...))
+	}
+	if len(submitted) == 0 {
+		return o.writeTasks(tasks)
 	}
 	if err := o.printRuns(submitted); err != nil || len(tasks) == 0 {
 		return err
 	}
 	fmt.Fprintln(o.Stdout)
-	return writeTable(o.Stdout, taskHeader, tasks)
+	return o.writeTasks(tasks)
 }
 
 func (o *operator) whyRun(id string) error {
@@ -168,6 +171,9 @@ func (o *operator) whyRun(id string) error {
 	lines := r.Lines
 	if n := r.Commands; !r.State.Ended() && n.Waiting+n.Running+n.Succeeded+n.Failed+n.Skipped > 1 {
 		lines[len(lines)-1] = fmt.Sprintf("%s: %d waiting, %d running, %d succeeded, %d failed", id, n.Waiting, n.Running, n.Succeeded, n.Failed)
+	}
+	if r.Peak.Mem > 0 {
+		lines = append(lines, id+" "+r.Peak.Sentence(r.Needs))
 	}
 	if r.Reason != "" {
 		lines = append(lines, waitingLine(id, master.WaitingRow{Reason: r.Reason, Never: r.Never, Count: 1}))

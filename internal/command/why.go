@@ -42,6 +42,7 @@ func (o *operator) why() error {
 			lines = append(lines, strings.TrimSuffix(fmt.Sprintf("%s %s on %s: %s", t.ID, stateAsVerb(t), host, t.Message), ": "))
 		}
 	}
+	lines = append(lines, peakLines(found)...)
 	// A framework that sends no hints may wait although it has tasks.
 	t := found[0]
 	for _, a := range t.avoids {

@@ -44,6 +44,7 @@ type Host struct {
 
 	current atomic.Pointer[Service] // nil: there is none
 	failing atomic.Bool
+	usage   usageKeeper
 	reads   chan func(registry.Store) // for the goroutine that uses the store
 }
 
@@ -83,7 +84,7 @@ func (h *Host) Ask(ctx context.Context, principal string, call msg.OperatorCall)
 	result, err := h.Master.Ask(ctx, principal, call)
 	if m, ok := result.(master.MetricsResult); ok {
 		if s := h.current.Load(); s != nil {
-			return s.withMetrics(m), err
+			return h.withUsage(principal, s.withMetrics(m)), err
 		}
 	}
 	return result, err
@@ -164,6 +165,7 @@ func (h *Host) lead(ctx context.Context, started func()) error {
 	if at, err = store.Commit(loading, at, nil); err != nil { // from now on an earlier leader gets ErrStale
 		return err
 	}
+	h.loadUsage(data)
 	s.Tick()
 	h.current.Store(s)
 	h.failing.Store(false)
@@ -195,7 +197,11 @@ func (h *Host) lead(ctx context.Context, started func()) error {
 		if done != nil {
 			done()
 		}
-		if last != nil || !h.Master.Leading() {
+		ending := last != nil || !h.Master.Leading()
+		if err := h.storeUsage(writing, store, &at, ending); err != nil {
+			return err
+		}
+		if ending {
 			return cmp.Or(last, errors.New("this master no longer leads"))
 		}
 	}

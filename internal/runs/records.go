@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/accounting"
 	"github.com/proffer-go/proffer/internal/strictjson"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/registry"
@@ -132,7 +133,7 @@ func readContent(data map[string][]byte) (content, error) {
 		head, exists := data[headerKey(id)]
 		sizes[id] += len(data[key])
 		switch isPart := kind == "fate" || kind == "list" || kind == "member" || kind == "state"; {
-		case key == keyNext:
+		case key == keyNext, strings.HasPrefix(key, accounting.Prefix):
 		case noID != nil || !exists && !isPart:
 			c.unknown = append(c.unknown, key)
 		case !exists:

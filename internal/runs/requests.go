@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/accounting"
 	"github.com/proffer-go/proffer/internal/runner"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
@@ -67,10 +68,11 @@ type Settings struct {
 // Report says how a run is doing.
 type Report struct {
 	Row
-	Status int      `json:"status"`           // the exit status, after its end
-	Lines  []string `json:"lines"`            // its failures and its summary, as proffer run prints them
-	Reason string   `json:"reason,omitempty"` // why commands wait, if the request has asked for that
-	Never  bool     `json:"never,omitempty"`  // they cannot start unless the cluster changes
+	Peak   accounting.Peak `json:"peak,omitzero"`    // after its end
+	Status int             `json:"status"`           // the exit status, after its end
+	Lines  []string        `json:"lines"`            // its failures and its summary, as proffer run prints them
+	Reason string          `json:"reason,omitempty"` // why commands wait, if the request has asked for that
+	Never  bool            `json:"never,omitempty"`  // they cannot start unless the cluster changes
 
 	spec   *runner.Spec // if only the master can tell the reason
 	queued string       // for runner.WhyWaiting
@@ -266,7 +268,7 @@ func (s *Service) report(principal, id string, detailed bool) (Report, error) {
 	mayRead := s.may(principal, r.framework.read()) == nil
 	out := Report{Row: r.row(principal, mayRead)}
 	if r.ended() {
-		out.Status = r.exitStatus()
+		out.Status, out.Peak = r.exitStatus(), r.peak
 	}
 	if detailed || r.ended() {
 		out.Lines = r.lines(mayRead)

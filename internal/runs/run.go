@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/proffer-go/proffer/internal/accounting"
 	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/internal/runner"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -31,6 +32,7 @@ type run struct {
 	id        int
 	framework *ownerFramework
 	place     int // among the runs of its framework
+	peak      accounting.Peak
 
 	fates    []Fate
 	numbers  map[Fate]int32 // of fates; nil until it is needed

@@ -99,6 +99,7 @@ func NewService(cfg Config, data map[string][]byte) (*Service, error) {
 		r.failOversized()
 		r.undoUnsentLaunches()
 	}
+	s.loadPeaks(data)
 	return s, nil
 }
 
@@ -209,6 +210,7 @@ func (s *Service) forgetIfOlder(r *run, oldest time.Time) bool {
 		s.journal.put(partKey("member", r.id, n), nil)
 	}
 	r.framework.used = r.framework.used.plus(-1, r.charged)
+	s.removePeak(r)
 	delete(s.runs, r.id)
 	delete(s.retries, r.RetryOf)
 	delete(s.byKey, [2]string{r.Owner.account(), r.Key})

@@ -72,6 +72,7 @@ func (x *session) StatusUpdate(_ framework.Driver, status msg.TaskStatus) {
 			// The rights were withdrawn during the launch. Neither the command nor its agent is at fault, so it waits again.
 			status.State, status.Reason = msg.TaskDropped, msg.ReasonInvalidOffers
 		}
+		x.notePeak(status)
 		x.scheduler.StatusUpdate(x.driver, status)
 		if !status.UUID.IsZero() {
 			_ = x.driver.Acknowledge(status)

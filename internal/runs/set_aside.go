@@ -51,18 +51,19 @@ func (s *Service) noteUnreadable(unknownKeys []string) {
 	}
 }
 
-// isSetAside reports whether a task belongs to a run that is set aside. In every release, the id of the run is the last word of that form
-// in the id of the task.
+// isSetAside reports whether a task belongs to a run that is set aside.
 func (s *Service) isSetAside(task msg.TaskID) bool {
-	if len(s.setAside) == 0 {
-		return false
-	}
+	return len(s.setAside) > 0 && s.setAside[runOfTask(task)].cause != nil
+}
+
+// runOfTask returns the number of a task's run, or 0. In every release, the id of the run is the last word of that form in the task's id.
+func runOfTask(task msg.TaskID) int {
 	for _, word := range slices.Backward(strings.FieldsFunc(string(task), func(c rune) bool { return c == '-' || c == '.' })) {
 		if IsID(word) {
-			return s.setAside[parseID(word)].cause != nil
+			return parseID(word)
 		}
 	}
-	return false
+	return 0
 }
 
 // hasSetAside reports whether a run that is set aside may belong to a framework. Then the framework must not be removed.

@@ -18,7 +18,7 @@ var commands = slices.Concat(
 	cli.Group("To run your work",
 		runCommand, submitCommand, waitCommand, retryCommand, psCommand, logsCommand, killCommand, whyCommand, addressCommand),
 	cli.Group("To share a cluster between teams",
-		rolesCommand, weightCommand, quotaCommand, reserveCommand, unreserveCommand, volumeCommand),
+		rolesCommand, usageCommand, weightCommand, quotaCommand, reserveCommand, unreserveCommand, volumeCommand),
 	cli.Group("To set up a cluster",
 		initCommand, userCommand, localCommand, masterCommand, agentCommand, executorCommand, detectCommand, resourcesCommand),
 	cli.Group("To maintain a cluster",

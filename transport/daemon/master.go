@@ -151,7 +151,7 @@ func (c *nodes) startMaster(ctx context.Context, cfg MasterConfig, l net.Listene
 	if cfg.MaxSubscriptions > 5000 { // the default leaves room for as many frameworks that are away
 		config.Bounds.Frameworks = 2 * min(cfg.MaxSubscriptions, math.MaxInt/2)
 	}
-	n, err := host.OpenMaster(ctx, api, config, append(opts, host.As(self))...)
+	n, err := host.OpenMaster(ctx, api, config, append(opts, host.As(self), host.OnMasterEvent(submitted.NoteEvent))...)
 	if err != nil {
 		return err
 	}
@@ -160,7 +160,7 @@ func (c *nodes) startMaster(ctx context.Context, cfg MasterConfig, l net.Listene
 	c.run("the master", n.Run)
 	page := console.New(n, api, console.Options{Authorize: c.rules()})
 	c.closeLast(page.Close)
-	routes, err := withTickets(cfg.TicketKey, c.withHealth(c.withLinks(submitted.Handler(page), self)))
+	routes, err := withTickets(cfg.TicketKey, c.withHealth(c.withLinks(submitted.Handler(submitted.UsageHandler(page)), self)))
 	if err != nil {
 		return err
 	}

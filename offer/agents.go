@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/proffer-go/proffer/offer/internal/amount"
+	"github.com/proffer-go/proffer/offer/internal/keep"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
@@ -38,7 +39,8 @@ type agent struct {
 	zone     string
 	attrs    resource.Attributes
 	window   Window
-	pairs    []pair // frameworks with an inverse offer, an answer or a filter
+	lifetime keep.Lifetime // of its tasks
+	pairs    []pair        // frameworks with an inverse offer, an answer or a filter
 }
 
 // AddAgent adds an agent and charges its running tasks, also tasks of frameworks that are not yet known. The error wraps

@@ -134,7 +134,7 @@ func New(cfg Config) (*Allocator, error) {
 		Reference: r.Quota == QuotaReference, GuaranteeFirst: r.GuaranteeFirst, Expiry: r.HeadroomExpiry,
 	}, a.sizes)
 	a.refusals = refusal.New(refusal.Rules{Turns: r.TurnRule, BackoffCap: r.BackoffCap, BackoffAlone: r.BackoffAlone})
-	a.keeping = keeping{Book: keep.New(r.KeepWhole), changes: 1}
+	a.keeping = keeping{Book: keep.New(r.KeepWhole, a.bounds.Frameworks), changes: 1}
 	a.sched.tick = Time(r.Interval)
 	a.run.bind(a)
 	return a, nil
@@ -142,6 +142,11 @@ func New(cfg Config) (*Allocator, error) {
 
 // namesAlways are names that are never forgotten to make room for others.
 var namesAlways = [...]string{"cpus", "mem", "disk", "gpus"}
+
+const (
+	cpus   = 0 // the number of that name
+	oneCPU = 1000
+)
 
 // orderRules returns the rules of orders. They do not refer to a, so a Fork can be used at the same time.
 func (a *Allocator) orderRules() next.Rules {

@@ -22,7 +22,7 @@ func (a *Allocator) Accept(now Time, ids []OfferID, ops []reservation.Op, used r
 	if err != nil {
 		return Allocation{}, fmt.Errorf("accept: %w", err)
 	}
-	c, g := offers[0].client, offers[0].agent
+	c, g, forGang := offers[0].client, offers[0].agent, offers[0].gang
 	var pool resource.Resources
 	for _, o := range offers {
 		pool = pool.Add(o.b.Res)
@@ -56,7 +56,7 @@ func (a *Allocator) Accept(now Time, ids []OfferID, ops []reservation.Op, used r
 	if !b.Res.IsEmpty() {
 		a.refusals.EndStreak(g.index, c.index)
 		a.unsettle(c, g)
-		a.keeping.Launch(a.since(), c.index, b.Res)
+		a.noteLaunch(c, b, forGang)
 	}
 	rest := a.sizes.Bundle(untouched(pool, t.pool, used))
 	if b.Res.IsEmpty() || a.uncorrected() {
@@ -291,6 +291,9 @@ func (a *Allocator) Release(now Time, al Allocation, r resource.Resources) error
 		b = a.sizes.Bundle(r)
 	}
 	a.noteEnd(u, b)
+	if a.rules.KeepWhole > 0 {
+		a.noteLifetime(u, b)
+	}
 	if a.keeping.hinted.Has(c.index) {
 		a.rest(c, g, b)
 	}
@@ -449,6 +452,7 @@ func (a *Allocator) refuse(c *client, g *agent, b *amount.Bundle, f Filter) {
 		return
 	}
 	c.noteDecline(b)
+	c.due.declined = a.now
 	a.refusals.HadTurn(g.index, c.index, g.free)
 	a.filter(c, g, b, a.refusals.BackOff(a.since(), g.index, c.index, b, f.time(), !a.hasRival(c.framework)))
 }
@@ -466,8 +470,7 @@ func (a *Allocator) filter(c *client, g *agent, b *amount.Bundle, d time.Duratio
 		until++ // set after that run was: it holds for it
 	}
 	a.refusals.Refuse(g.index, c.index, g.free, b, time.Duration(until))
-	if a.keeping.hinted.Has(c.index) && a.keeping.On(g.index) != nil {
-		a.keeping.dirty.Add(c.index)
+	if a.keeping.hinted.Has(c.index) && a.claimOn(g) != nil { // it may have refused the room of its claim
 		a.changed(g)
 	}
 }

@@ -19,6 +19,7 @@ type use struct {
 
 	ended   *amount.Bundle // the part that was released last; see noteEnd
 	endedAt Time
+	age
 }
 
 // setTotal replaces the total of g.
@@ -190,9 +191,6 @@ func (r *run) give(c *client, g *agent, v *verdict, p purpose) {
 	if v.left {
 		r.again.Add(g.index)
 	}
-	if a.keeping.hinted.Has(c.index) {
-		r.noteGrant(c, g, b, p)
-	}
 	a.takeFree(g, b)
 	byClient, byRole := a.hold(c, g, b, 1)
 	r.served = append(r.served, grantee{c, byClient, byRole})
@@ -205,6 +203,9 @@ func (r *run) give(c *client, g *agent, v *verdict, p purpose) {
 		a.order.Offer(c.index, &o.b.All, 1)
 	} else {
 		a.issue(c, g, b).gang = p.isForGang()
+	}
+	if a.keeping.hinted.Has(c.index) {
+		a.noteGrant(c, g, b, p)
 	}
 	if c.isCut() && c.waits() <= 0 { // if it waits again, it may get the rest of g
 		a.order.Sate(c.index)
@@ -275,12 +276,7 @@ func (g *agent) isHeld(e resource.Resource, by func(*client) bool) bool {
 func (a *Allocator) release(c *client, g *agent, b *amount.Bundle) {
 	byClient, byRole := a.hold(c, g, b, -1)
 	a.order.Release(c.index, byClient, byRole)
-	if a.keeping.hinted.Has(c.index) {
-		a.keeping.dirty.Add(c.index)
-	}
-	if a.keeping.Owes(c.index) {
-		a.keeping.Repay(a.since(), c.index, b.Res, a.shareOf(c))
-	}
+	a.touch(c)
 }
 
 // charge records resources that a client already uses, without an offer.
@@ -304,6 +300,9 @@ func (a *Allocator) giveUse(c *client, g *agent, b *amount.Bundle) {
 			c.uses = make(map[int32]*use)
 		}
 		c.uses[g.index] = u
+	}
+	if a.rules.KeepWhole > 0 {
+		a.noteStart(u, b)
 	}
 	if u.b.Res.IsEmpty() {
 		u.b = b

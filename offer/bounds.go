@@ -16,7 +16,7 @@ type Bounds struct {
 	Names          int         // distinct resource names: 256
 	Offers         int         // outstanding per framework: 100,000; at the bound it gets no new offers
 	Filters        int         // refusals per framework: 1,000,000; at the bound a refusal sets no filter
-	KeptWhole      int         // jobs for which room is kept on agents (Rules.KeepWhole): a tenth of the number of agents, at least one
+	KeptWhole      int         // jobs that keep room on agents until tasks end: as many as Rules.KeepWhole allows
 	Constraints    int         // per framework and role: 1,000
 	ConstraintText int         // bytes of a name, value or pattern in a constraint: 4,096
 	PatternProgram int         // instructions of a pattern: 100

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/proffer-go/proffer/offer/internal/amount"
-	"github.com/proffer-go/proffer/offer/internal/keep"
 )
 
 // Check computes all sums again from the offers, the tasks and the agents' totals. It returns ErrInconsistent with the first
@@ -154,27 +153,37 @@ func (a *Allocator) checkRefusals() error {
 	})
 }
 
-// checkKeeping checks that room is kept only for waiting jobs that could use it, and for all their members.
+// checkKeeping checks that room is kept only for waiting jobs that could use it, and that the sums of the claims are right.
 func (a *Allocator) checkKeeping() error {
-	ks, places := &a.keeping, 0
-	for _, k := range ks.Claims {
-		c := a.clients.list[k.Client]
-		if c == nil || ks.Of(k.Client) != k || !c.listed() || k.Shape < 0 || k.Shape >= len(c.shapes) {
-			return fmt.Errorf("room is kept for client %d, which does not wait for it", k.Client)
-		}
-		members, s := 0, &c.shapes[k.Shape]
-		for _, p := range k.On {
-			if g := a.agents.list[p.Agent]; g == nil || ks.On(p.Agent) != k || !a.mayKeep(c, s, g) {
-				return fmt.Errorf("agent %d is wrongly kept for framework %q in role %q", p.Agent, c.framework.id, c.role.name)
+	claims := 0
+	for c := range a.clients.all() {
+		for i := range c.shapes {
+			if err := a.checkClaims(c, i); err != nil {
+				return fmt.Errorf("framework %q in role %q: %w", c.framework.id, c.role.name, err)
 			}
-			members, places = members+p.Members, places+1
-		}
-		if members != s.Members && (members > 0 || k.Limit == keep.NoLimit) {
-			return fmt.Errorf("room is kept for %d of %d members of framework %q", members, s.Members, c.framework.id)
+			claims += len(c.shapes[i].claims)
 		}
 	}
-	if places != ks.Kept.Len() {
-		return fmt.Errorf("room is kept on %d agents, but claims have %d", ks.Kept.Len(), places)
+	if claims != a.keeping.kept.Len() {
+		return fmt.Errorf("room is kept on %d agents, but shapes have %d claims", a.keeping.kept.Len(), claims)
+	}
+	return nil
+}
+
+func (a *Allocator) checkClaims(c *client, i int) error {
+	s, members, ready := &c.shapes[i], 0, 0
+	for _, at := range s.claims {
+		g := a.agents.list[at]
+		if g == nil || a.claimOn(g) == nil || a.claimOn(g).want != (want{c.index, i}) || !a.mayKeep(c, s, g) {
+			return fmt.Errorf("agent %d is wrongly kept", at)
+		}
+		members, ready = members+a.claimOn(g).members, ready+a.claimOn(g).ready
+	}
+	switch {
+	case members != s.members || ready != s.ready:
+		return fmt.Errorf("room is kept for %d tasks and ready for %d, but the sums are %d and %d", members, ready, s.members, s.ready)
+	case members > 0 && (!c.listed() || s.Count < s.Members):
+		return fmt.Errorf("room is kept for shape %d, which does not wait", i)
 	}
 	return nil
 }

@@ -53,6 +53,8 @@ func newBusy(t *testing.T) busy {
 	require.NoError(t, a.Decline(0, DefaultFilter, out.Offers[0].ID))
 	_, err = a.AnswerInverse(0, out.Asks[1], false, DefaultFilter)
 	require.NoError(t, err)
+	require.NoError(t, a.Release(0, Allocation{Framework: "G", Role: "b", Agent: "used"}, parse("cpus:0.5")))
+	a.claim(want{a.framework("G").in("b").index, 0}, a.agents.get("used"), 1)
 	a.NextDeadline()
 	require.NoError(t, a.Check())
 	return busy{a, a.agents.get("used"), a.agents.get("refused"), a.framework("F").in("a"), a.framework("G").in("b")}
@@ -80,7 +82,7 @@ func TestCheckNamesWhatIsWrong(t *testing.T) {
 			wrong.All.Add(&one)
 			b.refused.free = &wrong
 		}},
-		{"not more held than there is", `agent "used" has cpus:6; mem:800 free, over is true`, func(b busy) { b.used.over = true }},
+		{"not more held than there is", `agent "used" has cpus:0.5 free, over is true`, func(b busy) { b.used.over = true }},
 		{"an agent with something free is not open", `agent "refused" has`, func(b busy) { b.cluster.open.Drop(b.refused.index) }},
 
 		{"totals", "totals", func(b busy) { b.cluster.totals.Add(&one) }},
@@ -102,10 +104,10 @@ func TestCheckNamesWhatIsWrong(t *testing.T) {
 
 		{"a refusal that nobody made", "does not refuse them all", func(b busy) { b.refusals.NoteAll(b.refused.index, b.g.index, b.refused.free) }},
 
-		{"room kept for a client that does not wait", "which does not wait for it", func(b busy) { b.g.shapes = nil }},
-		{"room kept on an agent that is too small", `wrongly kept for framework "G"`, func(b busy) { b.keeping.Claims[0].On[0].Agent = b.refused.index }},
-		{"room kept for too few members", "1 of 2 members", func(b busy) { b.g.shapes[0].Members = 2 }},
-		{"a kept agent without its claim", "kept on 1 agents, but claims have 0", func(b busy) { b.keeping.Claims = nil }},
+		{"room kept for a client that does not wait", "which does not wait", func(b busy) { b.g.shapes[0].Count = 0 }},
+		{"room kept on an agent that is too small", "is wrongly kept", func(b busy) { b.g.shapes[0].claims[0] = b.refused.index }},
+		{"a wrong sum of claims", "the sums are 2 and 0", func(b busy) { b.g.shapes[0].members = 2 }},
+		{"a kept agent without its claim", "kept on 1 agents, but shapes have 0", func(b busy) { b.g.shapes = nil }},
 
 		{"a window that is not listed", `agent "refused" has the window`, func(b busy) { b.refused.window.Start = 1 }},
 		{"an ask without a window", `agent "used" has`, func(b busy) { b.used.window = Window{} }},

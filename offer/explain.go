@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/proffer-go/proffer/offer/internal/amount"
 	"github.com/proffer-go/proffer/resource"
@@ -16,10 +15,18 @@ type Verdict struct {
 	Gate   Gate               // the first gate that refuses; 0 if all gates pass
 	Reason string             // one sentence for people
 	Offer  resource.Resources // what would be offered if no gate refuses
+	// Share says what the user is due and holds, and where room is kept for their waiting tasks ([KeptRoom]). It needs a hint and
+	// [Rules.KeepWhole].
+	Share string
 }
 
-// String returns the reason.
-func (v Verdict) String() string { return v.Reason }
+// String returns the reason, and then Share.
+func (v Verdict) String() string {
+	if v.Share == "" {
+		return v.Reason
+	}
+	return v.Reason + ". " + v.Share
+}
 
 // Explain says why framework f, in role r, gets nothing of agent g. It checks all gates as the next run would if no other client came
 // first (docs/allocator.md §1), and whether there will be such a run. It changes nothing.
@@ -34,7 +41,7 @@ func (a *Allocator) Explain(f FrameworkID, r role.Name, g AgentID) Verdict {
 	}
 	v := a.lookBoth(c, ag)
 	if v.gate != 0 {
-		return Verdict{Gate: v.gate, Reason: a.reason(c, ag, v.gate)}
+		return Verdict{Gate: v.gate, Reason: a.reason(c, ag, v.gate), Share: a.shareReason(c)}
 	}
 	return a.explainRun(c, ag, v.Res)
 }
@@ -248,68 +255,6 @@ func (a *Allocator) hintReason(c *client, g *agent) string {
 	default:
 		return fmt.Sprintf("%s hinted tasks of %s; what they need of agent %q, within quota, is below the minimum", who, s.Unit, g.id)
 	}
-}
-
-// keptReason explains why c cannot have the free room of g: it names the framework that the room is kept for.
-func (a *Allocator) keptReason(c *client, g *agent) string {
-	for _, k := range a.limitsOver(c) {
-		switch d := a.clients.list[k.Client]; {
-		case d != c && a.comesFirst(c, k):
-		case k.Limit == 0:
-			return fmt.Sprintf("the room that guarantees leave is kept for a task of framework %q", d.framework.id)
-		default:
-			return fmt.Sprintf("the room below the limit of role %q is kept for a task of framework %q", a.roles.list[k.Limit].name, d.framework.id)
-		}
-	}
-	k := a.keeping.On(g.index)
-	if k == nil {
-		return fmt.Sprintf("a task has just ended on agent %q, and its room waits a moment for the next one of its framework", g.id)
-	}
-	d := a.clients.list[k.Client]
-	if a.keptOn(g, k).Get("cpus") >= a.usable(d, g.total).Quantity("cpus") {
-		return fmt.Sprintf("agent %q is kept whole for framework %q in role %q", g.id, d.framework.id, d.role.name)
-	}
-	return fmt.Sprintf("%s of agent %q is kept for framework %q in role %q", a.keptOn(g, k), g.id, d.framework.id, d.role.name)
-}
-
-// KeptRoom says where room is kept for a waiting job of a framework, or why none is ([Rules.KeepWhole]).
-type KeptRoom struct {
-	Framework FrameworkID
-	Role      role.Name
-	Unit      resource.Quantities // of each member of the job; empty if no room is kept
-	Agents    []AgentID           // sorted
-	Limit     role.Name           // room is kept below the limit of this role; "": none is
-	WhyNot    string              // for people: why no room is kept
-}
-
-// KeptRoom lists the clients with a hint whose first job had to wait in the last run.
-func (a *Allocator) KeptRoom() (list []KeptRoom) {
-	for i := range a.keeping.hinted.All() {
-		c := a.clients.list[i]
-		x := KeptRoom{Framework: c.framework.id, Role: c.role.name}
-		switch k := a.keeping.Of(i); {
-		case k != nil:
-			for _, p := range k.On {
-				x.Agents = append(x.Agents, a.agents.list[p.Agent].id)
-			}
-			x.Unit, x.Agents = c.shapes[k.Shape].Unit, sorted(x.Agents)
-			if k.Limit > 0 {
-				x.Limit = a.roles.list[k.Limit].name
-			}
-		case !c.listed() || c.unkept == notNeeded:
-			continue
-		case c.unkept == impossible:
-			x.WhyNot = "it would not fit even if nothing else ran"
-		case c.unkept == pausing:
-			x.WhyNot = fmt.Sprintf("room was kept for it before, so others have their turn for %v", max(a.keeping.Pause(i, false)-a.since(), 0).Round(time.Second))
-		case c.unkept == notDue:
-			x.WhyNot = "it would then have more than its share"
-		default:
-			x.WhyNot = "other waiting tasks come first"
-		}
-		list = append(list, x)
-	}
-	return list
 }
 
 // limitReason names the role whose limit keeps g from a client of n.

@@ -3,8 +3,6 @@ package offer
 import (
 	"maps"
 	"slices"
-
-	"github.com/proffer-go/proffer/offer/internal/keep"
 )
 
 // Fork returns an independent copy of the allocator. Equal calls to both give equal offers. It copies all records except the resource
@@ -24,9 +22,7 @@ func (a *Allocator) Fork() *Allocator {
 	f.offers()
 	b.sched.marked, b.sched.fresh = slices.Clone(a.sched.marked), slices.Clone(a.sched.fresh)
 	b.leaving.agents, b.leaving.unasked = slices.Clone(a.leaving.agents), slices.Clone(a.leaving.unasked)
-	ks := &b.keeping
-	ks.Book, ks.choice = a.keeping.Clone(), keep.Choice{}
-	ks.hinted, ks.dirty, ks.roomy = slices.Clone(ks.hinted), slices.Clone(ks.dirty), slices.Clone(ks.roomy)
+	b.keeping = a.keeping.clone()
 	b.run.bind(&b)
 	return &b
 }
@@ -98,6 +94,10 @@ func (f forker) records() {
 			c.figures.whyNot = new(*old.figures.whyNot)
 		}
 		c.shapes = slices.Clone(old.shapes)
+		for i := range c.shapes {
+			s := &c.shapes[i]
+			s.claims, s.tried = slices.Clone(s.claims), slices.Clone(s.tried)
+		}
 		c.offers, c.uses = make([]*offer, len(old.offers)), nil
 	}
 	for old := range f.from.agents.all() {
@@ -106,7 +106,7 @@ func (f forker) records() {
 		g.late, g.pairs = slices.Clone(old.late), slices.Clone(old.pairs)
 		g.offers, g.uses = g.first[:0], make([]*use, 0, len(old.uses))
 		for _, u := range old.uses {
-			made := &use{client: f.client(u.client), agent: g, b: u.b, ended: u.ended, endedAt: u.endedAt}
+			made := &use{client: f.client(u.client), agent: g, b: u.b, ended: u.ended, endedAt: u.endedAt, age: u.age}
 			g.uses = append(g.uses, made)
 			if made.client.uses == nil {
 				made.client.uses = make(map[int32]*use)

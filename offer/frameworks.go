@@ -43,7 +43,8 @@ type client struct {
 	offering  offering // what the hint does to its offers
 	keepsRoom bool     // see Offer.KeepsRoom
 	gangs     bool     // the hint has gangs, and each is offered room for all its members at once
-	unkept    unkept   // why it had no claim at the last review
+	due       due
+	keptOffer keptOffer // valid while it is in keeping.offered
 
 	task   *amount.Bundle // one of its tasks that ended together; nil: none did (see deal)
 	took   *amount.Bundle // what it accepted when it last refused a rest of at least that size
@@ -116,7 +117,8 @@ func (a *Allocator) dropClient(c *client) {
 		return
 	}
 	a.setHint(c, nil, nil)
-	a.keeping.Forget(c.index)
+	a.endKeptOffer(c)
+	a.keeping.ForgetClient(c.index)
 	a.setMinimum(c, false, nil)
 	a.sched.fresh.Drop(c.index)
 	f, n := c.framework, c.role
@@ -224,6 +226,7 @@ func (a *Allocator) hasRival(f *framework) bool {
 
 // sharesMoved records that fair shares changed, because of weights, listed clients or the cluster's totals.
 func (a *Allocator) sharesMoved() {
+	a.keeping.stale = true
 	for c := range a.order.Move().All() {
 		a.requestFor(a.clients.list[c])
 	}
@@ -274,15 +277,7 @@ func (a *Allocator) UpdateFramework(now Time, s FrameworkSpec) error {
 	a.subscribe(f, &s)
 	f.setConstraints(constraints)
 	for _, c := range f.clients {
-		for i := range c.shapes {
-			c.shapes[i].checked = 0
-		}
-		if k := a.keeping.Of(c.index); k != nil {
-			for _, p := range k.On {
-				a.reshaped(a.agents.list[p.Agent])
-			}
-		}
-		a.review(c)
+		a.reconstrained(c)
 	}
 	a.eachPair(nil, f, a.unfilter)
 	if a.rules.Triggers == OnChange {

@@ -8,16 +8,13 @@ import (
 
 // This file offers room to gangs, whose members start together (docs/allocator.md §6).
 
-// offerGangs ends a run. It offers the free room to the gangs of these clients, one gang at a time in the order of the shares. Poorer
-// clients have had their turn, and claims have kept the room from richer ones.
-func (r *run) offerGangs(clients []*client) {
-	if len(clients) == 0 {
-		return
-	}
+// offerGangs ends a run. It offers the free room to gangs, one at a time in the order of the shares. Poorer clients have had their
+// turn, and claims have kept the room from richer ones.
+func (r *run) offerGangs() {
 	who := next.Who{Run: r.number}
-	for _, c := range clients {
-		if c.gangs {
-			who.Among.Add(c.index)
+	for i := range r.a.keeping.hinted.All() {
+		if c := r.a.clients.list[i]; c.gangs && c.listed() {
+			who.Among.Add(i)
 		}
 	}
 	if who.Among == nil {
@@ -54,9 +51,9 @@ func (r *run) offerFirstGang(c *client) bool {
 	return false
 }
 
-// offerGang offers room for all members of a job of shape i, or nothing. It takes the room of its claim first.
+// offerGang offers room for all members of a job of shape i, or nothing. It takes the room of its claims first.
 func (r *run) offerGang(c *client, i int) bool {
-	a, s, k := r.a, &c.shapes[i], r.a.keeping.Of(c.index)
+	a, s := r.a, &c.shapes[i]
 	var agents []*agent
 	var parts []verdict
 	var sum resource.Resources
@@ -70,24 +67,22 @@ func (r *run) offerGang(c *client, i int) bool {
 			p.gang.members -= min(s.membersIn(v.Res), p.gang.members)
 		}
 	}
-	isOwn := k != nil && k.Shape == i
-	for at := 0; isOwn && at < len(k.On); at++ {
-		try(a.agents.list[k.On[at].Agent])
+	for _, g := range s.claims {
+		try(a.agents.list[g])
 	}
-	for g := range a.keeping.roomy.All() {
-		if !isOwn || k.MembersOn(g) == 0 {
-			try(a.agents.list[g])
+	for at := range a.keeping.roomy.All() {
+		g := a.agents.list[at]
+		if k := a.claimOn(g); k == nil || k.want != (want{c.index, i}) {
+			try(g)
 		}
 	}
 	if p.gang.members > 0 || a.quota.Count > 0 && !r.quota.Rest(c.role.index, a.sizes.Bundle(sum)).Res.Equal(sum) {
 		return false
 	}
-	if isOwn || k == nil {
-		r.serveClaim(c, i, agents[0])
-	}
 	for at, g := range agents {
 		r.give(c, g, &parts[at], p)
 	}
+	a.fitClaims(c)
 	return true
 }
 

@@ -126,7 +126,7 @@ func (r *run) lookOn(c *client, g *agent, b *amount.Bundle, p purpose) (v verdic
 		v.gate = GateCutTooSmall
 		return v
 	}
-	if a.keeping.Holds(g.index) {
+	if a.keepsRoomOf(g) {
 		r.leaveKept(c, g, &v, p)
 	}
 	if v.gate == 0 && p.isForGang() {

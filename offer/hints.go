@@ -1,6 +1,7 @@
 package offer
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -66,13 +67,18 @@ type Shape struct {
 // shape is a checked Shape. Its lists are sorted, and Members is at least 1.
 type shape struct {
 	Shape
-	match    Match
-	possible bool   // see isPossible
+	match Match
+	ports resource.Resources // of Ports
+	was   int                // its place in the client's last hint, or -1
+
+	possible bool   // the agents suffice for a job
 	checked  uint64 // keeping.changes when possible was computed
+	shapeDue
+	shapeClaims
 }
 
 // tasks has a number for each shape of a hint.
-type tasks [MaxShapes]int
+type tasks [mostShapes]int
 
 func (t *tasks) sum() (n int) {
 	for _, x := range t {
@@ -103,46 +109,91 @@ func (a *Allocator) SetHint(now Time, f FrameworkID, r role.Name, h *Hint) error
 
 // checkHint returns a copy of h that shares nothing with the caller, and its shapes. It reuses the shapes of the old hint.
 func checkHint(h Hint, old []shape) (*Hint, []shape, error) {
-	if len(h.Shapes) > MaxShapes {
+	switch {
+	case len(h.Shapes) > MaxShapes:
 		return nil, nil, fmt.Errorf("%d shapes, at most %d: list only the first ones: %w", len(h.Shapes), MaxShapes, ErrSpec)
+	case len(h.More) > mostShapes-MaxShapes:
+		return nil, nil, fmt.Errorf("%d more shapes, at most %d: list only the first ones: %w", len(h.More), mostShapes-MaxShapes, ErrSpec)
 	}
-	list := h.Shapes
-	h.Shapes = slices.Clone(list)
+	list := slices.Concat(h.Shapes, h.More)
 	if len(list) == 0 {
 		list = []Shape{{Unit: h.Unit, Count: h.Count}}
 	}
 	shapes := make([]shape, len(list))
-	for i, s := range list {
-		if s.Unit.IsEmpty() || s.Count < 0 {
+	var reused [mostShapes]bool
+	for i := range list {
+		switch s := &list[i]; {
+		case s.Unit.IsEmpty() || s.Count < 0:
 			return nil, nil, fmt.Errorf("hint of %d times %s: %w", s.Count, s.Unit, ErrSpec)
-		}
-		if min(s.Running, s.Members) < 0 {
+		case min(s.Running, s.Members) < 0:
 			return nil, nil, fmt.Errorf("shape %d: Running and Members must not be negative: %w", i, ErrSpec)
 		}
-		s.Hosts, s.Avoid, s.Volumes, s.Members = sorted(s.Hosts), sorted(s.Avoid), sorted(s.Volumes), max(s.Members, 1)
-		if at := slices.IndexFunc(old, s.isLike); at >= 0 {
-			shapes[i], s.Constraints = old[at], old[at].Constraints
-		} else if len(s.Constraints) > 0 {
-			var err error
-			if shapes[i].match, err = NewMatch(s.Constraints); err != nil {
-				return nil, nil, fmt.Errorf("shape %d: %w", i, err)
-			}
-			s.Constraints = slices.Clone(s.Constraints)
-			for j := range s.Constraints {
-				s.Constraints[j].Attributes = slices.Clone(s.Constraints[j].Attributes)
-			}
+		var err error
+		if shapes[i], err = compileShape(&list[i], old, &reused); err != nil {
+			return nil, nil, fmt.Errorf("shape %d: %w", i, err)
 		}
-		shapes[i].Shape = s
-		if len(h.Shapes) > 0 {
-			h.Shapes[i] = s
-		}
-		shapes[i].Count = min(s.Count, amount.MostUnits)
 	}
+	first := len(h.Shapes)
 	h.Unit, h.Count = list[0].Unit, list[0].Count
+	h.Shapes, h.More = append([]Shape(nil), list[:first]...), append([]Shape(nil), list[first:first+len(h.More)]...)
+	h.Services = slices.SortedStableFunc(slices.Values(h.Services), func(x, y Service) int { return cmp.Compare(x.Agent, y.Agent) })
+	for i := 1; i < len(h.Services); i++ {
+		if id := h.Services[i].Agent; id == h.Services[i-1].Agent {
+			return nil, nil, fmt.Errorf("the services name agent %q twice: list their sum: %w", id, ErrSpec)
+		}
+	}
 	return &h, shapes, nil
 }
 
-func sorted[S ~string](list []S) []S {
+// compileShape gives s sorted lists of its own, and returns it as a shape. That goes on with an equal old shape, if one is not reused yet.
+func compileShape(s *Shape, old []shape, reused *[mostShapes]bool) (made shape, err error) {
+	s.Hosts, s.Avoid, s.Volumes, s.Ports, s.Members = sorted(s.Hosts), sorted(s.Avoid), sorted(s.Volumes), sorted(s.Ports), max(s.Members, 1)
+	was := -1
+	for i := range old {
+		if !reused[i] && s.isLike(&old[i]) {
+			was, reused[i] = i, true
+			break
+		}
+	}
+	if was >= 0 {
+		made, s.Constraints = old[was], old[was].Constraints
+	} else if made, err = newShape(s); err != nil {
+		return made, err
+	}
+	made.Shape, made.was = *s, was
+	made.Count = min(s.Count, amount.MostUnits)
+	return made, nil
+}
+
+// newShape compiles the constraints and the ports of s, and gives it constraints of its own.
+func newShape(s *Shape) (made shape, err error) {
+	if len(s.Constraints) > 0 {
+		if made.match, err = NewMatch(s.Constraints); err != nil {
+			return made, err
+		}
+		s.Constraints = slices.Clone(s.Constraints)
+		for j := range s.Constraints {
+			s.Constraints[j].Attributes = slices.Clone(s.Constraints[j].Attributes)
+		}
+	}
+	if len(s.Ports) == 0 {
+		return made, nil
+	}
+	var list []resource.Range
+	for _, port := range s.Ports {
+		list = append(list, resource.Range{Begin: uint64(port), End: uint64(port)})
+	}
+	ranges, err := resource.NewRanges(list...)
+	if err == nil {
+		made.ports, err = resource.New(resource.Resource{Name: "ports", Kind: resource.KindRanges, Ranges: ranges})
+	}
+	if err != nil {
+		return made, fmt.Errorf("%w: %w", err, ErrSpec)
+	}
+	return made, nil
+}
+
+func sorted[S cmp.Ordered](list []S) []S {
 	if len(list) == 0 {
 		return nil
 	}
@@ -150,8 +201,8 @@ func sorted[S ~string](list []S) []S {
 }
 
 // isLike reports whether s and t differ at most in their numbers of tasks.
-func (s *Shape) isLike(t shape) bool {
-	return s.Unit.Equal(t.Unit) && s.Members == t.Members && s.Apart == t.Apart &&
+func (s *Shape) isLike(t *shape) bool {
+	return s.Unit.Equal(t.Unit) && s.Members == t.Members && s.Apart == t.Apart && slices.Equal(s.Ports, t.Ports) &&
 		slices.Equal(s.Hosts, t.Hosts) && slices.Equal(s.Avoid, t.Avoid) && slices.Equal(s.Volumes, t.Volumes) &&
 		slices.EqualFunc(s.Constraints, t.Constraints, func(x, y ConstraintGroup) bool {
 			return !x.narrows() && slices.Equal(x.Attributes, y.Attributes)
@@ -165,7 +216,7 @@ func (s *shape) allows(g *agent) bool {
 		return false
 	}
 	for _, id := range s.Volumes {
-		if !slices.ContainsFunc(slices.Collect(g.total.Res.Items()), func(e resource.Item) bool { return e.VolumeID() == id }) {
+		if !hasVolume(g.total.Res, id) {
 			return false
 		}
 	}

@@ -1,68 +1,140 @@
 package offer
 
 import (
-	"math"
 	"slices"
 	"time"
 
 	"github.com/proffer-go/proffer/offer/internal/amount"
 	"github.com/proffer-go/proffer/offer/internal/keep"
-	"github.com/proffer-go/proffer/offer/internal/next"
-	"github.com/proffer-go/proffer/resource"
 )
 
-// This file decides for which jobs room is kept, and where (docs/allocator.md §6). Package keep records these claims. keep_due.go says
-// which client may have one, and keep_gate.go what claims do to offers.
+// The files keep*.go keep room for jobs that small tasks would starve (docs/allocator.md §6). This one says when that is reviewed.
+//
+//	keep_targets.go   how many tasks each shape is due: its target
+//	keep_demand.go    what each client wants, and how many tasks each shape lacks of its target
+//	keep_services.go  which tasks will not end
+//	keep_claims.go    on which agents room is kept for the lacking tasks
+//	keep_limits.go    the same for room below a limit
+//	keep_vain.go      room that was kept in vain
+//	keep_gate.go      what kept room does to offers
+//	keep_report.go    what people are told
 
 // keeping has the claims, and what the allocator needs to review them with little work.
 type keeping struct {
 	keep.Book
 	hinted  amount.Set // clients with a hint
-	dirty   amount.Set // those that the next run reviews
+	dirty   amount.Set // those whose lack the next run measures again
+	offered amount.Set // those that were offered kept room, and have not used it yet
 	roomy   amount.Set // agents whose free part passes the minimum
-	changes uint64     // counts the changes of agents, constraints and limits
-	sweep   Time       // the first run from this time on reviews all clients
-	stale   bool       // there was a run since all were reviewed
-	ended   uint64     // Book.Ended when the last run began
-	choice  keep.Choice
+	freed   amount.Set // agents on which a claim has shrunk, so that they must be visited again
+	changes uint64     // counts the changes of agents
+
+	kept    amount.Set // agents with a claim
+	claims  []claim    // by agent
+	waiting float64    // the share of the cluster that claims keep until tasks end
+	wants   []want     // shapes with a target, in the order in which they get room
+	limits  []limitClaim
+
+	stale   bool // the targets may be outdated
+	planned Time // they were computed then
+	paid    Time // the work for them is paid for then; see stepTime
+	alarm   Time // time alone may outdate them then
 }
 
+// want names a shape of a client.
+type want struct {
+	client int32
+	shape  int
+}
+
+func (a *Allocator) shapeOf(w want) (*client, *shape) {
+	c := a.clients.list[w.client]
+	return c, &c.shapes[w.shape]
+}
+
+// Each step in computing the targets must be paid for with stepTime. So they take about a hundredth of the time, whatever the
+// cluster's size. credit lets a small cluster compute them several times in a row.
 const (
-	sweepGap   = 40 * time.Millisecond // between two reviews of all clients, for every 8 of them
-	lookBeyond = 64                    // full agents that choose looks at for better places, after it has enough
+	stepTime = 200 * time.Microsecond
+	credit   = 100 * time.Millisecond
 )
 
-// unkept is a reason why a client has no claim.
-type unkept uint8
+// clone returns an independent copy.
+func (ks *keeping) clone() keeping {
+	c := *ks
+	c.Book, c.claims, c.wants, c.limits = ks.Clone(), slices.Clone(ks.claims), slices.Clone(ks.wants), slices.Clone(ks.limits)
+	for _, set := range []*amount.Set{&c.hinted, &c.dirty, &c.offered, &c.roomy, &c.freed, &c.kept} {
+		*set = slices.Clone(*set)
+	}
+	return c
+}
 
-const (
-	notNeeded  unkept = iota // its first job fits now, or none waits
-	impossible               // see isPossible
-	pausing                  // see keep.Book.Pause
-	notDue                   // see isDue
-	outranked                // the room, or the last claim that Bounds.KeptWhole allows, belongs to a client that comes first
-)
-
-// rehinted moves the claim of c from its old shapes to the new ones.
+// rehinted moves the claims of c from its old shapes to the new ones.
 func (a *Allocator) rehinted(c *client, old []shape) {
+	ks := &a.keeping
 	if a.rules.KeepWhole <= 0 {
 		return
 	}
-	if k := a.keeping.Of(c.index); k != nil {
-		k.Shape = slices.IndexFunc(c.shapes, old[k.Shape].isLike)
+	moved := len(old) != len(c.shapes)
+	for i := range c.shapes {
+		moved = moved || c.shapes[i].was != i
 	}
-	if a.keeping.hinted.Drop(c.index); c.hint != nil {
-		a.keeping.hinted.Add(c.index)
+	if moved {
+		a.renumber(c, old)
+	}
+	ks.hinted.Drop(c.index)
+	if c.hint != nil {
+		ks.hinted.Add(c.index)
 	}
 	a.review(c)
 }
 
-// review ends the claim of c if it no longer asks for that job. The next run reviews the rest.
-func (a *Allocator) review(c *client) {
-	if k := a.keeping.Of(c.index); k != nil && (!c.listed() || k.Shape < 0 || c.shapes[k.Shape].Count < c.shapes[k.Shape].Members) {
-		a.free(k, nil)
-		a.keeping.Withdraw(a.since(), c.index)
+// renumber updates all that refers to the shapes of c by their places in its old hint.
+func (a *Allocator) renumber(c *client, old []shape) {
+	ks, places := &a.keeping, slices.Repeat([]int{-1}, len(old))
+	for i := range c.shapes {
+		if s := &c.shapes[i]; s.was >= 0 {
+			places[s.was] = i
+			for _, g := range s.claims {
+				ks.claims[g].shape = i
+			}
+		}
 	}
+	for i := range old {
+		if places[i] < 0 {
+			a.giveUp(c, &old[i], want{c.index, i})
+		}
+	}
+	move := func(w *want) {
+		if w.client == c.index {
+			w.shape = places[w.shape]
+		}
+	}
+	for i := range ks.wants {
+		move(&ks.wants[i])
+	}
+	for i := range ks.limits {
+		move(&ks.limits[i].want)
+	}
+	ks.wants = slices.DeleteFunc(ks.wants, func(w want) bool { return w.shape < 0 })
+}
+
+// review ends the claims of c for jobs that it no longer asks for. The next run reviews the rest.
+func (a *Allocator) review(c *client) {
+	if a.rules.KeepWhole <= 0 {
+		return
+	}
+	for i := range c.shapes {
+		if s := &c.shapes[i]; !c.listed() || s.Count < s.Members {
+			a.giveUp(c, s, want{c.index, i})
+		}
+	}
+	a.touch(c)
+}
+
+// touch records that the demand or the resources of c have changed.
+func (a *Allocator) touch(c *client) {
+	a.keeping.stale = true
 	if a.keeping.hinted.Has(c.index) {
 		a.keeping.dirty.Add(c.index)
 	}
@@ -71,401 +143,93 @@ func (a *Allocator) review(c *client) {
 // reshaped records that the resources of g changed, or the clients that may be offered it.
 func (a *Allocator) reshaped(g *agent) {
 	a.keeping.changes++
-	if k := a.keeping.On(g.index); k != nil {
-		if c := a.clients.list[k.Client]; !a.mayKeep(c, &c.shapes[k.Shape], g) {
-			a.unclaim(c)
+	a.keeping.stale = true
+	if k := a.claimOn(g); k != nil {
+		if c, s := a.shapeOf(k.want); !a.mayKeep(c, s, g) {
+			a.unclaim(s, g)
 		}
 	}
 }
 
-// free requests a run for the room that k keeps, except on the agents that stay.
-func (a *Allocator) free(k *keep.Claim, stay []keep.Place) {
-	for _, p := range k.On {
-		if !slices.Contains(stay, p) {
-			a.changed(a.agents.list[p.Agent])
+// reconstrained records that c may now be offered other agents.
+func (a *Allocator) reconstrained(c *client) {
+	for i := range c.shapes {
+		c.shapes[i].checked = 0
+		for _, g := range slices.Clone(c.shapes[i].claims) {
+			a.reshaped(a.agents.list[g])
 		}
 	}
-	if k.Limit != keep.NoLimit {
-		a.changed(everyAgent)
-	}
+	a.review(c)
 }
 
-// unclaim ends the claim of c, if it has one, through no fault of c.
-func (a *Allocator) unclaim(c *client) {
-	if k := a.keeping.Of(c.index); k != nil {
-		a.free(k, nil)
-		a.keeping.End(c.index)
-		a.keeping.dirty.Add(c.index)
-	}
-}
-
-// expireKept ends rests, and requests a run for reviews that are due.
-func (a *Allocator) expireKept() {
+// nextTargets returns when the targets are computed next.
+func (a *Allocator) nextTargets() Time {
 	ks := &a.keeping
-	wanted := ks.stale && ks.sweep <= a.now
-	ks.stale = ks.stale && !wanted
-	ks.Expire(a.since(), func(g int32) { a.changed(a.agents.list[g]) }, func(k *keep.Claim) {
-		wanted = true
-		ks.dirty.Add(k.Client)
+	if ks.stale {
+		return ks.paid.Add(-credit)
+	}
+	return max(ks.paid.Add(-credit), ks.alarm)
+}
+
+// nextReview returns when a run must be requested to compute the targets.
+func (a *Allocator) nextReview() (Time, bool) {
+	if a.sched.wanted || a.sched.paused || a.keeping.hinted.Len() == 0 {
+		return 0, false
+	}
+	at := a.nextTargets()
+	return max(at, a.now), at < endOfTime
+}
+
+// expireKept ends rests, and requests a run if the targets are due.
+func (a *Allocator) expireKept() {
+	a.keeping.EndRests(a.since(), func(g int32) {
+		a.keeping.stale = true // rests count as demand
+		a.changed(a.agents.list[g])
 	})
-	if wanted && a.rules.Triggers == OnChange {
+	if at, is := a.nextReview(); is && at <= a.now && a.rules.Triggers == OnChange {
 		a.want()
 	}
 }
 
-// planClaims begins a run. It reviews claims and makes new ones, in the order of the shares. It returns the clients that it reviewed.
-// With many clients these are mostly just those whose hint, resources or kept room have changed.
-func (a *Allocator) planClaims() []*client {
+// reviewClaims begins a run. It renews the targets if they are due, and keeps free room for the shapes that are below theirs. With
+// old targets it looks only at the clients and agents that have changed.
+func (a *Allocator) reviewClaims() {
 	ks := &a.keeping
-	count := ks.hinted.Len()
-	if count == 0 {
-		return nil
+	defer func() { clear(ks.freed) }() // this run visits them
+	a.noteUnused()
+	if ks.hinted.Len() == 0 {
+		return
 	}
-	who := next.Who{Run: a.figures.Runs, Among: ks.hinted}
-	if ks.stale = a.now < ks.sweep; ks.stale {
-		for _, k := range ks.Claims {
-			if k.Limit != keep.NoLimit || slices.ContainsFunc(k.On, func(p keep.Place) bool { return a.sched.marked.Has(p.Agent) }) {
-				ks.dirty.Add(k.Client)
-			}
-		}
-		for i := range ks.hinted.All() {
-			if ks.ended != ks.Ended && a.clients.list[i].unkept == outranked {
-				ks.dirty.Add(i)
-			}
-		}
-		who.Fresh = append(ks.dirty, 0) // not nil
-	} else {
-		ks.sweep = a.now.Add(time.Duration(count/8) * sweepGap)
+	renewed := a.nextTargets() <= a.now
+	if renewed {
+		a.renewTargets()
 	}
-	var reviewed []*client
-	a.order.Ask(&who, func(c int32) bool { reviewed = append(reviewed, a.clients.list[c]); return true })
-	if a.uncorrected() {
-		slices.SortFunc(reviewed, func(c, d *client) int { return int(c.index - d.index) })
+	for i := range ks.dirty.All() {
+		if ks.hinted.Has(i) {
+			a.fitClaims(a.clients.list[i])
+		}
 	}
 	clear(ks.dirty)
-	ks.ended = ks.Ended
-	for _, c := range reviewed {
-		c.unkept = a.planClaim(c)
+	a.keepBelowLimits()
+	a.keepOn(a.agentsToReview(renewed || a.sched.all))
+	if renewed {
+		a.endStalled()
 	}
-	return reviewed
 }
 
-// planClaim keeps room for the first possible shape of c, if that needs it. An earlier shape that fits elsewhere leaves a claim alone.
-func (a *Allocator) planClaim(c *client) (why unkept) {
-	wait, k := c.waiting(nil), a.keeping.Of(c.index)
-	for i := range c.shapes {
-		switch s := &c.shapes[i]; {
-		case wait[i] < s.Members:
-		case !a.isPossible(c, s):
-			why = impossible
-		case k != nil && k.Shape == i:
-			return a.claim(c, i)
-		case s.Members > 1 || !a.fitsNow(c, s):
-			if k != nil {
-				a.free(k, nil)
-				a.keeping.Withdraw(a.since(), c.index)
-			}
-			return a.claim(c, i)
-		case k == nil:
-			a.keeping.dirty.Add(c.index) // another client may take that room
-			return notNeeded
+// agentsToReview returns the agents with a claim or with free room: all of them, or those that have changed.
+func (a *Allocator) agentsToReview(all bool) (list []*agent) {
+	ks, from := &a.keeping, a.sched.marked
+	if all {
+		from = slices.Clone(ks.roomy)
+		for g := range ks.kept.All() {
+			from.Add(g)
 		}
 	}
-	a.unclaim(c)
-	return why
-}
-
-// claim makes or moves the claim of c for its shape i. While a limit has no room for the job, no agent is kept idle for it.
-func (a *Allocator) claim(c *client, i int) unkept {
-	ks, s, k := &a.keeping, &c.shapes[i], a.keeping.Of(c.index)
-	if k == nil && ks.Pause(c.index, false) > a.since() && (ks.Pause(c.index, true) > a.since() || !a.isFree(c, s)) {
-		return pausing
-	}
-	later := a.later(c, i)
-	if !a.isDue(c, s, &later) {
-		a.unclaim(c)
-		return notDue
-	}
-	var on []keep.Place
-	limit, full := int32(keep.NoLimit), a.fullLimit(c, s)
-	if k != nil {
-		limit = k.Limit
-	}
-	if full != nil {
-		limit = full.index
-	} else if on = a.takePlaces(c, s, &later); on != nil && limit == keep.NoLimit && a.lacksHeadroom(c, s) {
-		if lack, _ := a.lackOn(c, s, on); lack == 0 {
-			limit = 0
+	for g := range from.All() {
+		if ks.roomy.Has(g) || ks.kept.Has(g) {
+			list = append(list, a.agents.list[g])
 		}
 	}
-	if limit != keep.NoLimit && !a.takeLimit(c, s, limit, &later) {
-		limit = keep.NoLimit
-	}
-	if on == nil && (full == nil || limit == keep.NoLimit) {
-		a.unclaim(c)
-		return outranked
-	}
-	if k != nil && (k.Limit != limit || !slices.Equal(k.On, on)) {
-		a.free(k, on)
-	}
-	k = ks.Put(a.since(), c.index, i, on, limit)
-	k.Later = later
-	lack, idle := a.lackOn(c, s, on)
-	if full != nil {
-		lack, idle = a.lackBelow(full, s)
-	}
-	if ks.Stalls(a.since(), k, lack, idle) {
-		return a.move(c, k)
-	}
-	return notNeeded
-}
-
-// isFree reports whether s is a gang whose room is free now. Without a claim, richer clients would take it first.
-func (a *Allocator) isFree(c *client, s *shape) bool {
-	if s.Members == 1 {
-		return false
-	}
-	on := a.choose(c, s, nil)
-	lack, _ := a.lackOn(c, s, on)
-	return on != nil && lack == 0
-}
-
-// move ends a claim that has stalled, and makes one on other agents if there are any.
-func (a *Allocator) move(c *client, k *keep.Claim) unkept {
-	ks, s := &a.keeping, &c.shapes[k.Shape]
-	lacks := func(p keep.Place) bool { return s.membersIn(a.usable(c, a.agents.list[p.Agent].free)) < p.Members }
-	for _, p := range k.On {
-		if lacks(p) && !a.uncorrected() {
-			ks.Avoid(c.index, p.Agent)
-		}
-	}
-	on := a.choose(c, s, nil)
-	a.free(k, nil)
-	ks.GiveUp(a.since(), k, slices.ContainsFunc(k.On, lacks) && on != nil &&
-		!slices.ContainsFunc(on, func(p keep.Place) bool { return lacks(p) && ks.Avoids(c.index, p.Agent) }))
-	return a.claim(c, k.Shape)
-}
-
-// takeLimit reports whether c may keep room below the limit of role n. A role keeps it for one client, so another may lose its claim.
-func (a *Allocator) takeLimit(c *client, s *shape, n int32, later *amount.Vec) bool {
-	if a.uncorrected() {
-		return false
-	}
-	for _, k := range a.keeping.Limits {
-		if k.Limit == n && k.Client != c.index {
-			wins := a.outranks(c, s, later, k)
-			if wins {
-				a.unclaim(a.clients.list[k.Client])
-			}
-			return wins
-		}
-	}
-	return true
-}
-
-// takePlaces returns the places to keep for c, or nil. If they or a claim cannot be had otherwise, c takes over a claim that it outranks.
-func (a *Allocator) takePlaces(c *client, s *shape, later *amount.Vec) []keep.Place {
-	ks, others := &a.keeping, 0
-	for _, k := range ks.Claims {
-		if k.Client != c.index && len(k.On) > 0 {
-			others++
-		}
-	}
-	spare := others < a.mostKept()
-	if spare {
-		if on := a.choose(c, s, nil); on != nil {
-			return on
-		}
-	}
-	helps := func(p keep.Place) bool { return !spare || a.mayKeep(c, s, a.agents.list[p.Agent]) }
-	for _, k := range slices.Backward(ks.Claims) {
-		if k.Client == c.index || !slices.ContainsFunc(k.On, helps) || !a.outranks(c, s, later, k) {
-			continue
-		}
-		on := a.choose(c, s, k)
-		if lack, _ := a.lackOn(c, s, on); on == nil || lack == 0 && s.Members == 1 && a.comesFirst(c, k) {
-			return nil // in the second case it gets that room anyway
-		}
-		a.unclaim(a.clients.list[k.Client])
-		return on
-	}
-	return nil
-}
-
-// mostKept returns how many claims may keep room on agents at once.
-func (a *Allocator) mostKept() int {
-	if most := a.bounds.KeptWhole; most > 0 {
-		return most
-	}
-	return max(a.agents.len()/10, 1)
-}
-
-// choose returns the places that lack least for a job of s, or nil if there are too few. It leaves out the agents of other claims
-// than loser. Full agents all lack the same, so it looks at only a few of them.
-func (a *Allocator) choose(c *client, s *shape, loser *keep.Claim) []keep.Place {
-	ks, own := &a.keeping, a.keeping.Of(c.index)
-	ks.choice.Reset()
-	forNext := own != nil && len(own.On) > 0 && s.Members == 1 && s.Count > 1 // a free agent gets one task; the claim stays for the next
-	add := func(g *agent) {
-		if !a.mayKeep(c, s, g) || a.refusesTask(c, s, g) {
-			return
-		}
-		if o := a.option(c, s, g); !forNext || o.Kept || o.Free == 0 {
-			ks.choice.Add(o)
-		}
-	}
-	for _, k := range [...]*keep.Claim{own, loser} {
-		for i := 0; k != nil && i < len(k.On); i++ {
-			add(a.agents.list[k.On[i].Agent])
-		}
-	}
-	for i := range ks.roomy.All() {
-		if ks.On(i) == nil {
-			add(a.agents.list[i])
-		}
-	}
-	beyond := 0
-	for g := range a.agents.all() {
-		if ks.choice.Fits >= s.Members {
-			if beyond++; ks.choice.Good >= s.Members || beyond > lookBeyond {
-				break
-			}
-		}
-		if !ks.roomy.Has(g.index) && ks.On(g.index) == nil {
-			add(g)
-		}
-	}
-	return ks.choice.Best(s.Members)
-}
-
-// option describes g as a place for a job of s.
-func (a *Allocator) option(c *client, s *shape, g *agent) keep.Option {
-	free, k := a.usable(c, g.free), a.keeping.On(g.index)
-	o := keep.Option{
-		Agent: g.index, Name: string(g.id), Free: s.membersIn(free), Most: s.membersIn(a.usable(c, g.total)),
-		Kept: k != nil && k.Client == c.index, Vain: a.keeping.Avoids(c.index, g.index),
-	}
-	for name, q := range s.Unit.All() {
-		o.Lack = max(o.Lack, min(float64(o.Free+1)-float64(free.Quantity(name))/float64(q), 1))
-	}
-	for _, u := range g.uses {
-		if u.client != c {
-			o.Guaranteed = o.Guaranteed || a.guaranteedPart(u.client, c) >= 1
-		} else if o.Own = unitsIn(u.b.Res, s.Unit); len(c.shapes) > 1 {
-			o.Own = min(o.Own, s.Running)
-		}
-	}
-	for _, open := range g.offers {
-		if open.client == c {
-			o.Own += unitsIn(open.b.Res, s.Unit)
-		}
-	}
-	return o
-}
-
-// lackOn measures what the places lack for a job of s, and reports whether some of their room is idle.
-func (a *Allocator) lackOn(c *client, s *shape, on []keep.Place) (lack float64, idle bool) {
-	for _, p := range on {
-		free := a.usable(c, a.agents.list[p.Agent].free)
-		for name, q := range s.Unit.All() {
-			lack += max(float64(p.Members)-float64(free.Quantity(name))/float64(q), 0)
-		}
-		idle = idle || a.keeping.roomy.Has(p.Agent)
-	}
-	return lack, idle
-}
-
-// lackBelow is like lackOn, for the limit of role n. It is always more, because agents are kept afterwards.
-func (a *Allocator) lackBelow(n *node, s *shape) (lack float64, idle bool) {
-	job, lack, idle := a.jobOf(s), float64(math.MaxInt32), true
-	for i := range job.Len() {
-		if q, room := job.Get(i), a.quota.Account(n.index, i).Room; q > 0 && room < q {
-			lack, idle = lack+float64(q-room)/float64(q), idle && room > 0
-		}
-	}
-	return lack, idle
-}
-
-// isPossible reports whether a job of s could start if nothing else ran.
-func (a *Allocator) isPossible(c *client, s *shape) bool {
-	if s.checked != a.keeping.changes {
-		members := 0
-		for g := range a.agents.all() {
-			if a.mayKeep(c, s, g) {
-				if members += s.membersIn(a.usable(c, g.total)); members >= s.Members {
-					break
-				}
-			}
-		}
-		s.checked, s.possible = a.keeping.changes, members >= s.Members
-	}
-	if !s.possible || s.Members > 1 && !c.gangs {
-		return false
-	}
-	for n := c.role; n != nil && a.quota.Count > 0; n = n.parent {
-		job := a.jobOf(s)
-		for i := range job.Len() {
-			if x := a.quota.Account(n.index, i); x.Limited && x.Limit < job.Get(i) {
-				return false
-			}
-		}
-	}
-	return true
-}
-
-// fitsNow reports whether a task of s could be offered without a claim.
-func (a *Allocator) fitsNow(c *client, s *shape) bool {
-	if a.fullLimit(c, s) != nil || a.lacksHeadroom(c, s) {
-		return false
-	}
-	for i := range a.keeping.roomy.All() {
-		g, k := a.agents.list[i], a.keeping.On(i)
-		if k != nil && !a.sched.marked.Has(i) && !a.sched.fresh.Has(c.index) { // else c would have got what is free there
-			continue
-		}
-		if a.fits(c, g, s.Unit, g.free) && a.mayKeep(c, s, g) && (k == nil || a.usable(c, g.free).ContainsQuantities(s.Unit.Add(a.keptOn(g, k)))) {
-			return true
-		}
-	}
-	return false
-}
-
-// mayKeep reports whether a task of s could run on g if nothing were used there.
-func (a *Allocator) mayKeep(c *client, s *shape, g *agent) bool {
-	return g.offerable && a.hidden(c, g) == 0 && a.fits(c, g, s.Unit, g.total) && (c.constraints == nil || c.constraints.allow(g)) && s.allows(g)
-}
-
-// refusesTask reports whether c has refused room for a task of s on g.
-func (a *Allocator) refusesTask(c *client, s *shape, g *agent) bool {
-	return a.refusals.Refuses(g.index, c.index, nil) &&
-		a.refusals.Refuses(g.index, c.index, a.sizes.Bundle(a.needed(a.usable(c, g.total), resource.Resources{}, s.Unit)))
-}
-
-// fits reports whether unit fits into the part of b that c could have; b is a part of g.
-func (a *Allocator) fits(c *client, g *agent, unit resource.Quantities, b *amount.Bundle) bool {
-	r := a.usable(c, b)
-	if c.constraints == nil || !c.constraints.narrows {
-		return r.ContainsQuantities(unit)
-	}
-	return slices.ContainsFunc(c.constraints.groups, func(gr *group) bool {
-		if !gr.holds(g) {
-			return false
-		}
-		n := a.narrow(gr, a.sizes.Bundle(r)).Res
-		return n.ContainsQuantities(unit) && n.ContainsQuantities(gr.AtLeast)
-	})
-}
-
-// usable returns the part of b that c may have and can handle.
-func (a *Allocator) usable(c *client, b *amount.Bundle) resource.Resources {
-	if b.Kinds&^amount.Other == 0 {
-		return b.Res
-	}
-	return b.Res.Filter(c.canUse)
-}
-
-// canUse reports whether c may have e and can handle it.
-func (c *client) canUse(e resource.Resource) bool {
-	owner := e.Owner()
-	return (owner == "" || c.role.name.IsWithin(owner)) && lacks(amount.KindOf(&e), c.framework.caps) == 0
+	return list
 }

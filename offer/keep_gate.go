@@ -1,12 +1,19 @@
 package offer
 
 import (
+	"slices"
+
 	"github.com/proffer-go/proffer/offer/internal/amount"
-	"github.com/proffer-go/proffer/offer/internal/keep"
 	"github.com/proffer-go/proffer/resource"
 )
 
-// This file says what claims and rests do to offers, and offers to them (docs/allocator.md §6).
+// This file says what claims and rests do to offers, and offers to them.
+
+// keepsRoomOf reports whether room is kept or rests on g, or is kept below any limit.
+func (a *Allocator) keepsRoomOf(g *agent) bool {
+	ks := &a.keeping
+	return a.rules.KeepWhole > 0 && (len(ks.limits) > 0 || ks.kept.Has(g.index) || ks.RestsOn(g.index) != nil)
+}
 
 // leaveKept checks GateKept. It removes from v the room that is kept or rests for other jobs.
 func (r *run) leaveKept(c *client, g *agent, v *verdict, p purpose) {
@@ -19,41 +26,39 @@ func (r *run) leaveKept(c *client, g *agent, v *verdict, p purpose) {
 			left = without(left, common, name, free.Quantity(name)-q)
 		}
 	}
-	if k := a.keeping.On(g.index); k != nil && r.mustLeave(c, g, v, k, p) {
-		d := a.clients.list[k.Client]
-		if cpus := d.shapes[k.Shape].Unit.Get("cpus"); g.free.Kinds&^amount.Other == 0 && cpus > 0 && g.free.Res.Quantity("cpus") <= cpus {
+	if k := a.claimOn(g); k != nil && a.mustLeave(c, g, v, k, p) {
+		if a.keepsAllCPUs(g, k) {
 			v.gate = GateKept // no task runs without cpus
 			return
 		}
+		d, s := a.shapeOf(k.want)
+		left = left.SubSaturating(s.ports)
 		leave(d, a.keptOn(g, k))
 	}
 	for _, x := range a.keeping.RestsOn(g.index) {
-		if d := a.clients.list[x.Client]; !x.Room.IsEmpty() && d != c && !a.isGuaranteedBeside(c, d, v) && a.standing(c, d, nil) > a.standing(d, c, nil) {
+		if d := a.clients.list[x.Client]; !x.Room.IsEmpty() && a.mustLeaveRest(c, d, g, v) {
 			leave(d, x.Room)
 		}
 	}
-	for _, k := range a.limitsOver(c) {
-		if !r.mustLeave(c, g, v, k, p) {
-			continue
-		}
-		d := a.clients.list[k.Client]
-		job, rationed := a.jobOf(&d.shapes[k.Shape]), left.Filter(amount.Rationed)
-		for i := range job.Len() {
-			room := a.quota.Account(k.Limit, i).Room
-			if k.Limit == 0 {
-				room = a.surplusFor(d, i)
-			}
-			if job.Get(i) > 0 {
-				left = without(left, rationed, a.sizes.Name(i), resource.Scalar(room-job.Get(i)))
-			}
+	for _, k := range a.limitsOver(c, g, v.Res) {
+		if !a.isGuaranteedBeside(c, a.clients.list[k.client], g, v) {
+			left = a.withoutLimitClaim(left, k)
 		}
 	}
 	if left.Equal(v.Res) {
 		return
 	}
-	if v.cutTo(a.sizes.Bundle(left)); !a.passesMinimum(c, g, v.Bundle) {
+	v.cutTo(a.sizes.Bundle(left))
+	if !a.passesMinimum(c, g, v.Bundle) {
 		v.gate = GateKept
 	}
+}
+
+// keepsAllCPUs reports whether k keeps all free cpus of g.
+func (a *Allocator) keepsAllCPUs(g *agent, k *claim) bool {
+	_, s := a.shapeOf(k.want)
+	kept := s.unit.Get(cpus) * int64(k.members)
+	return g.free.Kinds&^amount.Other == 0 && kept > 0 && g.free.All.Get(cpus) <= kept
 }
 
 // without returns r with at most so much of one name in part, which is a part of r.
@@ -65,73 +70,72 @@ func without(r, part resource.Resources, name string, most resource.Scalar) reso
 }
 
 // keptOn returns the room that k keeps on g.
-func (a *Allocator) keptOn(g *agent, k *keep.Claim) resource.Quantities {
-	c := a.clients.list[k.Client]
-	return needs(withoutVolumes(a.usable(c, g.total)), amount.Times(c.shapes[k.Shape].Unit, k.MembersOn(g.index)))
+func (a *Allocator) keptOn(g *agent, k *claim) resource.Quantities {
+	c, s := a.shapeOf(k.want)
+	return needs(withoutVolumes(a.usable(c, g.total)), amount.Times(s.Unit, k.members))
 }
 
-// limitsOver returns the claims below a limit that counts for c. A client gives way only to claims that are not younger than its own,
-// so two clients never wait for each other.
-func (a *Allocator) limitsOver(c *client) (claims []*keep.Claim) {
-	for _, k := range a.keeping.Limits {
-		if k.Limit == 0 || c.role.name.IsWithin(a.roles.list[k.Limit].name) {
-			claims = append(claims, k)
-		}
-		if k.Client == c.index {
-			break
-		}
-	}
-	return claims
-}
-
-// mustLeave reports whether v must leave the room of k free. A client's own claim is free only for its job.
-func (r *run) mustLeave(c *client, g *agent, v *verdict, k *keep.Claim, p purpose) bool {
-	d := r.a.clients.list[k.Client]
-	switch s := &d.shapes[k.Shape]; {
+// mustLeave reports whether v must leave the room of k free. The keeper may take it only for its job. Others may take it only for a
+// guarantee, and not to replace their tasks there: then the room would never become free.
+func (a *Allocator) mustLeave(c *client, g *agent, v *verdict, k *claim, p purpose) bool {
+	switch d, s := a.shapeOf(k.want); {
 	case d != c:
-		return !r.a.isGuaranteedBeside(c, d, v) && !r.a.comesFirst(c, k)
-	case c.isCut() && p.gang.shape == nil && c.firstFit(g, v.Res) == nil:
-		return false // its hint refuses this room anyway
-	case s.Members > 1 || p.gang.shape != nil:
+		return !a.isGuaranteedBeside(c, d, g, v) || slices.Contains(k.left, c.index)
+	case p.isForGang():
 		return p.gang.shape != s
+	case c.isCut() && c.firstFit(g, v.Res) == nil:
+		return false // its hint refuses this room anyway
 	default:
-		return !v.Res.ContainsQuantities(s.Unit) || !s.allows(g)
+		return s.isGang() || !v.Res.ContainsQuantities(s.Unit) || !s.allows(g)
 	}
 }
 
-// noteGrant is called before c, which has a hint, is offered b of g. This may serve its claim, or use its rests.
-func (r *run) noteGrant(c *client, g *agent, b *amount.Bundle, p purpose) {
-	ks := &r.a.keeping
-	if ks.dirty.Add(c.index); ks.Resting(c.index) > 0 {
+// mustLeaveRest reports whether v must leave the room free that rests for d. Only richer clients must.
+func (a *Allocator) mustLeaveRest(c, d *client, g *agent, v *verdict) bool {
+	return d != c && !a.isGuaranteedBeside(c, d, g, v) && a.standing(c, d) > a.standing(d, c)
+}
+
+// isGuaranteedBeside reports whether v fills a guarantee of c that does not serve keeper, too. A hinted task must fit into it whole.
+func (a *Allocator) isGuaranteedBeside(c, keeper *client, g *agent, v *verdict) bool {
+	if v.Sure.IsZero() {
+		return false
+	}
+	if s := c.firstFit(g, v.Res); s != nil {
+		for i := range s.unit.Len() {
+			if sure := v.Sure.Get(i); sure > 0 && sure < s.unit.Get(i) {
+				return false
+			}
+		}
+	}
+	for n := c.role; n != nil && !keeper.role.name.IsWithin(n.name); n = n.parent {
+		if a.quota.IsUnmet(n.index) {
+			return true
+		}
+	}
+	return false
+}
+
+// noteGrant is called after c, which has a hint, was offered b of g. This may serve its claim, or use its rests.
+func (a *Allocator) noteGrant(c *client, g *agent, b *amount.Bundle, p purpose) {
+	ks := &a.keeping
+	if ks.Resting(c.index) > 0 {
 		ks.Wake(c.index, g.index, b.Res.Quantities())
 	}
-	k := ks.Of(c.index)
-	if k == nil || p.gang.shape != nil {
+	k := a.claimOn(g)
+	if k != nil && k.client == c.index {
+		_, s := a.shapeOf(k.want)
+		if n := unitsIn(b.Res, s.Unit); n > 0 && s.isGang() == p.isForGang() {
+			a.noteKeptOffer(c, s, k)
+			a.claim(k.want, g, k.members-n)
+		}
+	}
+	if p.isForGang() { // offerGang goes on when all members have their offers
 		return
 	}
-	s := &c.shapes[k.Shape]
-	if n := unitsIn(b.Res, s.Unit); s.Members == 1 && n > 0 && s.allows(g) && (len(k.On) == 0 || k.On[0].Agent == g.index || c.waiting(nil)[k.Shape] <= n) {
-		r.serveClaim(c, k.Shape, g)
+	a.fitClaims(c)
+	if k != nil { // what is left may serve the next lacking task
+		a.keepOn([]*agent{g})
 	}
-}
-
-// serveClaim records that c is about to be offered a job of its shape i, on g and perhaps other agents.
-func (r *run) serveClaim(c *client, i int, g *agent) {
-	a, s := r.a, &c.shapes[i]
-	if k := a.keeping.Of(c.index); k != nil {
-		for _, p := range k.On {
-			r.again.Add(p.Agent)
-		}
-		if k.Limit != keep.NoLimit {
-			r.again.Add(g.index) // with quota, this stands for all agents
-		}
-	}
-	job, later := a.jobOf(s), a.later(c, i)
-	more := job.Clone()
-	more.Sub(&later)
-	_, guaranteed := a.unmet(c, s, &later, nil)
-	above := !guaranteed && a.order.WouldExceed(c.index, &more, &job)
-	a.keeping.Serve(a.since(), c.index, keep.Job{Unit: s.Unit, Members: s.Members}, a.shareOf(c), above)
 }
 
 // rest is called when a task of c, which has a hint, has freed b on g. That room rests, because c may not have asked for its next

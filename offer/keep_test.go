@@ -158,9 +158,11 @@ func TestWhatLetsAKeptAgentGo(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := keeping(t)
 			ofSmallTasks(s)
-			require.Len(t, s.a.KeptRoom(), 1)
+			s.release("S", "s", "A1", "cpus:1")
+			s.expect()
+			require.Len(t, s.a.KeptRoom()[0].Agents, 1)
 			s.ok(change(s))
-			require.Empty(t, s.a.KeptRoom())
+			require.Empty(t, s.a.KeptRoom()[0].Agents)
 		})
 	}
 	t.Run("removed agent", func(t *testing.T) {
@@ -223,10 +225,12 @@ func TestNothingIsKeptForWhoDoesNotStarve(t *testing.T) {
 	t.Run("room elsewhere", func(t *testing.T) {
 		s := keeping(t)
 		s.agent("A0", "cpus:4")
-		s.framework("L", "l")
+		s.together(func() {
+			s.framework("L", "l")
+			s.hint("L", "l", 1, "cpus:4")
+		})
 		s.expect("A0 -> L/l: cpus:4")
 		s.decline("L", "A0", time.Hour)
-		s.hint("L", "l", 1, "cpus:4")
 		s.agent("A1", "cpus:4", "used=S/s/cpus:3")
 		s.expect()
 		s.framework("S", "s")
@@ -241,11 +245,11 @@ func TestNothingIsKeptForWhoDoesNotStarve(t *testing.T) {
 	})
 }
 
-// One agent is kept per client, and a tenth of all, or what the bound says.
+// A fifth of the cluster may wait for tasks to end, and beyond that one job of each shape. Bounds.KeptWhole limits the jobs.
 //
 // docs/allocator.md §6
 func TestHowManyAgentsAreKept(t *testing.T) {
-	for most, want := range map[int]int{0: 2, 1: 1, 3: 3, 9: 4} {
+	for most, want := range map[int]int{0: 4 + 3, 1: 1, 3: 3, 9: 4 + 3} {
 		rules := offer.DefaultRules(offer.V1)
 		rules.Coalesce, rules.KeepWhole = 0, time.Minute
 		a, err := offer.New(offer.Config{Rules: rules, AgentOrder: offer.OrderByName, Bounds: offer.Bounds{KeptWhole: most}})
@@ -254,10 +258,12 @@ func TestHowManyAgentsAreKept(t *testing.T) {
 		for i := range 20 {
 			s.agent(offer.AgentID(fmt.Sprint("A", i)), "cpus:4", "used=S/s/cpus:1")
 		}
+		s.ok(a.SetWeights(0, []role.Weight{{Role: "l", Weight: 10}}))
 		for i := range 4 {
 			f := offer.FrameworkID(fmt.Sprint("L", i))
 			s.framework(f, "l")
 			s.hint(f, "l", 5, "cpus:4")
+			s.expect()
 		}
 		s.expect()
 		s.framework("S", "s")

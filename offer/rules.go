@@ -130,13 +130,12 @@ type Rules struct {
 	// EveryAttribute lets constraints check all attributes of a name, also numbers and ranges. Without it only the first one counts,
 	// and if it is not text, the framework must check it itself (docs/allocator.md §5).
 	EveryAttribute bool
-	// KeepWhole keeps room for hinted jobs that fit nowhere, so that small tasks cannot starve them (docs/allocator.md §6). It is the
-	// longest time that such room stays idle while the job gets no closer to its start. The default is 0: no room is kept. It needs
-	// Hints.
+	// KeepWhole keeps room for the hinted jobs that are due, so that small tasks cannot starve them (docs/allocator.md §6). It is the
+	// longest time that such room stays idle while the job gets no closer to its start. So it should be longer than most tasks take.
+	// The default is 0: no room is kept. It needs Hints.
 	//
-	// A client keeps room for one job at a time; Bounds.KeptWhole limits them all. If a job gets no closer to its start for a minute,
-	// room is kept on other agents instead. That time doubles with each move, up to KeepWhole. A client that has kept room in vain may
-	// have to wait before it keeps room again.
+	// Room is kept for all tasks that a client lacks of its share: up to a fifth of the cluster, and beyond that for one job of each
+	// shape. Bounds.KeptWhole can limit the jobs. A principal who has kept room in vain must wait before keeping room again.
 	KeepWhole time.Duration
 	// Rescind allows the allocator to take back offers: for changed agents, quota, weights, roles, operators and time.
 	Rescind bool

@@ -57,7 +57,7 @@ func (r *run) bind(a *Allocator) {
 func (r *run) over(everywhere bool, out *Batch) {
 	a, s := r.a, &r.a.sched
 	a.figures.Runs++
-	reviewed := a.planClaims()
+	a.reviewClaims()
 	everywhere = everywhere || s.all
 	r.number, r.freshOnly, r.list = a.figures.Runs, everywhere && !s.all, r.list[:0]
 	isCandidate := func(g *agent) bool { return g != nil && g.offerable && (everywhere || s.marked.Has(g.index)) }
@@ -74,7 +74,7 @@ func (r *run) over(everywhere bool, out *Batch) {
 	if len(r.list) > 0 {
 		r.decide()
 	}
-	r.offerGangs(reviewed)
+	r.offerGangs()
 	r.tell(a.offers.list[before:], out)
 	a.askHolders(everywhere, out)
 	r.done()
@@ -142,10 +142,12 @@ func (r *run) done() {
 	clear(s.marked)
 	clear(s.fresh)
 	s.marked, s.fresh, s.all, s.wanted, s.counted = s.marked[:0], s.fresh[:0], false, false, false
-	for i := range r.again.All() {
-		r.a.changed(r.a.agents.list[i])
+	for _, set := range [...]amount.Set{r.again, r.a.keeping.freed} {
+		for i := range set.All() {
+			r.a.changed(r.a.agents.list[i])
+		}
+		clear(set)
 	}
-	clear(r.again)
 }
 
 // sort sorts the agents for this stage: by id, or by a random key that does not depend on the other agents.

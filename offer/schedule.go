@@ -234,8 +234,8 @@ func (a *Allocator) NextDeadline() (first Time, any bool) {
 	at(a.nextOfHold())
 	if onChange {
 		partAt(a.quota.NextExpiry())
-		partAt(a.keeping.NextDeadline())
-		at(a.keeping.sweep, a.keeping.stale)
+		partAt(a.keeping.NextRestEnd())
+		at(a.nextReview())
 		partAt(a.refusals.NextEnd())
 	}
 	if o := a.offers.first(); o != nil {
@@ -302,6 +302,7 @@ func (a *Allocator) Poll(now Time, out *Batch) {
 func (a *Allocator) endWhatIsOver() {
 	a.expire()
 	if a.rules.HeadroomExpiry > 0 && a.quota.Expire(a.since()) {
+		a.keeping.stale = true
 		a.changed(everyAgent)
 	}
 	if a.sched.leftAlone {

@@ -102,18 +102,20 @@ func TestRoomIsKeptOnlyWhereTheShapeCanRun(t *testing.T) {
 	}
 }
 
+// Nothing ends on the agent that lacks least. The user pauses for as long as it was idle, and then keeps another agent.
 func TestKeptRoomMovesIfNothingEnds(t *testing.T) {
-	s := keeping(t, func(r *offer.Rules) { r.KeepWhole = time.Hour })
-	s.fullAgents(3, 2, 1)
+	s := keeping(t)
+	s.fullAgents(2, 0, 0)
+	s.play(time.Hour)
+	s.release("S", "s", "A3", "cpus:1") // so tasks of an hour are usual
 	s.framework("L", "l")
 	s.hint("L", "l", 1, "cpus:4")
-	s.expect()
-	for i, patience := range []time.Duration{time.Minute, 2 * time.Minute, 4 * time.Minute} {
-		s.play(patience - 1)
-		require.Equal(t, []offer.AgentID{offer.AgentID(fmt.Sprint("A", i+1))}, s.keptOn("L"))
-		s.play(1)
-	}
-	require.Equal(t, "room was kept for it before, so others have their turn for 4m0s", s.a.KeptRoom()[0].WhyNot)
+	s.play(time.Minute - 1)
+	require.Equal(t, []offer.AgentID{"A1"}, s.keptOn("L"))
+	s.play(1)
+	require.Equal(t, "room was kept for its user in vain, so others have their turn for 1m0s", s.a.KeptRoom()[0].WhyNot)
+	s.play(time.Minute)
+	require.Equal(t, []offer.AgentID{"A3"}, s.keptOn("L"))
 }
 
 func TestProgressOutlastsKeepWhole(t *testing.T) {
@@ -136,13 +138,14 @@ func TestLaterShapesNeitherCountNorGetKeptRoom(t *testing.T) {
 		small.Running = running
 		s.framework("L", "l")
 		s.shapes("L", "l", shape(1, "cpus:4"), small)
+		s.framework("S", "s")
 		s.expect()
-		require.Equal(t, want, s.a.KeptRoom()[0].WhyNot)
 		if s.release("L", "l", "A1", "cpus:1"); want == "" {
 			s.expect()
 		} else {
 			s.expect("A1 -> L/l: cpus:1")
 		}
+		require.Equal(t, want, s.a.KeptRoom()[0].WhyNot)
 	}
 }
 

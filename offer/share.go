@@ -35,9 +35,9 @@ func (a *Allocator) bindShare() {
 	})
 }
 
-// standing returns the weighted share of c in a comparison with d. It subtracts less from the resources of c; less may be nil. If their
-// roles differ, it finds the point where the two roles separate in the tree of roles, and returns the share of c's branch there.
-func (a *Allocator) standing(c, d *client, less *amount.Vec) float64 {
+// standing returns the weighted share of c in a comparison with d. If their roles differ, it finds the point where the two roles
+// separate in the tree of roles, and returns the share of c's branch there.
+func (a *Allocator) standing(c, d *client) float64 {
 	var held amount.Vec
 	weight := 1.
 	switch n := c.role; {
@@ -56,9 +56,6 @@ func (a *Allocator) standing(c, d *client, less *amount.Vec) float64 {
 			n = n.parent
 		}
 		held, weight = a.weighs(n), a.set.weights.Of(n.name)
-	}
-	if less != nil {
-		held = amount.Less(&held, less)
 	}
 	return a.order.ShareOf(&held) / weight
 }

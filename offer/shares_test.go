@@ -395,6 +395,8 @@ func TestRoomBelowALimitIsKeptForAWhile(t *testing.T) {
 	q, err := quota.Parse("lab", "", "cpus:4")
 	w.ok(err)
 	w.ok(w.a.SetQuota(0, []quota.Config{q}, true))
+	job(w, "lab", 1).lasts = w.between(time.Hour, time.Hour) // so the next task is not taken for a service
+	w.run(2 * time.Hour)
 	job(w, "lab", 2).lasts = w.between(day, day)
 	w.run(time.Second)
 	large := job(w, "lab", 3)
@@ -404,7 +406,7 @@ func TestRoomBelowALimitIsKeptForAWhile(t *testing.T) {
 	w.run(59 * time.Minute)
 	require.Len(t, outside.started, 1)
 	require.Empty(t, small.started)
-	require.Equal(t, `the room below the limit of role "lab" is kept for a task of framework "f0001"`, w.a.Explain(small.id, "lab", "agent0").Reason)
+	require.Equal(t, `the room below the limit of role "lab" is kept for a task of framework "f0002"`, w.a.Explain(small.id, "lab", "agent0").Reason)
 	w.run(time.Minute)
 	require.Len(t, small.started, 1)
 	require.Empty(t, large.started)

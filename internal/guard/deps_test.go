@@ -38,7 +38,7 @@ type rule struct {
 // Sets of packages that stand for "… and below" in the drawing.
 var (
 	values   = []string{"internal/usertext", "internal/strictjson", "role", "resource", "role/quota", "reservation", "drf"}
-	parts    = []string{"offer/internal/amount", "offer/internal/next", "offer/internal/entitle", "offer/internal/refusal", "offer/internal/keep"}
+	parts    = []string{"offer/internal/amount", "offer/internal/next", "offer/internal/entitle", "offer/internal/refusal", "offer/internal/keep", "offer/internal/target"}
 	upToMsg  = append(slices.Clone(values), "offer", "offer/msg")
 	machines = []string{"offer/master", "offer/agent", "offer/framework"}
 	upToHost = slices.Concat(upToMsg, machines, []string{"offer/registry", "offer/replay", "transport", "transport/host"})
@@ -56,7 +56,8 @@ var table = map[string]rule{
 	"offer/internal/amount":       {pure: true, own: []string{"drf", "resource"}, why: "what the parts of the allocator count with, and all that they have in common"},
 	"offer/internal/next":         {pure: true, own: []string{"drf", "offer/internal/amount"}, why: "who is next; no part of the allocator sees another"},
 	"offer/internal/entitle":      {pure: true, own: []string{"role", "resource", "offer/internal/amount"}, why: "how much a role may have; no part of the allocator sees another"},
-	"offer/internal/keep":         {pure: true, own: []string{"resource", "offer/internal/amount"}, why: "which room is kept, and for how long; no part of the allocator sees another"},
+	"offer/internal/keep":         {pure: true, own: []string{"resource", "offer/internal/amount"}, why: "what is remembered to keep room; no part of the allocator sees another"},
+	"offer/internal/target":       {pure: true, own: []string{"offer/internal/amount"}, why: "what everybody is due; no part of the allocator sees another"},
 	"offer/internal/refusal":      {pure: true, own: []string{"offer/internal/amount"}, extern: []string{"github.com/google/btree"}, why: "who refused what; no part of the allocator sees another"},
 	"offer/queue":                 {pure: true, own: append(slices.Clone(values), "offer", "offer/queue/internal/tree", "offer/queue/internal/vector"), why: "a job queue to call from a loop of one's own"},
 	"offer/queue/internal/tree":   {pure: true, own: []string{"offer/queue/internal/vector"}, why: "sorted sets; they know no job"},

@@ -59,7 +59,6 @@ func TestNoStatementHidesInAnIf(t *testing.T) {
 			return err
 		case entry.Name() == "testdata" || entry.Name() == ".git":
 			return fs.SkipDir
-		case strings.HasPrefix(filepath.ToSlash(name), "../../offer/keep") || strings.Contains(filepath.ToSlash(name), "offer/internal/keep"):
 		case strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go"):
 			places = append(places, hiddenStatements(t, name, nil)...)
 		}

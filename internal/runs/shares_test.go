@@ -124,9 +124,11 @@ func (client) Returned(*runner.Command) {}
 func (c client) Ended(*runner.Command)  { c.Release() }
 
 // begin starts commands in a role, with proffer run or proffer submit.
-func (m *market) begin(r role.Name, spec runner.Spec) {
+func (m *market) begin(r role.Name, spec runner.Spec) { m.beginAs(string(r), r, spec) }
+
+func (m *market) beginAs(user string, r role.Name, spec runner.Spec) {
 	if spec.Role = r; m.random.IntN(2) == 0 {
-		m.submit("ann", spec)
+		m.submit(user, spec)
 		return
 	}
 	require.NoError(m.t, spec.Check())
@@ -140,7 +142,7 @@ func (m *market) begin(r role.Name, spec runner.Spec) {
 	run := &runner.Run{Spec: &spec, Unique: "x"}
 	run.Listener = client{run}
 	s.Add(run)
-	m.Scheduler(spec.Framework("ann", ""), s)
+	m.Scheduler(spec.Framework(user, ""), s)
 	m.Advance(time.Second)
 }
 

@@ -77,3 +77,28 @@ func Portion(q, part, whole int64) int64 {
 	r, _ := bits.Div64(h, l, uint64(whole))
 	return int64(r)
 }
+
+// Fits counts how often unit fits into has, up to MostUnits.
+func Fits(has, unit *Vec) int {
+	least := int64(MostUnits)
+	for i := range unit.Len() {
+		q := unit.Get(i)
+		if q <= 0 {
+			continue
+		}
+		if has.Get(i) < q {
+			return 0
+		}
+		least = min(least, has.Get(i)/q)
+	}
+	return int(least)
+}
+
+// Scaled returns n times unit.
+func Scaled(unit *Vec, n int) Vec {
+	v := unit.Clone()
+	for i := range v.Len() {
+		v.Set(i, v.Get(i)*int64(n))
+	}
+	return v
+}

@@ -48,7 +48,8 @@ func (rs *rests) drop(g int32, over func(Rest) bool) bool {
 		}
 		return true
 	})
-	if rs.on[g] = left; len(left) == 0 {
+	rs.on[g] = left
+	if len(left) == 0 {
 		delete(rs.on, g)
 	}
 	return len(left) < before
@@ -99,3 +100,17 @@ func (b *Book) Wake(c, g int32, got resource.Quantities) {
 
 // ForgetAgent ends the rests on agent g.
 func (b *Book) ForgetAgent(g int32) { b.rests.drop(g, func(Rest) bool { return true }) }
+
+// ForgetClient empties the rests of client c.
+func (b *Book) ForgetClient(c int32) { b.rests.forget(c) }
+
+// NextRestEnd returns when EndRests has something to do.
+func (b *Book) NextRestEnd() (time.Duration, bool) {
+	if len(b.rests.ends) == 0 {
+		return 0, false
+	}
+	return b.rests.ends[0].until, true
+}
+
+// EndRests ends rests after their time, and calls rested for their agents.
+func (b *Book) EndRests(now time.Duration, rested func(g int32)) { b.rests.expire(now, rested) }

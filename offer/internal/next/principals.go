@@ -112,14 +112,21 @@ func (o *Order) partOfRole(c int32) float64 {
 	return parts
 }
 
+// HeldByUser returns what the principal of client c holds in its role, or else what c holds.
+func (o *Order) HeldByUser(c int32) *amount.Slim {
+	if x := &o.clients[c]; x.team != nil {
+		return &x.team.held
+	}
+	return &o.clients[c].held
+}
+
 // HeldAgainst returns what counts for client c in a comparison with client d of the same role. That is all that its principal holds
 // there, unless d has the same one.
 func (o *Order) HeldAgainst(c, d int32) *amount.Slim {
-	x := &o.clients[c]
-	if x.team == nil || x.team == o.clients[d].team {
-		return &x.held
+	if o.clients[c].team == o.clients[d].team {
+		return o.Held(c)
 	}
-	return &x.team.held
+	return o.HeldByUser(c)
 }
 
 // cloneTeams gives o teams of its own. It is a copy, and has clients of its own already.

@@ -17,7 +17,7 @@ import (
 type asked struct {
 	known      bool // false: the master may have a hint or a suppression from before
 	suppressed bool
-	hint       offer.Hint // zero: none
+	hint       offer.Hint // the last one; zero: none
 	refused    bool       // offers were refused since the last Revive
 	revived    offer.Time
 	reviveAt   offer.Time
@@ -34,6 +34,9 @@ const (
 	reviveForOthers = 2 * time.Second        // a job has left for which they may have been kept
 )
 
+// mostShapes is how many shapes a hint can have, with those of Hint.More.
+const mostShapes = 4 * offer.MaxShapes
+
 const (
 	lookAround = time.Second      // time with uncut offers, to see which agents have gpus
 	sortEvery  = time.Second      // time between two sorts of many shapes
@@ -48,48 +51,84 @@ func (a *asked) reviveWithin(gap time.Duration) { a.reviveAt = min(a.reviveAt, a
 func (s *Scheduler) ask(l *line) {
 	if !s.hasRole(l.role) {
 		if s.host != nil && l.members > 0 {
-			l.due(s.now, s.now.Add(roleCheck)) // the program may add the role
+			l.wakeAt(s.now, s.now.Add(roleCheck)) // the program may add the role
 		}
 		return
 	}
+	switch {
+	case l.members == 0 || s.found.searching:
+		s.askForNothing(l)
+	case l.collecting.quiet > s.now:
+		l.wakeAt(s.now, l.collecting.quiet)
+		s.askForNothing(l)
+	default:
+		s.askForGPUs(l)
+		s.sendHint(l)
+		s.revive(l)
+	}
+	l.asked.known = true
+}
+
+// askForNothing suppresses offers. The master still needs to know the services.
+func (s *Scheduler) askForNothing(l *line) {
 	a := &l.asked
-	known := a.known
-	a.known = true
-	if l.members == 0 || s.found.searching || !l.due(s.now, l.collecting.quiet) {
-		if !a.suppressed || !known {
-			_ = s.driver.Suppress(l.role)
-		}
-		a.suppressed, a.hint = true, offer.Hint{Count: -1} // the next hint is sent in any case
+	if !a.suppressed || !a.known {
+		_ = s.driver.Suppress(l.role)
+	}
+	a.suppressed = true
+	if len(l.services) > 0 && (!a.known || !sameServices(a.hint.Services, l.services)) {
+		a.hint = offer.Hint{Unit: l.services[0].Holds, Services: l.services} // a hint needs a unit, also with a count of 0
+		_ = s.driver.SetHint(l.role, &a.hint)
+	}
+}
+
+func sameServices(x, y []offer.Service) bool {
+	return slices.EqualFunc(x, y, func(x, y offer.Service) bool { return x.Agent == y.Agent && x.Holds.Equal(y.Holds) })
+}
+
+// sendHint sends the hint of a line with waiting jobs, unless the master has one that is good enough.
+func (s *Scheduler) sendHint(l *line) {
+	a, h := &l.asked, s.hint(l)
+	if a.known && !a.suppressed && !outdated(a.hint, h) {
 		return
 	}
-	s.askForGPUs(l)
-	if h := s.hint(l); !known || outdated(a.hint, h) {
-		a.hint = h
-		if h.Count == 0 {
-			_ = s.driver.SetHint(l.role, nil)
-		} else {
-			_ = s.driver.SetHint(l.role, &h)
-		}
+	a.hint = h
+	if h.Count == 0 {
+		_ = s.driver.SetHint(l.role, nil)
+	} else {
+		_ = s.driver.SetHint(l.role, &h)
 	}
+}
+
+// revive ends a suppression, or the refusals if their time has come.
+func (s *Scheduler) revive(l *line) {
+	a := &l.asked
 	if !a.refused {
 		a.reviveAt = never
 	}
-	if !known || a.suppressed || a.reviveAt != never && (s.host == nil || l.due(s.now, a.reviveAt)) {
-		_ = s.driver.Revive(l.role)
-		a.suppressed, a.refused, a.revived, a.reviveAt = false, false, s.now, never
+	switch {
+	case !a.known || a.suppressed:
+	case a.reviveAt == never:
+		return
+	case s.host != nil && a.reviveAt > s.now: // without a host there is no timer
+		l.wakeAt(s.now, a.reviveAt)
+		return
 	}
+	_ = s.driver.Revive(l.role)
+	a.suppressed, a.refused, a.revived, a.reviveAt = false, false, s.now, never
 }
 
 // outdated reports whether the master needs a new hint. A count that is a little wrong does no harm, and saves calls. But the count of
 // waiting tasks must not be too low.
 func outdated(sent, h offer.Hint) bool {
 	counts := func(sent, n int) bool { return n == sent || n < sent && n > sent/2 && n >= 4 }
-	return sent.Uncut != h.Uncut || !sent.Unit.Equal(h.Unit) || !counts(sent.Count, h.Count) ||
-		!slices.EqualFunc(sent.Shapes, h.Shapes, func(x, y offer.Shape) bool {
-			near := counts(x.Count, y.Count) && 8*max(x.Running-y.Running, y.Running-x.Running) <= y.Running
-			x.Count, x.Running = y.Count, y.Running
-			return near && reflect.DeepEqual(x, y)
-		})
+	alike := func(x, y offer.Shape) bool {
+		near := counts(x.Count, y.Count) && 8*max(x.Running-y.Running, y.Running-x.Running) <= y.Running
+		x.Count, x.Running = y.Count, y.Running
+		return near && reflect.DeepEqual(x, y)
+	}
+	return sent.Uncut != h.Uncut || !sent.Unit.Equal(h.Unit) || !counts(sent.Count, h.Count) || !sameServices(sent.Services, h.Services) ||
+		!slices.EqualFunc(sent.Shapes, h.Shapes, alike) || !slices.EqualFunc(sent.More, h.More, alike)
 }
 
 // askForGPUs adds the capability when it is needed. Until then, agents with gpus are left to others.
@@ -107,16 +146,24 @@ func (s *Scheduler) askForGPUs(l *line) {
 func (s *Scheduler) hint(l *line) (h offer.Hint) {
 	for _, sh := range s.firstShapes(l) {
 		if sh.hinted.Unit.IsEmpty() { // it needs only volumes
-			return offer.Hint{}
+			if len(h.Shapes) < offer.MaxShapes {
+				return offer.Hint{}
+			}
+			continue // the offers are uncut anyway
 		}
 		one := sh.hinted
 		one.Count = sh.jobs.Len() * sh.like.Count
 		if len(l.shapes) > 1 {
 			one.Running = l.running[sh.like.shape]
 		}
-		h.Shapes = append(h.Shapes, one)
+		if len(h.Shapes) < offer.MaxShapes {
+			h.Shapes = append(h.Shapes, one)
+		} else {
+			h.More = append(h.More, one)
+		}
 	}
 	h.Unit, h.Count, h.Uncut = h.Shapes[0].Unit, h.Shapes[0].Count, s.needsUncut(l)
+	h.Services = l.services
 	if h.Shapes[0].Apart { // an older master would offer room for all members on too few agents
 		h.Count = math.MaxInt32
 	}
@@ -127,16 +174,18 @@ func (s *Scheduler) hint(l *line) (h offer.Hint) {
 func (s *Scheduler) firstShapes(l *line) []*shape {
 	a := &l.asked
 	a.first = slices.DeleteFunc(a.first, func(sh *shape) bool { return sh.jobs.Len() == 0 })
-	if len(l.shapes) <= 4*offer.MaxShapes || len(a.first) == 0 || l.due(s.now, a.sorted.Add(sortEvery)) {
-		a.first, a.sorted = slices.AppendSeq(a.first[:0], maps.Values(l.shapes)), s.now
-		slices.SortFunc(a.first, inOrder)
-		a.first = a.first[:min(len(a.first), 4*offer.MaxShapes)]
+	if next := a.sorted.Add(sortEvery); len(l.shapes) > mostShapes && len(a.first) > 0 && next > s.now {
+		l.wakeAt(s.now, next)
+		return a.first
 	}
-	return a.first[:min(len(a.first), offer.MaxShapes)]
+	a.first, a.sorted = slices.AppendSeq(a.first[:0], maps.Values(l.shapes)), s.now
+	slices.SortFunc(a.first, inOrder)
+	a.first = a.first[:min(len(a.first), mostShapes)]
+	return a.first
 }
 
-// needsUncut reports whether the line must see more than the room for its hint. That is so if the hint leaves shapes out. It is so for
-// jobs that need less than their size, because their executor may run already, or because they may stop others. And it is so for jobs
+// needsUncut reports whether the line must see more than the room for its hint. That is so if an older master sees only some shapes.
+// It is so for jobs that need less than their size, because their executor may run already, or because they may stop others. And it is so for jobs
 // that choose among agents: those with Prefer or a certain port, and new ones that should leave gpus to others.
 func (s *Scheduler) needsUncut(l *line) bool {
 	if len(l.shapes) > offer.MaxShapes || len(l.executors) > 0 || s.cfg.Queue.Reclaim != 0 || l.choosy > 0 {
@@ -144,7 +193,12 @@ func (s *Scheduler) needsUncut(l *line) bool {
 	}
 	a := &l.asked
 	follows := a.ended != 0 && a.since.Sub(a.ended) < lookAround // then the job takes the room of the one that has ended
-	return l.gpus == 0 && s.host != nil && !follows && !l.due(s.now, a.since.Add(lookAround)) && s.host.Framework().Capabilities.GPUResources
+	until := a.since.Add(lookAround)
+	if l.gpus > 0 || s.host == nil || follows || until <= s.now {
+		return false
+	}
+	l.wakeAt(s.now, until)
+	return s.host.Framework().Capabilities.GPUResources
 }
 
 // hintFor describes the jobs like j, without their numbers. Offers have their volumes in any case.
@@ -158,6 +212,10 @@ func hintFor(j *job) offer.Shape {
 	}
 	if e := j.task.Executor; j.Count > 1 && (j.Apart || e == nil || e.Resources.IsEmpty()) { // else its members differ in size
 		h.Members, h.Apart = j.Count, j.Apart
+	}
+	for name := range certainPorts(j.size).All() {
+		n, _ := portOf(name)
+		h.Ports = append(h.Ports, uint16(n))
 	}
 	for e := range volumes.Items() {
 		h.Volumes = append(h.Volumes, e.VolumeID())

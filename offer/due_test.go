@@ -1,0 +1,243 @@
+package offer_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+// The tests of this file are about docs/allocator.md §6.
+
+const year = 365 * day
+
+func seeds(t *testing.T, try func(seed uint64)) {
+	for seed := range uint64(long.Or(t, 30, 2)) {
+		try(seed)
+	}
+}
+
+// A newcomer with tasks of whole agents has about half of them when the earlier tasks have ended three times over.
+func TestLargeTasksReachTheirShare(t *testing.T) {
+	seeds(t, func(seed uint64) {
+		mean := []time.Duration{time.Minute, day}[seed%2]
+		l := newLab(t, seed, 20, 4)
+		small, large := l.jobs(endless, 1, mean), l.jobs(endless, 4, mean)
+		l.join("ann", "a", small)
+		l.run(2 * mean)
+		l.join("bob", "b", large)
+		l.run(4 * mean)
+		require.InDeltaSlice(t, []float64{40, 10}, l.meanOf(2*mean, small, large), 1.5, "seed %d", seed)
+	})
+}
+
+// A large job or a gang is not overtaken by all later jobs of its user, also if each has a shape of its own.
+func TestOwnOrderHolds(t *testing.T) {
+	seeds(t, func(seed uint64) {
+		l := newLab(t, seed, 4, 4)
+		if seed%3 > 0 {
+			l.join("bob", "b", l.jobs(endless, 1, time.Hour))
+		}
+		ann := l.join("ann", "a", l.jobs(16, 1, time.Hour))
+		l.run(time.Minute)
+		large := l.jobs(1, 4, time.Hour)
+		large.members = int(seed%2) * 2
+		ann.kinds = []*kind{large}
+		for i := range 200 {
+			ann.kinds = append(ann.kinds, l.jobs(1, 1, time.Hour))
+			ann.kinds[i+1].task = resource.MustParse(fmt.Sprint("cpus:1;mem:", 100+i))
+		}
+		l.hint(ann)
+		l.run(4 * time.Hour)
+		require.Len(t, large.starts, 1, "seed %d", seed)
+	})
+}
+
+// Jobs that exclude each other take turns, and their users get about equal parts of the time.
+func TestJobsThatExcludeEachOtherTakeTurns(t *testing.T) {
+	seeds(t, func(seed uint64) {
+		l := newLab(t, seed, 1, 8)
+		small, large := l.jobs(endless, 1+int(seed%8), time.Hour), l.jobs(endless, 8, time.Hour)
+		l.join("ann", "a", large)
+		l.join("bob", "b", small)
+		means := l.meanOf(100*time.Hour, small, large)
+		require.Greater(t, means[0]*float64(1+seed%8), 2., "seed %d", seed)
+		require.Greater(t, means[1]*8, 2., "seed %d", seed)
+	})
+}
+
+// A user's long job does not let their waiting large jobs take the other user's half, too.
+func TestOwnOrderGainsNoShare(t *testing.T) {
+	l := newLab(t, 1, 2, 8)
+	ann, small := l.join("ann", "a", l.jobs(1, 8, year)), l.jobs(endless, 1, time.Hour)
+	l.run(time.Minute)
+	l.join("bob", "b", small)
+	l.run(time.Minute)
+	ann.kinds = append(ann.kinds, l.jobs(endless, 7, time.Hour))
+	l.hint(ann)
+	require.Greater(t, l.meanOf(10*time.Hour, small)[0], 7.9)
+}
+
+// The members of a gang end one by one. The user's next gang gets their room, and not a later small job.
+func TestAGangFollowsAGang(t *testing.T) {
+	l := newLab(t, 1, 2, 2)
+	gangs, later := l.jobs(3, 2, time.Minute), l.jobs(1, 1, time.Minute)
+	gangs.members = 2
+	l.join("ann", "a", gangs, later)
+	l.run(time.Hour)
+	require.Len(t, gangs.starts, 3)
+	require.Greater(t, later.starts[0], gangs.starts[2])
+}
+
+// A gang can never start beside a service. If the service is declared, no room is idle for the gang at any time.
+func TestNoRoomIsKeptBesideADeclaredService(t *testing.T) {
+	for _, declared := range []bool{true, false} {
+		l := newLab(t, 1, 4, 4)
+		small, web, gang := l.jobs(endless, 1, day), l.jobs(1, 1, year), l.jobs(1, 4, time.Hour)
+		web.service, gang.members = declared, 4
+		l.join("ann", "a", l.jobs(1, 1, 2*day))
+		l.run(3 * day)
+		l.join("web", "web", web)
+		l.join("ann", "a", small)
+		l.run(time.Minute)
+		l.join("bob", "b", gang)
+		if mean := l.meanOf(4*day, small)[0]; declared {
+			require.Greater(t, mean, 14.99)
+			require.Equal(t, "it does not fit beside the tasks that are not expected to end", l.a.KeptRoom()[1].WhyNot)
+		} else {
+			require.Less(t, mean, 14., "the service is guessed only when it is older than other tasks")
+			require.Greater(t, l.meanOf(10*day, small)[0], 14.)
+		}
+	}
+}
+
+// A user declares all tasks as services, but they end. Large tasks get their share all the same.
+func TestDeclaringEverythingGainsNothing(t *testing.T) {
+	seeds(t, func(seed uint64) {
+		l := newLab(t, seed, 4, 4)
+		small, large := l.jobs(endless, 1, time.Hour), l.jobs(endless, 4, time.Hour)
+		small.service = true
+		l.join("ann", "a", small)
+		l.run(time.Minute)
+		l.join("bob", "b", large)
+		l.run(6 * time.Hour)
+		require.InDelta(t, 2, l.meanOf(6*time.Hour, large)[0], .3, "seed %d", seed)
+	})
+}
+
+func TestImpossibleShapesHideNoLaterOne(t *testing.T) {
+	l := newLab(t, 1, 2, 8)
+	l.join("ann", "a", l.jobs(endless, 1, time.Hour))
+	l.run(time.Minute)
+	var kinds []*kind
+	for i := range 20 {
+		kinds = append(kinds, l.jobs(1, 9+i, time.Hour))
+	}
+	last := l.jobs(1, 8, time.Hour)
+	l.join("bob", "b", append(kinds, last)...)
+	l.run(2 * time.Hour)
+	require.Len(t, last.starts, 1)
+}
+
+// Role a is guaranteed 7 of 11 cpus, and its jobs need 4. Only the first fits into the guarantee, so role b gets the other large agent.
+func TestOnlyWholeJobsAreGuaranteed(t *testing.T) {
+	l := newLab(t, 1, 2, 4)
+	l.guarantee("a", 7)
+	l.agent("cpus:3;mem:4096") // for the rest of the guarantee
+	a, b := l.jobs(endless, 4, time.Hour), l.jobs(endless, 4, time.Hour)
+	l.join("ann", "a", a)
+	l.run(time.Minute)
+	l.join("bob", "b", b)
+	l.run(3 * time.Hour)
+	require.InDeltaSlice(t, []float64{1, 1}, l.meanOf(10*time.Hour, a, b), .01)
+}
+
+// Most tasks take an hour, and some take two days. A guaranteed gang of 5 agents does not wait for these, if 5 agents have none.
+func TestAGuaranteedGangAmongTasksOfMixedAges(t *testing.T) {
+	seeds(t, func(seed uint64) {
+		l := newLab(t, seed, 20, 8)
+		l.guarantee("b", 40)
+		mixed, gang := l.jobs(endless, 1, time.Hour), l.jobs(1, 8, time.Hour)
+		short := mixed.lasts
+		mixed.lasts, gang.members = func() time.Duration {
+			if l.random.IntN(400) == 0 {
+				return 2 * day
+			}
+			return short()
+		}, 5
+		l.join("ann", "a", mixed)
+		l.run(time.Duration(long.Or(t, 60, 30)) * time.Hour)
+		l.join("bob", "b", gang)
+		begin := l.now
+		for len(gang.starts) == 0 && l.now.Sub(begin) < 3*day {
+			l.run(time.Hour)
+		}
+		t.Log(l.now.Sub(begin))
+		require.LessOrEqual(t, l.now.Sub(begin), 12*time.Hour, "seed %d", seed)
+	})
+}
+
+// A user gives up kept room again and again, each time with a new framework and sub-role. The pauses double. They do not apply to
+// smaller jobs or to other users.
+func TestRoomKeptInVainCostsThePrincipal(t *testing.T) {
+	for _, principal := range []string{"bob", ""} {
+		l := newLab(t, 1, 2, 4)
+		l.join("ann", "a", l.jobs(1, 1, day))
+		l.run(2 * day)
+		l.join("ann", "a", l.jobs(2, 3, day/2))
+		l.run(time.Second)
+		asks := func(principal string, top string, cpus int) (offer.KeptRoom, *member) {
+			m := l.join(principal, role.Name(fmt.Sprint(top, "/", len(l.members))), l.jobs(1, cpus, time.Hour))
+			l.run(time.Second)
+			return l.a.KeptRoom()[0], m
+		}
+		leave := func(m *member) { l.ok(l.a.RemoveFramework(l.now, m.id)) }
+		for _, pause := range []time.Duration{time.Minute, 2 * time.Minute, 4 * time.Minute} {
+			kept, m := asks(principal, "b", 4)
+			require.Len(t, kept.Agents, 1)
+			l.run(time.Minute - time.Second)
+			leave(m)
+			kept, m = asks(principal, "b", 4)
+			left, err := time.ParseDuration(strings.TrimPrefix(kept.WhyNot, "room was kept for its user in vain, so others have their turn for "))
+			require.NoError(t, err)
+			require.InEpsilon(t, pause, left, .1)
+			leave(m)
+			l.run(pause)
+		}
+		_, m := asks(principal, "b", 4)
+		l.run(time.Minute)
+		leave(m)
+		kept, m := asks("eve", "c", 4)
+		require.Len(t, kept.Agents, 1, "another user")
+		leave(m)
+		kept, _ = asks(principal, "b", 2)
+		require.Len(t, kept.Agents, 1, "a smaller job")
+	}
+}
+
+// Ann's tasks fill both machines. Bob is due one of them, and it is kept for him when her first task ends.
+func ExampleAllocator_KeptRoom() {
+	rules := offer.DefaultRules(offer.V1)
+	rules.KeepWhole = time.Hour
+	a, _ := offer.New(offer.Config{Rules: rules})
+	machine := resource.MustParse("cpus:4")
+	for _, id := range []offer.AgentID{"a1", "a2"} {
+		_ = a.AddAgent(0, offer.AgentSpec{ID: id, Total: machine, Used: []offer.Use{{Framework: "ann", Role: "lab", Resources: machine}}})
+	}
+	_ = a.AddFramework(0, offer.FrameworkSpec{ID: "ann", Roles: []role.Name{"lab"}})
+	_ = a.AddFramework(0, offer.FrameworkSpec{ID: "bob", Roles: []role.Name{"lab"}})
+	_ = a.SetHint(0, "bob", "lab", &offer.Hint{Unit: machine.Quantities(), Count: 10})
+	_ = a.Release(0, offer.Allocation{Framework: "ann", Role: "lab", Agent: "a2"}, resource.MustParse("cpus:1"))
+	a.Poll(offer.Time(time.Second), new(offer.Batch))
+	for _, k := range a.KeptRoom() {
+		fmt.Println(k.Framework, "is due", k.Due, "and holds", k.Holds, "- kept:", k.Agents)
+	}
+	// Output: bob is due cpus:4 and holds {} - kept: [a2]
+}

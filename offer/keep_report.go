@@ -1,0 +1,129 @@
+package offer
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+// KeptRoom says what the user of a framework is due, and where room is kept for its waiting jobs or why none is ([Rules.KeepWhole]).
+type KeptRoom struct {
+	Framework FrameworkID
+	Role      role.Name
+	Unit      resource.Quantities // of each member of the first job with kept room; empty if no room is kept
+	Agents    []AgentID           // of all its jobs; sorted
+	Limit     role.Name           // room is kept below the limit of this role; "": none is
+	WhyNot    string              // for people: why no room is kept
+
+	// Due is what the user would hold in the role if the empty cluster were given away now. Holds is what their tasks hold there. The
+	// user is the framework's principal ([Rules.ByPrincipal]), or else the framework.
+	Due, Holds resource.Quantities
+}
+
+// KeptRoom lists the clients whose hints have tasks that were not offered room in the last run.
+func (a *Allocator) KeptRoom() (list []KeptRoom) {
+	for i := range a.keeping.hinted.All() {
+		if x, waits := a.keptRoomOf(a.clients.list[i]); waits {
+			list = append(list, x)
+		}
+	}
+	return list
+}
+
+func (a *Allocator) keptRoomOf(c *client) (x KeptRoom, waits bool) {
+	if !a.keeping.hinted.Has(c.index) || !c.listed() || c.waits() == 0 {
+		return x, false
+	}
+	held := a.order.HeldByUser(c.index).View()
+	x = KeptRoom{Framework: c.framework.id, Role: c.role.name, Due: a.sizes.Quantities(&c.due.ofUser), Holds: a.sizes.Quantities(&held)}
+	for i := len(c.shapes) - 1; i >= 0; i-- {
+		s := &c.shapes[i]
+		for _, k := range a.keeping.limits {
+			if k.want == (want{c.index, i}) && k.role != beyondGuarantees {
+				x.Unit, x.Limit = s.Unit, a.roles.list[k.role].name
+			}
+		}
+		for _, g := range s.claims {
+			x.Unit, x.Agents = s.Unit, append(x.Agents, a.agents.list[g].id)
+		}
+	}
+	if x.Agents = sorted(x.Agents); x.Agents == nil && x.Limit == "" {
+		x.WhyNot = a.whyNotKept(c)
+	}
+	return x, true
+}
+
+// whyNotKept says why c has no claim for its first waiting job that could start.
+func (a *Allocator) whyNotKept(c *client) string {
+	s := c.firstWaiting()
+	switch {
+	case s == nil:
+		return "it would not fit even if nothing else ran"
+	case a.pauseOf(c, s) > 0:
+		return fmt.Sprintf("room was kept for its user in vain, so others have their turn for %v", a.pauseOf(c, s).Round(time.Second))
+	case s.lack > 0 && s.mayClaim:
+		return "that begins when a task ends on an agent that suits it"
+	case s.lack > 0:
+		return "its user or its team has more than its share"
+	case !a.fitsBesideServices(c, s):
+		return "it does not fit beside the tasks that are not expected to end"
+	}
+	return "it would then have more than its share"
+}
+
+// fitsBesideServices reports whether a job of s could start once all tasks but the services have ended.
+func (a *Allocator) fitsBesideServices(c *client, s *shape) bool {
+	members := 0
+	for g := range a.agents.all() {
+		if members += a.roomBesideServices(c, s, g); members >= s.Members {
+			return true
+		}
+	}
+	return false
+}
+
+// shareReason is Verdict.Share.
+func (a *Allocator) shareReason(c *client) string {
+	x, waits := a.keptRoomOf(c)
+	if !waits {
+		return ""
+	}
+	orNothing := func(q resource.Quantities) string {
+		if q.IsEmpty() {
+			return "nothing"
+		}
+		return q.String()
+	}
+	text := fmt.Sprintf("Its user is due %s, and holds %s. ", orNothing(x.Due), orNothing(x.Holds))
+	switch {
+	case len(x.Agents) > 1:
+		return text + fmt.Sprintf("Room is kept for it on agent %q and %d more", x.Agents[0], len(x.Agents)-1)
+	case len(x.Agents) == 1:
+		return text + fmt.Sprintf("Room is kept for it on agent %q", x.Agents[0])
+	case x.Limit != "":
+		return text + fmt.Sprintf("Room is kept for it below the limit of role %q", x.Limit)
+	}
+	return text + "No room is kept for it: " + x.WhyNot
+}
+
+// keptReason explains why c cannot have the free room of g: it names the framework that the room is kept for.
+func (a *Allocator) keptReason(c *client, g *agent) string {
+	k := a.claimOn(g)
+	if limits := a.limitsOver(c, g, g.free.Res); len(limits) > 0 && (k == nil || k.client == c.index) {
+		keeper, n := a.clients.list[limits[0].client].framework.id, limits[0].role
+		if n == beyondGuarantees {
+			return fmt.Sprintf("the room that guarantees leave is kept for a task of framework %q", keeper)
+		}
+		return fmt.Sprintf("the room below the limit of role %q is kept for a task of framework %q", a.roles.list[n].name, keeper)
+	}
+	if k == nil {
+		return fmt.Sprintf("a task has just ended on agent %q, and its room waits a moment for the next one of its framework", g.id)
+	}
+	d := a.clients.list[k.client]
+	if a.keptOn(g, k).Get("cpus") >= a.usable(d, g.total).Quantity("cpus") {
+		return fmt.Sprintf("agent %q is kept whole for framework %q in role %q", g.id, d.framework.id, d.role.name)
+	}
+	return fmt.Sprintf("%s of agent %q is kept for framework %q in role %q", a.keptOn(g, k), g.id, d.framework.id, d.role.name)
+}

@@ -1,0 +1,357 @@
+package offer
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer/internal/amount"
+	"github.com/proffer-go/proffer/offer/internal/keep"
+	"github.com/proffer-go/proffer/offer/internal/target"
+	"github.com/proffer-go/proffer/resource"
+)
+
+// This file describes the cluster to package target, which says how many tasks each shape is due.
+
+const (
+	tiny      = 1e-9 // shares that differ by less are equal
+	endOfTime = Time(math.MaxInt64)
+)
+
+// due is what a client knows of its target as a whole.
+type due struct {
+	base     amount.Vec // the part of its target for its services, and for its tasks from before the waiting ones
+	fillers  amount.Vec // what it holds that has only filled gaps, and is in no shape; see split
+	whole    amount.Vec // all of its target
+	ofUser   amount.Vec // the target of its principal in the role, or else its own
+	userHas  bool       // its principal has several clients, and holds all of its target
+	past     float64    // its mean share of late, with the room that was kept for it
+	present  float64    // the same when the targets were computed
+	launched Time       // it last started a task then
+	declined Time       // and last declined an offer then
+}
+
+// model is the copy of the cluster, with the nodes of its tree.
+type model struct {
+	*target.Cluster
+	a       *Allocator
+	roles   map[*node]*target.Node
+	own     map[*node]*target.Node // the clients of a role together, which compete with its sub-roles
+	users   map[keep.User]*target.Node
+	clients []modelClient       // by index
+	kinds   []resource.Resource // one entry of each kind of pool
+	used    map[*target.Node]*holding
+}
+
+type modelClient struct {
+	node     *target.Node
+	services amount.Vec
+	resting  amount.Vec
+	demand
+}
+
+// holding is what the clients below a node hold on the real cluster.
+type holding struct {
+	amount.Vec
+	clients int
+}
+
+// renewTargets computes the targets of all shapes, and how many tasks they lack.
+func (a *Allocator) renewTargets() {
+	ks := &a.keeping
+	m := &model{
+		Cluster: target.New(a.order.ShareOf, a.agents.len()), a: a, clients: make([]modelClient, len(a.clients.list)),
+		roles: map[*node]*target.Node{}, own: map[*node]*target.Node{}, users: map[keep.User]*target.Node{}, used: map[*target.Node]*holding{},
+	}
+	ks.stale, ks.alarm = false, endOfTime
+	a.findServices()
+	agents, steps := a.agentsToFill()
+	m.addAgents(agents)
+	nodes := m.addClients()
+	m.pinServices()
+	for c := range a.clients.all() {
+		m.addDemand(c)
+	}
+	steps += m.Fill(nodes) + len(agents) + len(nodes)
+	m.readTargets()
+	a.listWants()
+	clear(ks.dirty)
+	ks.planned, ks.paid = a.now, max(ks.paid, a.now).Add(time.Duration(steps)*stepTime)
+}
+
+// agentsToFill returns the agents in the order in which the copy is filled, and the work that this took. Agents that choosy shapes
+// depend on come last. Small agents come before large ones, so that these stay whole.
+func (a *Allocator) agentsToFill() (list []*agent, steps int) {
+	for g := range a.agents.all() {
+		if g.offerable {
+			list = append(list, g)
+		}
+	}
+	wanted := make([]int, len(a.agents.list))
+	for i := range a.keeping.hinted.All() {
+		c := a.clients.list[i]
+		for j := range c.shapes {
+			s := &c.shapes[j]
+			if !a.isChoosy(c, s) {
+				continue
+			}
+			steps += len(list) / 8
+			for _, g := range list {
+				wanted[g.index] += min(a.roomBesideServices(c, s, g), 1)
+			}
+		}
+	}
+	slices.SortStableFunc(list, func(x, y *agent) int {
+		return cmp.Or(wanted[x.index]-wanted[y.index], cmp.Compare(x.total.All.Get(cpus), y.total.All.Get(cpus)))
+	})
+	return list, steps
+}
+
+// isChoosy reports whether s needs more of an agent than its size.
+func (a *Allocator) isChoosy(c *client, s *shape) bool {
+	scarce := slices.ContainsFunc(a.rules.Scarce, func(name string) bool { return s.Unit.Get(name) > 0 })
+	return scarce || c.constraints != nil || len(s.Constraints)+len(s.Hosts)+len(s.Volumes) > 0
+}
+
+// role returns the node of role n. nil is the root.
+func (m *model) role(n *node) *target.Node {
+	if n == nil {
+		return m.Root
+	}
+	if m.roles[n] == nil {
+		guarantee, limit := m.a.quotaOf(n)
+		m.roles[n] = m.role(n.parent).AddRole(m.a.set.weights.Of(n.name), guarantee, limit)
+	}
+	return m.roles[n]
+}
+
+// quotaOf returns the guarantee of n without the part that has expired, and its limit or nil.
+func (a *Allocator) quotaOf(n *node) (guarantee amount.Vec, limit *amount.Vec) {
+	if a.quota.Count == 0 {
+		return guarantee, nil
+	}
+	var most amount.Vec
+	for i := range max(a.sizes.Len(), most.Len()) {
+		q := a.quota.Account(n.index, i)
+		guarantee.Set(i, min(q.Guarantee, q.Consumed+q.Kept))
+		most.Set(i, math.MaxInt64)
+		if q.Limited {
+			most.Set(i, q.Limit)
+			limit = &most
+		}
+	}
+	return guarantee, limit
+}
+
+// ownOf returns the node above the clients of role n.
+func (m *model) ownOf(n *node) *target.Node {
+	if m.own[n] == nil {
+		m.own[n] = m.role(n).AddRole(1, amount.Vec{}, nil)
+	}
+	return m.own[n]
+}
+
+// hasUser reports whether c shares a part of its role with the other clients of its principal.
+func (a *Allocator) hasUser(c *client) bool {
+	return a.rules.ByPrincipal && a.cfg.NewOrderer == nil && c.framework.principal != ""
+}
+
+// parentOf returns the node above client c.
+func (m *model) parentOf(c *client) *target.Node {
+	if !m.a.hasUser(c) {
+		return m.ownOf(c.role)
+	}
+	if m.users[c.user()] == nil {
+		m.users[c.user()] = m.ownOf(c.role).AddMember()
+	}
+	return m.users[c.user()]
+}
+
+// addAgents adds empty copies of the agents, and the roles with quota.
+func (m *model) addAgents(agents []*agent) {
+	for q := range m.a.set.quota.All() {
+		m.role(m.a.roles.get(q.Role))
+	}
+	for _, g := range agents {
+		m.Add(g.index, &g.total.Unres)
+		if g.total.Kinds&(amount.Reserved|amount.Revocable) == 0 {
+			continue
+		}
+		for e := range g.total.Res.All() {
+			if e.Kind == resource.KindScalar && !amount.Rationed(e) {
+				m.addPool(e)
+			}
+		}
+	}
+}
+
+// addPool adds e, which is reserved or revocable, to the last agent.
+func (m *model) addPool(e resource.Resource) {
+	kind := slices.IndexFunc(m.kinds, func(x resource.Resource) bool {
+		return x.Owner() == e.Owner() && amount.KindOf(&x) == amount.KindOf(&e)
+	})
+	if kind < 0 {
+		kind, m.kinds = len(m.kinds), append(m.kinds, e.Clone())
+	}
+	var v amount.Vec
+	v.Set(m.a.sizes.Number(e.Name), int64(e.Scalar))
+	var owner *target.Node
+	if e.Owner() != "" {
+		owner = m.ownOf(m.a.roles.get(e.Owner()))
+	}
+	m.AddPool(int32(kind), &v, owner)
+}
+
+func (m *model) addClients() (nodes []*target.Node) {
+	for c := range m.a.clients.all() {
+		n := m.parentOf(c).AddMember()
+		for i, e := range m.kinds {
+			if c.canUse(e) {
+				n.Kinds.Add(int32(i))
+			}
+		}
+		m.clients[c.index].node, nodes = n, append(nodes, n)
+	}
+	return nodes
+}
+
+// pinServices leaves the services where they are. It also sums the room that rests for each client.
+func (m *model) pinServices() {
+	a := m.a
+	for i := range m.Agents {
+		made := &m.Agents[i]
+		for _, u := range a.agents.list[made.Index].uses {
+			if u.service != nil {
+				x := &m.clients[u.client.index]
+				made.Pin(x.node, u.service)
+				x.services.Add(u.service)
+			}
+		}
+		for _, rest := range a.keeping.RestsOn(made.Index) {
+			if !rest.Room.IsEmpty() {
+				room := a.vecOf(rest.Room)
+				m.clients[rest.Client].resting.Add(&room)
+			}
+		}
+	}
+}
+
+// addDemand gives the node of c its wishes, and its place among ties.
+func (m *model) addDemand(c *client) {
+	a, x := m.a, &m.clients[c.index]
+	used := a.used(c)
+	x.demand = a.demandOf(c, amount.Less(&used, &x.services), &x.resting)
+	x.node.Wishes = x.wishes()
+	a.updatePast(c, used)
+	past, kept := a.seniority(c), a.keptFor(c).Seconds()
+	for n := x.node; n != m.Root; n = n.Up {
+		if m.used[n] == nil {
+			m.used[n] = &holding{}
+		}
+		m.used[n].Add(&used)
+		m.used[n].clients++
+		n.Past, n.Kept = n.Past+past, max(n.Kept, kept)
+	}
+}
+
+// readTargets takes the result of the filling. Senior clients are first to keep room within the target of their principal.
+func (m *model) readTargets() {
+	a := m.a
+	var hinted []*client
+	for i := range a.keeping.hinted.All() {
+		hinted = append(hinted, a.clients.list[i])
+	}
+	slices.SortStableFunc(hinted, func(c, d *client) int {
+		x, y := m.clients[c.index].node, m.clients[d.index].node
+		return cmp.Or(cmp.Compare(y.Kept, x.Kept), cmp.Compare(x.Past, y.Past))
+	})
+	for _, c := range hinted {
+		x := &m.clients[c.index]
+		user := x.node
+		if a.hasUser(c) {
+			user = user.Up
+		}
+		c.due.base, c.due.fillers, c.due.whole, c.due.ofUser = x.earlier.got(), x.fillers.held, *x.node.Due(), *user.Due()
+		c.due.base.Add(&x.services)
+		c.due.userHas = m.used[user].clients > 1 && m.excess(user) > -tiny
+		most := 0.
+		for n := x.node.Up; n != m.Root; n = n.Up {
+			most = max(most, m.excess(n))
+		}
+		for i := range c.shapes {
+			s := &c.shapes[i]
+			a.setTarget(c, i, x.shapes[i].Got)
+			s.mayClaim = most < s.size-tiny && a.pauseOf(c, s) == 0
+		}
+		a.fitClaims(c)
+		for i := range c.shapes {
+			if s := &c.shapes[i]; s.mayClaim || s.members > 0 {
+				lacking := amount.Scaled(&s.unit, s.lack)
+				m.used[user].Add(&lacking)
+			}
+		}
+	}
+}
+
+// excess returns by how much the share of n is above its target.
+func (m *model) excess(n *target.Node) float64 {
+	return m.a.order.ShareOf(&m.used[n].Vec) - m.a.order.ShareOf(n.Due())
+}
+
+// listWants orders the shapes that have a target. The one that lacks the largest part of it is first.
+func (a *Allocator) listWants() {
+	ks := &a.keeping
+	ks.wants = ks.wants[:0]
+	for i := range ks.hinted.All() {
+		for j := range a.clients.list[i].shapes {
+			if a.clients.list[i].shapes[j].target > 0 {
+				ks.wants = append(ks.wants, want{i, j})
+			}
+		}
+	}
+	slices.SortStableFunc(ks.wants, func(x, y want) int {
+		c, s := a.shapeOf(x)
+		d, t := a.shapeOf(y)
+		return cmp.Or(cmp.Compare(t.short, s.short), cmp.Compare(a.seniority(c), a.seniority(d)))
+	})
+}
+
+// pastLifetimes is over how many lifetimes of a task the past share is averaged.
+const pastLifetimes = 8
+
+// updatePast adds the time since the last targets to the past share of c. Kept room counts as use, and later shapes do not. So jobs
+// that exclude each other take turns.
+func (a *Allocator) updatePast(c *client, held amount.Vec) {
+	for i := range c.shapes {
+		s := &c.shapes[i]
+		kept := amount.Scaled(&s.unit, s.members)
+		if i > 0 {
+			later := amount.Scaled(&s.unit, min(s.Running, amount.Fits(&held, &s.unit)))
+			held = amount.Less(&held, &later)
+		}
+		kept.Add(&held)
+		held = kept
+	}
+	passed := float64(a.now.Sub(a.keeping.planned))
+	weight := passed / (passed + float64(pastLifetimes*float64(max(a.keeping.Usual(), keep.Shortest))))
+	c.due.past += float64((c.due.present - c.due.past) * weight)
+	c.due.present = min(a.order.ShareOf(&held), 1)
+}
+
+// seniority orders clients that hold nothing in the copy: by their past shares, by their present ones, and then by how long they have
+// waited. The lowest is first.
+func (a *Allocator) seniority(c *client) float64 {
+	const next = 1e-4 // the weight of each against the one before
+	newness := 1 / (1 + a.now.Sub(c.figures.since).Seconds())
+	return c.due.past + float64(next*(c.due.present+float64(next*newness)))
+}
+
+// used returns what the tasks of c hold.
+func (a *Allocator) used(c *client) amount.Vec {
+	v := a.order.Held(c.index).Vec()
+	for _, o := range c.offers {
+		v = amount.Less(&v, &o.b.All)
+	}
+	return v
+}

@@ -26,7 +26,7 @@ func parseDay(text string) (day, error) {
 	return day(t.Unix() / (24 * 60 * 60)), err
 }
 
-// Amounts are resources times the time for which they were held.
+// Amounts multiply resources by the hours for which they were held.
 type Amounts struct {
 	CPUHours    float64 `json:"cpu_hours"`
 	GPUHours    float64 `json:"gpu_hours"`

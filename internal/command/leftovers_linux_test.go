@@ -138,7 +138,7 @@ func holdAtExit(t *testing.T, pid int) (release func()) {
 
 // A process survives SIGKILL. Its run ends as usual, but its gpu stays used, even after a restart of master and agent.
 //
-// docs/failures.md §8
+// docs/failures.md §1 a process survives SIGKILL; §8
 func TestSurvivorKeepsItsGPU(t *testing.T) {
 	t.Parallel()
 	long.Only(t, "waits until the agent gives a process up")

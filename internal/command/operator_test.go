@@ -157,6 +157,11 @@ func TestKillEndsOnlyWhatItsNameSays(t *testing.T) {
 
 	l.do("kill 0001")
 	l.fails("ann", "kill b", cli.ExitFail, "ended already")
+	require.Contains(t, l.do("why b"), `by operator "ann"`)
+	allGone := func(live int) { // a killed task is listed until its processes are gone
+		require.Eventually(t, func() bool { return len(l.states("ps")) == live }, time.Minute, 10*time.Millisecond)
+	}
+	allGone(2)
 	require.Contains(t, l.do("why b"), `b was killed on `)
 	require.Contains(t, l.do("why b"), `by operator "ann"`)
 	for _, text := range []string{l.do("ps --json"), l.do("why 0002"), l.do("kill d --framework")} {
@@ -164,7 +169,7 @@ func TestKillEndsOnlyWhatItsNameSays(t *testing.T) {
 		require.False(t, strings.ContainsAny(text, "\x1b\u009b\u202e"), "%q", text)
 	}
 	l.do("kill twin")
-	require.Empty(t, l.states("ps"))
+	allGone(0)
 	require.Equal(t, map[msg.TaskID]string{"a": "killed", "b": "killed", "c": "killed", "d": "killed"}, l.states("ps --all"))
 }
 

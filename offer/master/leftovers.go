@@ -65,7 +65,9 @@ func (m *Machine) leftoversOf(a *agent, f *framework) (rows []*TaskReport) {
 	}
 	for _, t := range a.sortedTasks() {
 		if t.Framework == f.info.ID && t.holds() {
-			rows = append(rows, t.leftoverRow(msg.TaskKilling))
+			row := t.leftoverRow(msg.TaskKilling)
+			row.Forwarded = m.masterStatus(t, msg.TaskKilling, msg.ReasonFrameworkRemoved, f.farewell)
+			rows = append(rows, row)
 		}
 	}
 	for _, e := range a.sortedExecutors() {

@@ -181,7 +181,7 @@ func (l *lab) ask(who setup.Login, withTicket bool, n int, request string) (stat
 // The routes of a master that read, and those that change the cluster. AGENT and FRAMEWORK stand for ids.
 var (
 	reads = append(each("GET %s", "/ /state /state-summary /slaves /frameworks /tasks /roles /flags /metrics /metrics/snapshot "+
-		"/weights /quota /maintenance/schedule /maintenance/status /version /runs?all /runs/waiting /runs/r1?why"),
+		"/weights /quota /maintenance/schedule /maintenance/status /version /runs?all /runs/waiting /runs/r1?why /usage /console/history"),
 		each(`POST /api/v1 {"type":"GET_%s"}`, "STATE AGENTS FRAMEWORKS EXECUTORS TASKS OPERATIONS ROLES WEIGHTS QUOTA MASTER")...)
 	changes = []string{
 		`PUT /weights [{"role":"physics","weight":9}]`,
@@ -248,7 +248,7 @@ func TestClusterOfInit(t *testing.T) {
 	require.Contains(t, l.may("nobody", "run --cpus 0.1 --stdin -- echo attached"), "attached")
 	l.may("ann", "submit --name waits --role physics --cpus 9999 -- true")
 	require.Regexp(t, `(?s)lasts .* nobody .*waits .* ann `, l.may("ann", "ps"))
-	for _, line := range []string{"ps --all --json", "why r1", "agents", "roles", "volume list"} {
+	for _, line := range []string{"ps --all --json", "why r1", "agents", "roles", "usage", "volume list"} {
 		require.NotContains(t, l.may("ann", line), secret)
 	}
 	for _, line := range []string{"logs r1", "kill r1", "retry r1", "submit --role physics/x -- true", "run --role invented -- true"} {

@@ -76,7 +76,7 @@ func (s *serverOptions) check(c *cli.Call) (err error) {
 		s.Admins = commaList(s.admins)
 	}
 	for _, name := range []string{"tls-ca", "etcd-cert", "etcd-cacert"} {
-		if file := s.valueOf(name); file != "" {
+		if file := flagValue(s.flags, name); file != "" {
 			s.WatchedCertificates = append(s.WatchedCertificates, file)
 		}
 	}
@@ -84,9 +84,9 @@ func (s *serverOptions) check(c *cli.Call) (err error) {
 	return inFlags(s.Check())
 }
 
-// valueOf returns the value of a flag, or "" if this command does not have it.
-func (s *serverOptions) valueOf(name string) string {
-	if g := s.flags.Lookup(name); g != nil {
+// flagValue returns the value of a flag, or "" if this command does not have it.
+func flagValue(f *cli.Flags, name string) string {
+	if g := f.Lookup(name); g != nil {
 		return g.Value.String()
 	}
 	return ""
@@ -163,11 +163,11 @@ func workerFlags(f *cli.Flags, cfg *daemon.Worker) (check func() error) {
 			*kinds[name] = true
 		}
 		for _, rules := range []string{"acls", "admins"} {
-			if f.Has("switch-user") && !cfg.SwitchUser && f.Lookup(rules).Value.String() != "" {
+			if f.Has("switch-user") && !cfg.SwitchUser && flagValue(f, rules) != "" {
 				return fmt.Errorf("--switch-user=false does not work with --%s: their rules are about the users of tasks", rules)
 			}
 		}
-		cfg.SwitchUser = cfg.SwitchUser || f.Lookup("admins").Value.String() != ""
+		cfg.SwitchUser = cfg.SwitchUser || flagValue(f, "admins") != ""
 		if *mib < 0 || *mib > math.MaxInt64>>20 {
 			return fmt.Errorf("--max-output %d: want a number of MiB, or 0 for no limit", *mib)
 		}

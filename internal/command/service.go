@@ -113,7 +113,7 @@ func (s *service) reload(d *daemon.Daemon) error {
 	if err != nil {
 		return err
 	}
-	authorities, err := readAuthorities(s.valueOf("tls-ca"))
+	authorities, err := readAuthorities(flagValue(s.flags, "tls-ca"))
 	if err != nil {
 		return err
 	}

@@ -89,12 +89,6 @@ func (l *line) wakeAt(now, at offer.Time) {
 	}
 }
 
-// due reports whether a time has come. If not, step runs again then.
-func (l *line) due(now, at offer.Time) bool {
-	l.wakeAt(now, at)
-	return at <= now
-}
-
 // add records a job that was submitted to the queue.
 func (l *line) add(now offer.Time, j *job) {
 	l.jobs++

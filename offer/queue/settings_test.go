@@ -1,0 +1,42 @@
+package queue_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/offer/queue/queuetest"
+	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
+)
+
+// Without guarantees, every combination of settings keeps the promises that users check, unless it lets all jobs pass.
+func TestPropertySettingsKeepTheirPromises(t *testing.T) {
+	eachSeed(t, 8, 2, func(seed uint64) {
+		r := rand.New(rand.NewPCG(seed, 11))
+		cfg := queue.Config{
+			Behind: queue.Behind(r.IntN(2)), Fill: queue.Fill(r.IntN(3)), Pull: r.IntN(3) == 0,
+			Reclaim: queue.Reclaim(r.IntN(8)), MinRun: minutes(10 * r.IntN(2)), HalfLife: time.Duration(12*r.IntN(2)) * time.Hour,
+		}
+		for _, name := range []role.Name{"a", "b", "b/x", "b/y"} {
+			cfg.Weights = append(cfg.Weights, role.Weight{Role: name, Weight: float64(1 + r.IntN(4))})
+		}
+		if cfg.Reclaim&queue.ForShares == 0 {
+			cfg.Quota = []quota.Config{quotaOf("b", "", fmt.Sprint("cpus:", 8+r.IntN(24)))}
+		}
+		polls := 0
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			queuetest.Check(t, cfg, queuetest.Machines(2+r.IntN(3), "cpus:8;mem:8192;gpus:4"),
+				queuetest.Always(func(_ offer.Time, q *queue.Queue) error {
+					polls++
+					if polls%50 != 0 { // Check copies the queue
+						return nil
+					}
+					return q.Check()
+				}))
+		})
+	})
+}

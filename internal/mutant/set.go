@@ -102,9 +102,9 @@ func (s *Set) build(files map[string]string, args []string) (binary string, err 
 
 // MustFail requires that the tests of a package whose names begin with test find a fault. It returns their output. pkg is relative to
 // the test's folder.
-func (s *Set) MustFail(t *testing.T, fault, pkg, test string, args ...string) string {
+func (s *Set) MustFail(t *testing.T, fault, pkg, test string) string {
 	t.Helper()
-	cmd := s.Command(t, fault, []string{"test", "-c", "-vet=off", pkg}, append([]string{"-test.failfast", "-test.run=^" + test}, args...)...)
+	cmd := s.Command(t, fault, []string{"test", "-c", "-vet=off", pkg}, "-test.failfast", "-test.run=^"+test)
 	cmd.Dir = pkg
 	out, _ := cmd.CombinedOutput()
 	require.Contains(t, string(out), "--- FAIL: "+test, "the fault was not found")

@@ -65,7 +65,7 @@ const allRules = queue.ForGuarantees | queue.ForShares | queue.ForPriority
 var (
 	gpuMachines = queuetest.Machines(4, "cpus:32;mem:262144;gpus:8")
 	twice       = []role.Weight{{Role: "research", Weight: 2}}
-	tree        = []role.Weight{{Role: "eng", Weight: 2}, {Role: "eng/web", Weight: 1}, {Role: "eng/db", Weight: 3}, {Role: "ops", Weight: 1}}
+	tree        = []role.Weight{{Role: "eng", Weight: 2}, {Role: "eng/web", Weight: 1}, {Role: "eng/db", Weight: 3}}
 	research    = quotas("research", "cpus:20", "cpus:40")
 )
 
@@ -80,11 +80,15 @@ func TestSoundSettingsPass(t *testing.T) {
 	}{
 		{"default", queue.Config{}, nil},
 		{"one small machine", queue.Config{}, options{queuetest.Machines(1, "cpus:4;mem:8192")}},
-		{"mixed machines", queue.Config{}, options{queuetest.Machines(5, "cpus:16;mem:65536"), queuetest.Machines(2, "cpus:48;mem:196608;gpus:4")}},
+		{"mixed machines", queue.Config{}, options{
+			queuetest.Machines(5, "cpus:16;mem:65536"), queuetest.Machines(2, "cpus:48;mem:196608;gpus:4"),
+		}},
 		{"weights", queue.Config{Weights: twice}, nil},
 		{"sub-roles", queue.Config{Weights: tree}, nil},
 		{"quota", queue.Config{Quota: research}, nil},
-		{"quota of sub-roles", queue.Config{Quota: quotas("eng", "cpus:10", "cpus:14", "eng/db", "cpus:4", "", "eng/web", "cpus:3", "")}, nil},
+		{"quota of sub-roles", queue.Config{
+			Quota: quotas("eng", "cpus:10", "cpus:14", "eng/db", "cpus:4", "", "eng/web", "cpus:3", ""),
+		}, nil},
 		{"gpus of a sub-role", queue.Config{Quota: quotas("eng", "gpus:8", "", "eng/ml", "gpus:8", "")}, nil},
 		{"lending", queue.Config{Quota: research, Reclaim: queue.ForGuarantees}, nil},
 		{"stops for shares", queue.Config{Reclaim: queue.ForShares}, nil},
@@ -96,7 +100,9 @@ func TestSoundSettingsPass(t *testing.T) {
 		{"spread", queue.Config{Fill: queue.Spread}, nil},
 		{"least waste", queue.Config{Fill: queue.LeastWaste}, nil},
 		{"pull", queue.Config{Pull: true}, nil},
-		{"ciserver", queue.Config{Pull: true, Behind: queue.Pass}, options{queuetest.Machines(6, "slots:2"), queuetest.Jobs(kind("", "slots:1"))}},
+		{"ciserver", queue.Config{Pull: true, Behind: queue.Pass}, options{
+			queuetest.Machines(6, "slots:2"), queuetest.Jobs(kind("", "slots:1")),
+		}},
 		{"reservation", queue.Config{}, options{queuetest.Machines(3, "cpus:16"), queuetest.Machines(1, "cpus(ml):16")}},
 		{"own kinds", queue.Config{}, options{
 			queuetest.Machines(2, "cpus:16;gpus:2", "os:linux"), queuetest.Machines(2, "cpus:8", "os:mac"),

@@ -55,13 +55,14 @@ func TestHarmfulSettingsAreFound(t *testing.T) {
 		skip           []string
 		property, says string
 	}{
-		{"guarantee of cpus", queue.Config{Quota: quotas("a", "cpus:40", "")}, nil, "starvation|shares", "cause is the guarantee of cpus:40 for a"},
+		{"guarantee of cpus", queue.Config{Quota: quotas("a", "cpus:40", "")}, nil,
+			"starvation|shares", "cause is the guarantee of cpus:40 for a"},
 		{"share of gpus", queue.Config{Share: gpuShare, Reclaim: queue.ForShares}, nil, "starvation|shares", "cause is Config.Share"},
 		{"pass", queue.Config{Behind: queue.Pass}, nil, "starvation|shares", "cause is Behind: Pass"},
 		{"too much guaranteed", queue.Config{Quota: quotas("a", "cpus:128", "", "b", "cpus:100", "")}, []string{"starvation", "shares"},
 			"guarantees", "cause is the guarantee of cpus:1"},
-		{"all is lent", queue.Config{Quota: quotas("a", "cpus:120;gpus:30", ""), Reclaim: queue.ForGuarantees}, []string{"starvation", "shares"},
-			"lost work", "cause is Reclaim: ForGuarantees"},
+		{"all is lent", queue.Config{Quota: quotas("a", "cpus:120;gpus:30", ""), Reclaim: queue.ForGuarantees},
+			[]string{"starvation", "shares"}, "lost work", "cause is Reclaim: ForGuarantees"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if c.skip != nil {
@@ -88,7 +89,8 @@ func TestReport(t *testing.T) {
 	cfg := queue.Config{Quota: quotas("a", "cpus:40", "")}
 	history := queuetest.Replay(endless("a", "cpus:1;gpus:1"), endless("b", "cpus:4;gpus:1"))
 	report := check(t, 1, 1, cfg, fourMachines, history)
-	require.Regexp(t, `^queuetest: starvation: b always has waiting jobs, but has run almost none in the last \w+\. Its share has room for 8\.
+	require.Regexp(t, `^queuetest: starvation: b always has waiting jobs, but has run almost none in the last \w+\. `+
+		`Its share has room for 8\.
 
 The history, with the jobs that have finished after \w+:
     a always has jobs of cpus:1;gpus:1 that run about 1h: \d{4}

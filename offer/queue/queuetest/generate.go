@@ -143,7 +143,8 @@ func (g *generator) withoutOutranked(h history) history {
 		others := slices.Delete(slices.Clone(h), i, i+1)
 		c, guaranteed := g.guarantorOf(team)
 		sharesGuarantee := guaranteed && slices.ContainsFunc(others, func(s Stream) bool { return s.Job.Role.IsWithin(c.Role) })
-		if slices.ContainsFunc(others, g.isGuaranteed) && g.isBeyondShare(h, team, p) || sharesGuarantee && g.guaranteedJobs(h, c, team, p) == 0 {
+		exceedsShare := slices.ContainsFunc(others, g.isGuaranteed) && g.isBeyondShare(h, team, p)
+		if exceedsShare || sharesGuarantee && g.guaranteedJobs(h, c, team, p) == 0 {
 			h = others
 		}
 	}
@@ -198,7 +199,8 @@ func (g *generator) invent(sizes mix) queue.Job {
 		default:
 			factor = pick(g, 0.5, 1)
 		}
-		needs = append(needs, resource.Resource{Name: g.names[r], Kind: resource.KindScalar, Scalar: resource.Scalar(wholeUnits(r, part*factor))})
+		amount := resource.Scalar(wholeUnits(r, part*factor))
+		needs = append(needs, resource.Resource{Name: g.names[r], Kind: resource.KindScalar, Scalar: amount})
 	}
 	j := queue.Job{}
 	j.Needs, _ = resource.New(needs...) // a machine has more of each

@@ -36,7 +36,8 @@ func TestMutants(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			out, err := faults.Command(t, name, []string{"test", "-c", "-vet=off", "."}, "-test.v", "-test.run=^TestPlantedBug$",
-				"-property="+strings.ReplaceAll(name, "-", " "), fmt.Sprint("-seeds=", cmp.Or(*seeds, 2)), fmt.Sprint("-seed=", *firstSeed)).Output()
+				"-property="+strings.ReplaceAll(name, "-", " "),
+				fmt.Sprint("-seeds=", cmp.Or(*seeds, 2)), fmt.Sprint("-seed=", *firstSeed)).Output()
 			require.NoError(t, err, "%s", out)
 			require.Contains(t, string(out), "--- PASS: TestPlantedBug")
 			t.Logf("%s", out)

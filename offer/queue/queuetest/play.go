@@ -205,7 +205,8 @@ func (p *player) start(j *job, on []offer.AgentID) {
 	for r, name := range p.names {
 		for _, a := range s.accounts {
 			if a.held[r] > a.limit[r] {
-				p.fail(limits, nil, "job %s starts, and %s then holds %s:%v. Its limit is %v", j.id, a.Role, name, a.held[r]/whole, a.Limits)
+				p.fail(limits, nil, "job %s starts, and %s then holds %s:%v. Its limit is %v",
+					j.id, a.Role, name, a.held[r]/whole, a.Limits)
 			}
 		}
 		for _, id := range on {

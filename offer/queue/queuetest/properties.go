@@ -50,7 +50,8 @@ func (p *player) doubts() []doubt {
 	if p.cfg.Behind != queue.Wait && !slices.ContainsFunc(p.streams, func(s *stream) bool { return s.room < smallJobRoom }) {
 		others = append(others, doubt{property: idleMachines, about: p.streams[0], judge: func(d *period) string {
 			if idle := d.idleSum / d.samples; idle > mostIdle {
-				return fmt.Sprintf("waiting jobs could have used another %.0f%% of the machines in the last %s", 100*idle, short(d.length()))
+				return fmt.Sprintf("waiting jobs could have used another %.0f%% of the machines in the last %s",
+					100*idle, short(d.length()))
 			}
 			return ""
 		}})
@@ -112,7 +113,8 @@ func (p *player) doubtShare(streams []*stream) (starves, getsLittle []doubt) {
 		if rounded >= part {
 			return ""
 		}
-		return fmt.Sprintf("%s always has waiting jobs, but has held only %.0f%% of its share in the last %s", team, 100*exact, short(d.length()))
+		return fmt.Sprintf("%s always has waiting jobs, but has held only %.0f%% of its share in the last %s",
+			team, 100*exact, short(d.length()))
 	}}}
 }
 

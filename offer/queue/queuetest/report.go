@@ -70,7 +70,8 @@ func (s *setup) suspects(h history, f *failure) (list []suspect) {
 	add(cfg.Share != nil, "Config.Share", "A team whose share does not grow with its jobs always comes first. Count every resource.",
 		func(c *queue.Config) { c.Share = nil })
 	for i, q := range cfg.Quota {
-		if parent := parentOf(q.Role); parent != "" && !slices.ContainsFunc(h, func(s Stream) bool { return s.Job.Role.IsWithin(q.Role.Top()) }) {
+		isNear := func(s Stream) bool { return s.Job.Role.IsWithin(q.Role.Top()) }
+		if parentOf(q.Role) != "" && !slices.ContainsFunc(h, isNear) {
 			continue
 		}
 		isOwn := f.property == guarantees && f.team.IsWithin(q.Role)
@@ -93,7 +94,8 @@ func (s *setup) suspects(h history, f *failure) (list []suspect) {
 		if cfg.Reclaim&rule == 0 || rule == queue.ForGuarantees && f.property == guarantees {
 			continue
 		}
-		x := suspect{name: "Reclaim: " + []string{"ForGuarantees", "ForShares", "ForPriority"}[i], remove: func(c *queue.Config) { c.Reclaim &^= rule }}
+		name := []string{"ForGuarantees", "ForShares", "ForPriority"}[i]
+		x := suspect{name: "Reclaim: " + name, remove: func(c *queue.Config) { c.Reclaim &^= rule }}
 		if f.property == lostWork {
 			x.advice = "Raise MinRun, or protect long jobs. If your jobs resume from checkpoints, skip this property."
 			list = slices.Insert(list, 0, x)

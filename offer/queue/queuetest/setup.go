@@ -164,7 +164,8 @@ func (s *setup) checkKind(kind queue.Job) error {
 	case n == 0:
 		return errors.New("it can never start: the machines have no room for it")
 	case n > maxRunning:
-		return fmt.Errorf("the machines have room for more than %d such jobs, which takes too long; use fewer or smaller machines", maxRunning)
+		return fmt.Errorf("the machines have room for more than %d such jobs, which takes too long; use fewer or smaller machines",
+			maxRunning)
 	}
 	return nil
 }

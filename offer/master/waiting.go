@@ -240,13 +240,25 @@ func (e *explainer) keptFrom(id offer.AgentID, w WaitingRow) string {
 	return fmt.Sprintf("for a larger task that waits, too: %s of %s", e.kept[at].Unit, e.kept[at].owner)
 }
 
-// keptFor returns the end of a reason: where room is kept for the framework of w, or why none is.
+// keptFor returns the end of a reason: what the user of w is due and holds, and where room is kept for the framework or why none is.
 func (e *explainer) keptFor(w WaitingRow) string {
 	at := slices.IndexFunc(e.kept, func(k keptRoom) bool { return k.Framework == w.Framework && k.Role == w.Role })
 	if at < 0 {
 		return ""
 	}
-	k, places := e.kept[at], []string{}
+	k := e.kept[at].KeptRoom
+	return fmt.Sprintf(". Its user is due %s, and holds %s", orNothing(k.Due), orNothing(k.Holds)) + e.whereKept(k, w)
+}
+
+func orNothing(q resource.Quantities) string {
+	if q.IsEmpty() {
+		return "nothing"
+	}
+	return q.String()
+}
+
+func (e *explainer) whereKept(k offer.KeptRoom, w WaitingRow) string {
+	var places []string
 	for _, id := range k.Agents[:min(len(k.Agents), 3)] {
 		if i, ok := slices.BinarySearchFunc(e.agents, id, func(a candidate, id offer.AgentID) int { return cmp.Compare(a.id, id) }); ok {
 			places = append(places, e.agents[i].hostname)

@@ -44,7 +44,7 @@ func TestTapesOfRevision1Replay(t *testing.T) {
 			return cmp.Or(err, io.EOF)
 		}
 		if filepath.Base(name) == "keep.tape.gz" { // the faults of its way to keep room were not kept
-			require.ErrorContains(t, play(1), "step 24 (Tick)")
+			require.ErrorContains(t, play(1), "step 20 (Tick)")
 			require.ErrorContains(t, play(1), "older release")
 			continue
 		}

@@ -82,7 +82,12 @@ func (s *Sorter) share(n *node) float64 {
 	return s.pool.SlimShare(&n.held, n.weight)
 }
 
-func (s *Sorter) keyOf(n *node) key { return key{s.share(n), n.served} }
+func (s *Sorter) keyOf(n *node) key {
+	if n.past == 0 {
+		return key{s.share(n), n.served}
+	}
+	return key{s.share(n) + n.past/n.weight, n.served}
+}
 
 // list gives a node with an active leaf its key, unless it has one.
 func (s *Sorter) list(id int32) {

@@ -224,6 +224,22 @@ func (s *Sorter) SetShare(share func(held, total Vec) float64) {
 	}
 }
 
+// SetPast adds a share of the past to each client and each subtree, before the weight divides it. That changes the order, but not what
+// Share returns. past gets each path that exists now, and must not return NaN. A client with descendants also competes with them, under
+// its path with "/." appended. Later clients begin without a past.
+func (s *Sorter) SetPast(past func(path string) float64) {
+	for id := 1; id < len(s.nodes); id++ {
+		n := s.nodes[id]
+		if n == nil {
+			continue
+		}
+		if share := past(n.path); share != n.past {
+			s.mut(n.id).past = share
+			s.rekeyLater(n.id)
+		}
+	}
+}
+
 // BeginAgent implements Orderer. It names the draw of NewRandom; New gives every agent the same order.
 func (s *Sorter) BeginAgent(run, agent uint64) {
 	if s.lottery != nil {

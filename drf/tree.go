@@ -24,8 +24,9 @@ type node struct {
 	name    string
 	path    string
 	weight  float64
-	held    Slim   // the sum over the leaves of the subtree
-	served  uint64 // its place among ties
+	past    float64 // see SetPast
+	held    Slim    // the sum over the leaves of the subtree
+	served  uint64  // its place among ties
 
 	client  Client // of a leaf, like the two below
 	active  bool

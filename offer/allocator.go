@@ -72,6 +72,7 @@ type Allocator struct {
 	refusals refusal.Book  // refusals and turns
 
 	keeping keeping // room that is kept for waiting jobs
+	history history // past use
 	leaving leaving // planned windows of agents, and inverse offers
 	sched   schedule
 	run     run // the one in progress

@@ -291,6 +291,7 @@ func (a *Allocator) charge(c *client, g *agent, b *amount.Bundle) {
 
 // giveUse adds b to the use of c on g. The caller updates the orders.
 func (a *Allocator) giveUse(c *client, g *agent, b *amount.Bundle) {
+	a.history.stale = true
 	a.quota.Alive(c.role.index, a.since())
 	u, ok := c.uses[g.index]
 	if !ok {
@@ -313,6 +314,7 @@ func (a *Allocator) giveUse(c *client, g *agent, b *amount.Bundle) {
 
 // takeUse is the inverse of giveUse; b must be contained in the use.
 func (a *Allocator) takeUse(u *use, b *amount.Bundle) {
+	a.history.stale = true
 	a.quota.Alive(u.client.role.index, a.since())
 	if u.b == b {
 		u.b = a.sizes.Nothing

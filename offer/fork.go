@@ -23,6 +23,7 @@ func (a *Allocator) Fork() *Allocator {
 	b.sched.marked, b.sched.fresh = slices.Clone(a.sched.marked), slices.Clone(a.sched.fresh)
 	b.leaving.agents, b.leaving.unasked = slices.Clone(a.leaving.agents), slices.Clone(a.leaving.unasked)
 	b.keeping = a.keeping.clone()
+	b.history.means = maps.Clone(a.history.means)
 	b.run.bind(&b)
 	return &b
 }

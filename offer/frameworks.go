@@ -108,6 +108,7 @@ func (a *Allocator) ensureClient(f *framework, n role.Name) *client {
 	f.clients = slices.Insert(f.clients, at, c)
 	a.refusals.Enter(c.index)
 	a.order.Join(c.index, c.role.index, string(f.id), f.principal)
+	a.history.stale = true // the orders have no past for new roles and principals
 	return c
 }
 
@@ -226,7 +227,7 @@ func (a *Allocator) hasRival(f *framework) bool {
 
 // sharesMoved records that fair shares changed, because of weights, listed clients or the cluster's totals.
 func (a *Allocator) sharesMoved() {
-	a.keeping.stale = true
+	a.keeping.stale, a.history.stale = true, true
 	for c := range a.order.Move().All() {
 		a.requestFor(a.clients.list[c])
 	}

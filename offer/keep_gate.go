@@ -92,7 +92,7 @@ func (a *Allocator) mustLeave(c *client, g *agent, v *verdict, k *claim, p purpo
 
 // mustLeaveRest reports whether v must leave the room free that rests for d. Only richer clients must.
 func (a *Allocator) mustLeaveRest(c, d *client, g *agent, v *verdict) bool {
-	return d != c && !a.isGuaranteedBeside(c, d, g, v) && a.standing(c, d) > a.standing(d, c)
+	return d != c && !a.isGuaranteedBeside(c, d, g, v) && a.standingOf(c, d).total() > a.standingOf(d, c).total()
 }
 
 // isGuaranteedBeside reports whether v fills a guarantee of c that does not serve keeper, too. A hinted task must fit into it whole.

@@ -122,6 +122,7 @@ func (m *model) role(n *node) *target.Node {
 	if m.roles[n] == nil {
 		guarantee, limit := m.a.quotaOf(n)
 		m.roles[n] = m.role(n.parent).AddRole(m.a.set.weights.Of(n.name), guarantee, limit)
+		m.roles[n].Start = m.a.history.ofRole(n.name, false)
 	}
 	return m.roles[n]
 }
@@ -148,6 +149,7 @@ func (a *Allocator) quotaOf(n *node) (guarantee amount.Vec, limit *amount.Vec) {
 func (m *model) ownOf(n *node) *target.Node {
 	if m.own[n] == nil {
 		m.own[n] = m.role(n).AddRole(1, amount.Vec{}, nil)
+		m.own[n].Start = m.a.history.ofRole(n.name, true)
 	}
 	return m.own[n]
 }
@@ -164,6 +166,7 @@ func (m *model) parentOf(c *client) *target.Node {
 	}
 	if m.users[c.user()] == nil {
 		m.users[c.user()] = m.ownOf(c.role).AddMember()
+		m.users[c.user()].Start = m.a.pastOfUser(c)
 	}
 	return m.users[c.user()]
 }
@@ -243,7 +246,7 @@ func (m *model) addDemand(c *client) {
 	used := a.used(c)
 	x.demand = a.demandOf(c, amount.Less(&used, &x.services), &x.resting)
 	x.node.Wishes = x.wishes()
-	a.updatePast(c, used)
+	a.updateSeniority(c, used)
 	past, kept := a.seniority(c), a.keptFor(c).Seconds()
 	for n := x.node; n != m.Root; n = n.Up {
 		if m.used[n] == nil {
@@ -320,9 +323,9 @@ func (a *Allocator) listWants() {
 // pastLifetimes is over how many lifetimes of a task the past share is averaged.
 const pastLifetimes = 8
 
-// updatePast adds the time since the last targets to the past share of c. Kept room counts as use, and later shapes do not. So jobs
+// updateSeniority adds the time since the last targets to the past share of c. Kept room counts as use, and later shapes do not. So jobs
 // that exclude each other take turns.
-func (a *Allocator) updatePast(c *client, held amount.Vec) {
+func (a *Allocator) updateSeniority(c *client, held amount.Vec) {
 	for i := range c.shapes {
 		s := &c.shapes[i]
 		kept := amount.Scaled(&s.unit, s.members)

@@ -21,6 +21,7 @@ type RoleReport struct {
 	Allocated  resource.Quantities
 	Reserved   resource.Quantities // in use or not
 	Share      float64             // dominant share of the role and all below, not divided by the weight as RoleMetrics.TreeShare is
+	PastShare  float64             `json:",omitempty"` // the mean of Share over time; 0 without Rules.HalfLife
 	Frameworks []FrameworkID       // subscribed to just this role, sorted
 }
 
@@ -43,6 +44,7 @@ func (a *Allocator) Roles() []RoleReport {
 			Role: n.name, Weight: a.set.weights.Of(n.name), Guarantee: config.Guarantees, Limit: config.Limits,
 			Offered: a.sizes.Quantities(&offered), Allocated: a.sizes.Quantities(&allocated),
 			Reserved: a.sizes.Quantities(a.quota.Reserved(n.index)), Share: a.order.ShareOf(&weighs),
+			PastShare: a.history.means[holder{role: n.name}].At(int64(a.now), a.pastTick()),
 		}
 		for _, c := range n.clients {
 			if c.subscribed {

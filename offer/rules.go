@@ -74,6 +74,10 @@ type Rules struct {
 	// ByPrincipal shares a role equally among principals ([FrameworkSpec.Principal]), and the part of each among its frameworks. So a
 	// user gains nothing by starting many frameworks (docs/roles.md §2). It has no effect with Config.NewOrderer.
 	ByPrincipal bool `json:",omitempty"`
+	// HalfLife turns on fairness over time: the mean share of the past is added to the present share of each role, and with ByPrincipal
+	// of each principal. In that mean, the weight of past use halves with each HalfLife. It counts in the order of offers and in what
+	// is due, and never stops a task (docs/roles.md §2). The default is 0: only the present counts. See [Allocator.PastUse].
+	HalfLife time.Duration `json:",omitempty"`
 	// DividedShares divides the operands of a share by 1000 first (docs/roles.md §2).
 	DividedShares bool
 	// LateWeightLost ignores a new weight if the role was already ordered and is only an internal node.
@@ -218,7 +222,7 @@ func (r *Rules) check() error {
 	case r.Triggers > OnRequest, r.Quota > QuotaReference:
 		return fmt.Errorf("unknown value of Rules.Triggers (%d) or Rules.Quota (%d): %w", r.Triggers, r.Quota, ErrRules)
 	case r.Coalesce < 0, r.Interval < 0, r.OfferLifetime < 0, r.HeadroomExpiry < 0, r.BackoffCap < 0, r.KeepWhole < 0,
-		r.HoldTime < 0, r.BackoffAlone < 0:
+		r.HoldTime < 0, r.BackoffAlone < 0, r.HalfLife < 0:
 		return fmt.Errorf("durations must not be negative: %w", ErrRules)
 	case !(r.HoldFraction >= 0 && r.HoldFraction <= 1): // this also finds NaN
 		return fmt.Errorf("HoldFraction is %v, but must be from 0 to 1: %w", r.HoldFraction, ErrRules)

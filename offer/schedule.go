@@ -232,6 +232,7 @@ func (a *Allocator) NextDeadline() (first Time, any bool) {
 	at(s.due, s.wanted && !(s.paused && a.rules.RememberPaused)) // during a pause without RememberPaused, the run is dropped at this time
 	at(s.tick, a.rules.Interval > 0)
 	at(a.nextOfHold())
+	at(a.nextPast())
 	if onChange {
 		partAt(a.quota.NextExpiry())
 		partAt(a.keeping.NextRestEnd())
@@ -249,6 +250,7 @@ func (a *Allocator) NextDeadline() (first Time, any bool) {
 func (a *Allocator) Poll(now Time, out *Batch) {
 	a.advance(now)
 	s := &a.sched
+	a.renewPast()
 	a.endWhatIsOver()
 	a.endAsks()
 	missed := false // the timer was due during the hold

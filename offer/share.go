@@ -6,6 +6,7 @@ import (
 
 	"github.com/proffer-go/proffer/offer/internal/amount"
 	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
 )
 
 // largestShare bounds the results of Config.Share, so that reports have finite numbers.
@@ -35,14 +36,25 @@ func (a *Allocator) bindShare() {
 	})
 }
 
-// standing returns the weighted share of c in a comparison with d. If their roles differ, it finds the point where the two roles
-// separate in the tree of roles, and returns the share of c's branch there.
-func (a *Allocator) standing(c, d *client) float64 {
+// standing is the weighted share of a client in a comparison with another one.
+type standing struct {
+	present, past, weight float64
+	of                    role.Name // the role whose share it is; "": the client's user or framework
+}
+
+func (s standing) total() float64 { return s.present + s.past }
+
+// standingOf returns the standing of c against d. If their roles differ, it finds the point where the two roles separate in the tree of
+// roles, and returns the share of c's branch there.
+func (a *Allocator) standingOf(c, d *client) standing {
 	var held amount.Vec
-	weight := 1.
+	s := standing{weight: 1}
 	switch n := c.role; {
 	case n == d.role:
 		held = a.order.HeldAgainst(c.index, d.index).View()
+		if c.framework.principal != d.framework.principal {
+			s.past = a.pastOfUser(c)
+		}
 	case d.role.name.IsWithin(n.name): // its own frameworks compete like a sub-role of weight 1
 		held = a.weighs(n) // with its reservations, if they count
 		for i := range a.order.Below(n.index) {
@@ -51,13 +63,16 @@ func (a *Allocator) standing(c, d *client) float64 {
 				held = amount.Less(&held, &below)
 			}
 		}
+		s.past, s.of = a.history.ofRole(n.name, true), n.name
 	default:
 		for n.parent != nil && !d.role.name.IsWithin(n.parent.name) {
 			n = n.parent
 		}
-		held, weight = a.weighs(n), a.set.weights.Of(n.name)
+		held, s.weight = a.weighs(n), a.set.weights.Of(n.name)
+		s.past, s.of = a.history.ofRole(n.name, false), n.name
 	}
-	return a.order.ShareOf(&held) / weight
+	s.present, s.past = a.order.ShareOf(&held)/s.weight, s.past/s.weight
+	return s
 }
 
 // shareOf returns the share of c, without a weight.

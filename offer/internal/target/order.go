@@ -32,7 +32,8 @@ func (x *rank) before(y *rank) bool {
 // rerank computes the rank of n, which wants more. The ranks of its children are up to date.
 func (c *Cluster) rerank(n *Node) {
 	c.turns++
-	r := rank{share: c.share(&n.held) / n.weight, turn: c.turns}
+	held := c.share(&n.held)
+	r := rank{share: (n.Start + held) / n.weight, turn: c.turns}
 	if len(n.wanting) > 0 {
 		first := n.wanting[0]
 		n.nextWish, r.tie = first.nextWish, first.rank.tie
@@ -41,7 +42,7 @@ func (c *Cluster) rerank(n *Node) {
 		n.nextWish = n.Wishes[0]
 		r.tie = tie{job: c.share(&n.nextWish.Unit) * float64(n.nextWish.Members), past: n.Past}
 	}
-	if r.share == 0 {
+	if held == 0 {
 		r.tie = tie{kept: n.Kept, past: n.Past}
 	}
 	n.rank = r

@@ -9,6 +9,8 @@ type Node struct {
 	Wishes []*Wish    // of a client, in the order in which it would start them
 	Kinds  amount.Set // of the pools that a client may use
 
+	Start float64 // the share with which it begins the filling, for fairness over time
+
 	// Among nodes that hold nothing, the one with the largest Kept is first, and then the one with the lowest Past.
 	Kept float64 // for how long room has been kept for it
 	Past float64 // its share in the recent past

@@ -1,0 +1,28 @@
+package past_test
+
+import (
+	"math"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"github.com/proffer-go/proffer/offer/internal/past"
+)
+
+// Whatever the shares are and whenever they change, the mean is that of the exact formula.
+func TestPropertyMeanDecaysExponentially(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var m past.Mean
+		tick, now, want := past.TickOf(time.Hour), rapid.Int64Range(0, 1<<60).Draw(t, "begin"), rapid.Float64Range(0, 1).Draw(t, "mean")
+		m.Set(now, tick, want)
+		for range rapid.IntRange(1, 20).Draw(t, "changes") {
+			share, d := rapid.Float64Range(0, 1).Draw(t, "share"), rapid.Int64Range(0, int64(3*time.Hour)).Draw(t, "for")
+			m.Advance(now, tick)
+			m.Hold(now, share)
+			now, want = now+d, share+(want-share)*math.Exp2(-float64(d)/float64(time.Hour))
+			require.InDelta(t, want, m.At(now, tick), 1e-4)
+		}
+	})
+}

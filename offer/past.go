@@ -1,0 +1,229 @@
+package offer
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer/internal/amount"
+	"github.com/proffer-go/proffer/offer/internal/past"
+	"github.com/proffer-go/proffer/role"
+)
+
+// This file has fairness over time (docs/roles.md §2).
+
+// PastUse is the mean share that a role has had, without its weight ([Rules.HalfLife]). A role's use includes that of the roles below
+// it. With a Principal, it is the use of that principal in just this role.
+type PastUse struct {
+	Role      role.Name `json:"role"`
+	Principal string    `json:"principal,omitempty"`
+	Share     float64   `json:"share"` // 1: it always had the whole cluster
+}
+
+// holder is a role, or a principal in a role. Its past outlasts its frameworks.
+type holder struct {
+	role      role.Name
+	principal string
+}
+
+func (h holder) compare(other holder) int {
+	return cmp.Or(cmp.Compare(h.role, other.role), cmp.Compare(h.principal, other.principal))
+}
+
+// history has the past use of all holders.
+type history struct {
+	means   map[holder]past.Mean
+	counted map[holder]float64    // the means by which clients are ordered now; read-only
+	own     map[role.Name]float64 // the part of these that no sub-role explains; read-only
+	stale   bool                  // the holdings have changed since then
+	updated Time
+}
+
+const (
+	pastGap   = 50 * time.Microsecond // between two updates, for each client and holder
+	leastPast = 1e-6                  // smaller past shares are forgotten
+)
+
+func (a *Allocator) pastTick() past.Tick { return past.TickOf(a.rules.HalfLife) }
+
+// nextPast returns when the past must be updated because the holdings have changed.
+func (a *Allocator) nextPast() (Time, bool) {
+	h := &a.history
+	gap := pastGap * time.Duration(a.clients.len()+len(h.means))
+	return max(h.updated.Add(gap), a.now), h.stale && a.rules.HalfLife > 0
+}
+
+// renewPast updates the past if the holdings have changed, or a tick has passed.
+func (a *Allocator) renewPast() {
+	if a.rules.HalfLife <= 0 {
+		return
+	}
+	at, stale := a.nextPast()
+	if at <= a.now && (stale || a.now.Sub(a.history.updated) >= time.Duration(a.pastTick())) {
+		a.updatePast()
+	}
+}
+
+// updatePast accounts for the time since the last update, takes the present shares, and tells the orders.
+func (a *Allocator) updatePast() {
+	h, now, tick, held := &a.history, int64(a.now), a.pastTick(), a.heldByHolders()
+	if h.means == nil {
+		h.means = map[holder]past.Mean{}
+	}
+	for who := range held { // any order: each is added alone
+		if _, known := h.means[who]; !known {
+			h.means[who] = past.Mean{}
+		}
+	}
+	h.counted = make(map[holder]float64, len(h.means))
+	for who, m := range h.means { // any order: each is updated alone
+		share := 0.
+		if v := held[who]; v != nil {
+			share = a.order.ShareOf(v)
+		}
+		m.Advance(now, tick)
+		m.Hold(now, share)
+		h.means[who], h.counted[who] = m, m.At(now, tick)
+		if share == 0 && h.counted[who] < leastPast {
+			delete(h.means, who)
+			delete(h.counted, who)
+		}
+	}
+	h.forgetBeyond(a.bounds.Roles + a.bounds.Frameworks)
+	h.own = map[role.Name]float64{}
+	for _, who := range slices.SortedFunc(maps.Keys(h.counted), holder.compare) {
+		if who.principal != "" {
+			continue
+		}
+		h.own[who.role] += h.counted[who]
+		if up, has := who.role.Parent(); has {
+			h.own[up] -= h.counted[who]
+		}
+	}
+	h.stale, h.updated, a.keeping.stale = false, a.now, true
+	a.order.SetPast(
+		func(r string, own bool) float64 { return h.ofRole(role.Name(r), own) },
+		func(r, principal string) float64 { return h.counted[holder{role.Name(r), principal}] })
+}
+
+// heldByHolders returns what the tasks of each holder hold.
+func (a *Allocator) heldByHolders() map[holder]*amount.Vec {
+	held := map[holder]*amount.Vec{}
+	for c := range a.clients.all() {
+		if len(c.uses) == 0 {
+			continue
+		}
+		used := a.used(c)
+		add := func(who holder) {
+			if held[who] == nil {
+				held[who] = new(amount.Vec)
+			}
+			held[who].Add(&used)
+		}
+		for n := c.role; n != nil; n = n.parent {
+			add(holder{role: n.name})
+		}
+		if a.hasUser(c) {
+			add(holder{c.role.name, c.framework.principal})
+		}
+	}
+	return held
+}
+
+// forgetBeyond forgets the smallest pasts of holders without tasks, until at most so many are left.
+func (h *history) forgetBeyond(most int) {
+	if len(h.means) <= most {
+		return
+	}
+	list := slices.SortedFunc(maps.Keys(h.means), func(x, y holder) int { return cmp.Or(cmp.Compare(h.counted[x], h.counted[y]), x.compare(y)) })
+	for _, who := range list {
+		if m := h.means[who]; m.Rate() == 0 && len(h.means) > most {
+			delete(h.means, who)
+			delete(h.counted, who)
+		}
+	}
+}
+
+// ofRole returns the counted past of a role with the roles below it, or with own that of its own clients.
+func (h *history) ofRole(r role.Name, own bool) float64 {
+	if own {
+		return max(h.own[r], 0)
+	}
+	return h.counted[holder{role: r}]
+}
+
+// pastOfUser returns the counted past of the principal of c in its role.
+func (a *Allocator) pastOfUser(c *client) float64 {
+	if !a.hasUser(c) {
+		return 0
+	}
+	return a.history.counted[holder{c.role.name, c.framework.principal}]
+}
+
+// PastUse returns the past use of all roles and principals that have some, sorted. Store it, and give it to SetPastUse of the next
+// allocator. It changes nothing.
+func (a *Allocator) PastUse(now Time) (list []PastUse) {
+	for _, who := range slices.SortedFunc(maps.Keys(a.history.means), holder.compare) {
+		if share := a.history.means[who].At(int64(max(now, a.now)), a.pastTick()); share > 0 {
+			list = append(list, PastUse{who.role, who.principal, share})
+		}
+	}
+	return list
+}
+
+// SetPastUse replaces the past use of roles and principals, as of now. Others keep theirs. If one element is invalid, it changes none.
+// The error wraps ErrRules if Rules.HalfLife is not set, ErrSpec, or an error of package role.
+func (a *Allocator) SetPastUse(now Time, list ...PastUse) error {
+	for _, u := range list {
+		err := a.bounds.PerRole.Check(u.Role)
+		switch {
+		case a.rules.HalfLife <= 0:
+			err = fmt.Errorf("set Rules.HalfLife first: %w", ErrRules)
+		case !(u.Share >= 0 && u.Share <= largestShare): // this also finds NaN
+			err = fmt.Errorf("the share is %v; it must be a finite number, 0 or more: %w", u.Share, ErrSpec)
+		}
+		if err != nil {
+			return fmt.Errorf("set past use of role %q: %w", u.Role, err)
+		}
+	}
+	a.advance(now)
+	if len(list) == 0 {
+		return nil
+	}
+	a.updatePast()
+	for _, u := range list {
+		who := holder{u.Role, u.Principal}
+		m := a.history.means[who]
+		m.Set(int64(a.now), a.pastTick(), u.Share)
+		a.history.means[who] = m
+	}
+	a.updatePast()
+	a.changed(everyAgent)
+	return nil
+}
+
+// ExplainPast returns a sentence for people if past use is a reason for framework f to wait in role r: a rival holds at least as
+// much now, but has had less. Otherwise it returns "". It compares with all clients, so do not call it for each agent.
+func (a *Allocator) ExplainPast(f FrameworkID, r role.Name) string {
+	c, why := a.explainClient(f, r)
+	if why != "" || a.rules.HalfLife <= 0 {
+		return ""
+	}
+	for d := range a.clients.all() {
+		if d == c || len(d.uses) == 0 && !d.listed() {
+			continue
+		}
+		mine, theirs := a.standingOf(c, d), a.standingOf(d, c)
+		if mine.present > theirs.present || mine.past <= theirs.past {
+			continue
+		}
+		who := "its user"
+		if mine.of != "" {
+			who = fmt.Sprintf("role %q", mine.of)
+		}
+		return fmt.Sprintf("past use counts, so others get more: %s has had %.0f %% of the cluster of late", who, 100*mine.past*mine.weight)
+	}
+	return ""
+}

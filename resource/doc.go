@@ -1,7 +1,8 @@
 // Package resource parses resources from text and JSON into immutable collections, and computes with them.
 //
-// Start from [Parse] or [MustParse], which read a text such as "cpus:4;mem:1024" into [Resources]. [ParseAttributes] reads the [Attributes]
-// of a machine. [Quantities] and [Limits] are plain amounts by name, as in a quota. [docs/resources.md] has the syntax and the rules.
+// Start from [Parse] or [MustParse], which read a text such as "cpus:4;mem:1024" into [Resources]. [FromAmounts] makes them from
+// numbers. [ParseAttributes] reads the [Attributes] of a machine. [Quantities] and [Limits] are plain amounts by name, as in a quota.
+// [docs/resources.md] has the syntax and the rules.
 //
 // Equal inputs give equal outputs, byte for byte: the package has no clock, lock, goroutine or global state.
 //

@@ -154,6 +154,8 @@ func valueHint(name, s string) string {
 		return "; write numbers with the digits 0 to 9"
 	case name == "ports" && strings.IndexByte(s, '-') <= 0:
 		return "; ranges are written [31000-32000], a single port [8080-8080]"
+	case number && unicode.IsLetter(first) && (NearPredefined(name) == "cpus" || isSize(NearPredefined(name))):
+		return nameHint(NearPredefined(name), s)
 	case number && isSize(name) && unicode.IsLetter(first):
 		return sizeHint(name, digits, unit)
 	case number && name == "cpus" && unicode.IsLetter(first):
@@ -168,4 +170,12 @@ func valueHint(name, s string) string {
 		return fmt.Sprintf("; ranges are written [%s]", s)
 	}
 	return ""
+}
+
+// nameHint is valueHint for an amount with a unit, if the user has probably meant a predefined name that has units.
+func nameHint(meant, s string) string {
+	if _, err := parseWithUnit(meant, s); err == nil && len(s) <= 20 {
+		return fmt.Sprintf("; the resource is called %s: write %[1]s:%s", meant, s)
+	}
+	return "; the resource is called " + meant + valueHint(meant, s)
 }

@@ -25,6 +25,7 @@ type cluster struct {
 	sizesVersion uint64 // changes when a size comes or goes
 	sizeOf       map[string]*size
 	crewsAt      offer.Time        // see reviewCrews
+	withOffline  []*agent          // those with devices that are out of use
 	windows      tree.Tree[*agent] // agents with a window, by its end
 
 	filesAll bool        // see fileAll
@@ -45,10 +46,11 @@ type agent struct {
 	moved  bool
 	index  int
 	crew
-	window offer.Window
-	size   *size
-	places []*place // of running jobs, and of promises
-	bound  vec      // unreserved resources that count in the ledger firm
+	offline offline
+	window  offer.Window
+	size    *size
+	places  []*place // of running jobs, and of promises
+	bound   vec      // unreserved resources that count in the ledger firm
 	agentClaim
 
 	seen      uint64 // the search that has visited the agent last
@@ -165,13 +167,14 @@ func (q *Queue) resize(g *agent, total resource.Resources) {
 	}
 	g.empty.of(len(g.owners))
 	g.empty.free.Widen(knownNames)
-	g.room.add(&g.empty, 1)
 	g.spec.Total = total
 	sum := slices.Clone(g.empty.free)
 	for _, v := range g.empty.reserved {
 		sum.AddTimes(v, 1)
 	}
 	g.gpus = int(min(sum[gpus]/whole, 1<<30))
+	g.withhold(sum)
+	g.room.add(&g.empty, 1)
 	q.setSize(g, sum)
 }
 
@@ -300,7 +303,7 @@ func (g *agent) roomOf(empty bool) *room {
 }
 
 // RemoveAgent removes an agent. Jobs with a member on it are lost: the next Poll reports them, and all their members
-// wait again.
+// wait again. A job with the [Ending] Cancelled just ends.
 func (q *Queue) RemoveAgent(now offer.Time, id offer.AgentID) error {
 	return q.changeAgent(now, id, "remove agent %q", anyAgent, q.removeAgent)
 }
@@ -310,9 +313,12 @@ func (q *Queue) removeAgent(g *agent) {
 	q.reviewKeys(g, fewerMayStart)
 	q.stops.revokeOn(g)
 	for _, r := range g.runs() {
-		q.lost = append(q.lost, r.job.id)
+		if r.ending != Cancelled {
+			q.lost = append(q.lost, r.job.id)
+		}
 		q.again(r.job)
 	}
+	q.setOffline(g, nil)
 	q.resize(g, resource.Resources{})
 	q.setSize(g, nil)
 	q.setWindow(g, offer.Window{})

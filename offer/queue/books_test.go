@@ -392,8 +392,19 @@ func (b *books) keyBlockers(k *task) []*task {
 		return running
 	}
 	return b.where(func(l *task) bool {
-		return l.Key == k.Key && l.on == nil && l.number < k.number && !l.Hold && !b.isNever(l)
+		return l.Key == k.Key && l.on == nil && l.number < k.number && !l.Hold && !b.isSkipped(l)
 	})
+}
+
+// isSkipped reports whether k can never start. If it has started before, only a limit counts.
+func (b *books) isSkipped(k *task) bool {
+	for r := range kinds {
+		tooSmall := func(name role.Name) bool { return b.limits[name][r] > 0 && k.Count*k.needs[r] > b.limits[name][r] }
+		if slices.ContainsFunc(path(k.Role), tooSmall) {
+			return true
+		}
+	}
+	return k.attempt == 0 && b.isNever(k)
 }
 
 func (b *books) isInLobby(k *task) bool { return k.Hold || len(b.keyBlockers(k)) > 0 }

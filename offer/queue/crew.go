@@ -73,6 +73,15 @@ func (g *agent) sureAsks() int {
 	return min(g.spareAsks(), min(g.asks, anyAsks)+g.leaving(nil)-g.promised)
 }
 
+// asksForStops is like spareAsks, but leaves out the workers that should have asked by now. Work is lost by a stop, so the
+// queue must not first stop jobs, and then find that these workers are gone.
+func (g *agent) asksForStops(now offer.Time) int {
+	if g.lastUsed.Add(g.patience()) <= now {
+		return max(g.sureAsks(), 0)
+	}
+	return g.spareAsks()
+}
+
 // spareAsks returns the coming asks that no promise needs.
 func (g *agent) spareAsks() int { return max(g.comingAsks(nil)-g.promised, 0) }
 
@@ -85,17 +94,17 @@ func (q *Queue) crewDeadline() offer.Time {
 }
 
 // reviewCrews lowers the estimates that are too high. So no job keeps room and asks for ever, while it waits for workers
-// that do not exist.
-func (q *Queue) reviewCrews() {
+// that do not exist. news says that this Poll has another reason. Then jobs may begin to wait for workers, so a review follows.
+func (q *Queue) reviewCrews(news bool) {
 	if q.crewDeadline() <= q.now {
 		q.crewsAt = never
 		for n := q.kept.due.First; n != nil; n = n.Next() {
-			q.reviewCrewsFor(n.Item)
+			news = q.reviewCrewsFor(n.Item) || news
 		}
 		for _, p := range q.stops.promises {
 			q.release(p, 1)
 			q.book(p, -1)
-			q.reviewCrewsFor(p.job)
+			news = q.reviewCrewsFor(p.job) || news
 			q.book(p, 1)
 			q.release(p, -1)
 		}
@@ -103,15 +112,16 @@ func (q *Queue) reviewCrews() {
 	if q.cfg.Pull && q.crewsAt <= q.now {
 		q.crewsAt = never
 	}
-	if q.cfg.Pull && q.changed {
+	if q.cfg.Pull && news {
 		q.crewsAt = min(q.crewsAt, q.now.Add(askPatience))
 	}
 }
 
-// reviewCrewsFor is reviewCrews for the agents that have room for j, if it lacks only asks.
-func (q *Queue) reviewCrewsFor(j *job) {
+// reviewCrewsFor is reviewCrews for the agents that have room for j, if it lacks only asks. It reports whether it has
+// lowered an estimate.
+func (q *Queue) reviewCrewsFor(j *job) (lowered bool) {
 	if !q.fitsIn(freeAgents, j) || q.fitsNow(j, passesAll) {
-		return
+		return false
 	}
 	var late []*agent
 	a := q.queryIn(freeAgents, j, passesAll)
@@ -127,6 +137,8 @@ func (q *Queue) reviewCrewsFor(j *job) {
 		} else if g.present() < g.workers {
 			g.workers, g.doubtedUntil, g.misses = g.present(), q.now.Add(doubtFactor*g.patience()), min(g.misses+1, maxMisses)
 			q.kept.reconsider()
+			lowered = true
 		}
 	}
+	return lowered
 }

@@ -12,18 +12,18 @@ import (
 // dues is what the keeper knows of targets. They cost about as much as starting all jobs again. So they are computed
 // now and then, and only while a poor role is being passed.
 type dues struct {
-	known bool    // the leaves have targets
-	short []*team // the leaves that may be below their targets
-	ticks int     // starts since the last computation: all while targets are known, and otherwise those that pass a role
-	jobs  int     // the waiting jobs that the last computation has looked at
-	calm  uint8   // how often in a row the targets have not changed
+	known          bool    // the leaves have targets
+	short          []*team // the leaves that may be below their targets
+	starts, passes int     // since the last review: all starts, and those that pass a poor role
+	jobs           int     // the waiting jobs that the last computation has looked at
+	calm           uint8   // how often targets were computed since roles, agents or quota have changed
 }
 
 const (
-	// Targets are computed again after a part of the jobs has started. That time doubles up to maxCalm times.
+	// Targets are computed after a part of the jobs has passed a poor role. That time then doubles, up to maxCalm times.
 	partBetweenTargets = 4
-	maxCalm            = 6
-	// poor is the part of a sibling's share below which a role makes the keeper compute targets.
+	maxCalm            = 5
+	// poor is the part of a sibling's share, or of its guarantee, below which a role counts as poor.
 	poor = 0.9
 	// maxKept is the part of the cluster that is kept for targets, besides one job for each role.
 	maxKept = 0.2
@@ -69,7 +69,7 @@ func (k *keeper) serveTarget(j, next *job, st stage) bool {
 		k.giveUp(j)
 		return false
 	}
-	if q.stops.stopFor(j) || k.claimTarget(j) {
+	if !k.mustWaitItsTurn(j) && (q.stops.stopFor(j) || k.claimTarget(j)) {
 		return true
 	}
 	t.retryAt += int64(len(q.agentOf) / fewAgents) // a plan that fails has looked at all agents
@@ -101,16 +101,25 @@ func (k *keeper) largeTargetsFirst(c, d *claim) int {
 
 // continueTarget is called when the job of a claim for the target of t has started. The rest of that room stays kept.
 func (k *keeper) continueTarget(t *team) {
-	if j := t.firstWithin(t.target); j != nil && k.q.usesTargets() {
+	if j := t.firstWithin(t.target); j != nil && k.q.usesTargets() && !k.mustWaitItsTurn(j) {
 		k.claimTarget(j)
 	}
 }
 
+// mustWaitItsTurn reports whether a claim for j would take what another job has earned by waiting: its agents, or a part of
+// a limit. Targets must not hold up any job for ever.
+func (k *keeper) mustWaitItsTurn(j *job) bool {
+	keepsLimit := func(c *claim) bool { return c.job != j && c.isBinding() && j.needs().At(c.resource) > 0 }
+	for t := j.leaf; t != nil; t = t.parent {
+		if slices.ContainsFunc(t.waiters, keepsLimit) {
+			return true
+		}
+	}
+	return k.isLateJobWaiting(j)
+}
+
 // claimTarget gives j a claim for the target of its role, and reports whether the claims have changed.
 func (k *keeper) claimTarget(j *job) bool {
-	if k.isLateJobWaiting(j) {
-		return false
-	}
 	if c := j.claim; c.keepsAgents() { // it keeps its rank
 		c.jobs, c.state, k.again = 1, claimFirm, true
 		k.version, k.failures = k.version+1, 0
@@ -151,34 +160,30 @@ func (k *keeper) mayBeShort(t *team) {
 // reviewTargets computes or forgets the targets, when it is time for that. next is about to start.
 func (k *keeper) reviewTargets(next *job) {
 	q := k.q
-	if !k.known && q.isFirstInOrder(next.leaf) {
-		return
+	k.starts++
+	if q.passesPoorRole(next.leaf) {
+		k.passes++
 	}
-	k.ticks++
-	if k.ticks*partBetweenTargets < (q.running+k.jobs+len(q.teams))<<k.calm {
-		return
-	}
-	k.ticks = 0
-	needed := slices.ContainsFunc(q.leaves, func(t *team) bool { return t.waiting > 0 && q.isPoor(t) })
-	if !needed {
+	period := (q.running + k.jobs + len(q.teams)) << k.calm / partBetweenTargets
+	switch {
+	case k.passes >= period || k.known && k.passes > 0 && k.starts >= period:
+		list, jobs := q.targets()
+		k.jobs, k.calm = max(jobs-q.running, 0), min(k.calm+1, maxCalm)
+		k.setTargets(list)
+	case k.known && k.starts >= period:
+		k.calm = 0
 		k.setTargets(nil)
-		return
 	}
-	list, jobs := q.targets()
-	k.jobs = max(jobs-q.running, 0)
-	k.setTargets(list)
 }
 
 // setTargets replaces the target of each of Queue.leaves. nil forgets them.
 func (k *keeper) setTargets(list []vec) {
-	same := true
-	k.known, k.short = list != nil, k.short[:0]
+	k.known, k.short, k.starts, k.passes = list != nil, k.short[:0], 0, 0
 	for i, t := range k.q.leaves {
 		var target vec
 		if k.known {
 			target = list[i]
 		}
-		same = same && slices.Equal(t.target, target)
 		t.target, t.isShort = target, false
 		for _, c := range t.holders {
 			if c.isForTarget() {
@@ -190,28 +195,30 @@ func (k *keeper) setTargets(list []vec) {
 		k.mayBeShort(t)
 		return true
 	})
-	k.calm = min(k.calm+1, maxCalm)
-	if !same || !k.known {
-		k.calm = 0
-	}
 }
 
-// isFirstInOrder reports whether leaf t has the next turn.
-func (q *Queue) isFirstInOrder(t *team) bool {
+// passesPoorRole reports whether a start in leaf t passes a role with waiting jobs that has much less: less than a role on
+// the path to t, or less than its guarantee.
+func (q *Queue) passesPoorRole(t *team) bool {
 	q.settle()
 	for ; t != q.root; t = t.parent {
-		if t.parent.order.teams()[0] != t {
-			return false
+		p := t.parent
+		if len(p.kids) == 1 {
+			continue
+		}
+		if first := p.order.teams()[0]; first != t && first.share < poor*t.share {
+			return true
+		}
+		if list := p.wanting.teams(); len(list) > 0 && list[0] != t && list[0].isFarBelowGuarantee() {
+			return true
 		}
 	}
-	return true
+	return false
 }
 
-// isPoor reports whether leaf t, or a role above it, has much less than a sibling, or less than its guarantee.
-func (q *Queue) isPoor(t *team) bool {
-	q.settle()
-	for ; t != q.root; t = t.parent {
-		if t.lacks || len(t.parent.kids) > 1 && t.plain < poor*t.parent.richestKid() {
+func (t *team) isFarBelowGuarantee() bool {
+	for r, amount := range t.guarantee {
+		if float64(t.use(r)) < poor*float64(amount) {
 			return true
 		}
 	}

@@ -37,6 +37,8 @@ func (q *Queue) why(j *job) (Reason, string) {
 	switch {
 	case j == nil:
 		return Reason{Cause: NotKnown}, "is not known: it was never submitted, or it has ended"
+	case j.run != nil && j.run.state == stopping && j.run.stopFor == "":
+		return Reason{Cause: BeingStopped}, fmt.Sprintf("runs on %s, and is being stopped", j.run.where())
 	case j.run != nil && j.run.state == stopping:
 		return Reason{Cause: BeingStopped, Job: j.run.stopFor}, fmt.Sprintf("runs on %s, and is being stopped for job %s", j.run.where(), j.run.stopFor)
 	case j.run != nil:
@@ -167,7 +169,7 @@ func (q *Queue) promiseInWay(j *job, v view) *job {
 func (q *Queue) whyBlocked(j *job) (Reason, string) {
 	defer q.releaseAll()()
 	if k := q.promiseInWay(j, freeAgents); k == j {
-		return Reason{Cause: NextPoll}, "its turn has not come yet"
+		return q.whyEarmarked(j)
 	} else if k != nil {
 		return Reason{Cause: KeptRoom, Job: k.id}, fmt.Sprintf("the free resources are kept for job %s", k.id)
 	}
@@ -187,6 +189,19 @@ func (q *Queue) whyBlocked(j *job) (Reason, string) {
 	}
 	t, r := short.team, short.resource
 	return q.reasonOf(short, t), fmt.Sprintf("role %s has %s of its limit of %s", t.name, q.names.Text(r, t.taken.At(r)), q.names.Text(r, t.limit[r]))
+}
+
+// whyEarmarked explains a job for which the agents have room without its own earmark. It is called after releaseAll.
+func (q *Queue) whyEarmarked(j *job) (Reason, string) {
+	switch {
+	case q.fitsNow(j, obeysAll):
+		return Reason{Cause: NextPoll}, "its turn has not come yet"
+	case !q.fitsNow(j, passesAll):
+		return Reason{Cause: NotAsked}, strings.TrimPrefix(notAsked, "waits: ")
+	}
+	q.fitsNow(j, obeysAll)
+	k := q.search.blocker.job.id
+	return Reason{Cause: KeptRoom, Job: k}, fmt.Sprintf("the free resources are kept for job %s", k)
 }
 
 func (q *Queue) reasonOf(short allowance, t *team) Reason {
@@ -321,7 +336,8 @@ func (q *Queue) guaranteeText(j *job, why Reason) (text string) {
 	q.eachLeaf(true, func(leaf *team) bool {
 		for _, l := range leaf.lanes {
 			k := l.first()
-			if t, r := leaf.unmetGuarantee(k.needs()); t != nil && k.needs().At(lacked) > 0 && !q.shortageOf(k).isLimit() && q.overlaps(k, j) {
+			t, r := leaf.unmetGuarantee(k.needs())
+			if t != nil && k.needs().At(lacked) > 0 && !q.shortageOf(k).isLimit() && q.overlaps(k, j) {
 				text = fmt.Sprintf("; role %s comes first until it has its guarantee of %s", t.name, q.names.Text(r, t.guarantee[r]))
 				return false
 			}
@@ -331,7 +347,7 @@ func (q *Queue) guaranteeText(j *job, why Reason) (text string) {
 	return text
 }
 
-// explainsTargets is the number of running jobs, agents and teams up to which Explain computes targets that are not known.
+// explainsTargets limits the running jobs, agents and teams of a queue whose Explain computes missing targets.
 const explainsTargets = 500
 
 // targetText says what the role of j is due and holds, if it lacks a job like j, and where room is kept for the role.
@@ -370,4 +386,15 @@ func (q *Queue) amountsText(v vec) string {
 		}
 	}
 	return cmp.Or(strings.Join(list, " and "), "nothing")
+}
+
+// isPoor reports whether leaf t, or a role above it, has much less than a sibling, or less than its guarantee.
+func (q *Queue) isPoor(t *team) bool {
+	q.settle()
+	for ; t != q.root; t = t.parent {
+		if t.lacks || len(t.parent.kids) > 1 && t.plain < poor*t.parent.richestKid() {
+			return true
+		}
+	}
+	return false
 }

@@ -114,6 +114,8 @@ func (c *copier) agents() {
 		}
 		h := &agent{spec: g.spec, active: g.active, index: i, gpus: g.gpus, crew: g.crew, lastUsed: g.lastUsed, owners: copies(g.owners, c.team)}
 		h.busy, h.promised = 0, 0 // its jobs add them again
+		f.setOffline(h, g.offline.devices)
+		h.offline.withheld = g.offline.withheld
 		h.room.copy(&g.room)
 		h.empty.copy(&g.empty)
 		f.agents[i], f.agentOf[g.spec.ID] = h, h
@@ -170,6 +172,7 @@ func (c *copier) jobs() {
 func (c *copier) copyRun(r *run, k *job) *run {
 	s := newRun(k)
 	s.seq, s.since, s.wasLate = r.seq, r.since, r.wasLate
+	s.finish(r.finished.list()...)
 	c.to.stops.copyState(s, r)
 	for _, p := range r.places {
 		s.places = append(s.places, place{agent: c.agent(p.agent), run: s, count: p.count, parts: slices.Clone(p.parts), left: slices.Clone(p.left)})
@@ -238,7 +241,7 @@ func (g *lobby) copy(c *copier) {
 }
 
 func (*stopper) copyState(to, from *run) {
-	to.state, to.doubted, to.stopFor = from.state, from.doubted, from.stopFor
+	to.state, to.ending, to.doubted, to.stopFor = from.state, from.ending, from.doubted, from.stopFor
 }
 
 func (t *stopper) copy(c *copier) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// This file finds the job in front of each key: the first that can ever start. That depends on agents and quota. If they
+// This file finds the job in front of each key: the first that is not skipped. That depends on agents and quota. If they
 // change, only few keys need a new look.
 
 // review says what has changed since the last Poll.
@@ -26,13 +26,24 @@ type watch struct {
 
 // isLike reports whether two jobs with a key differ in nothing that decides about skipping, or that others inherit.
 func (j *job) isLike(k *job) bool {
-	return j.leaf == k.leaf && j.class == k.class && j.key.priority == k.key.priority && j.count() == k.count() && slices.Equal(j.needs(), k.needs())
+	return j.leaf == k.leaf && j.class == k.class && j.key.priority == k.key.priority && (j.attempt > 0) == (k.attempt > 0) &&
+		j.count() == k.count() && slices.Equal(j.needs(), k.needs())
 }
 
-// firstPossible returns the first node from n on whose job can ever start, or else the last one.
+// isSkipped reports whether later jobs of its key may pass j, because it can never start. A job that has started before
+// keeps its place while it lacks only agents: they are expected back.
+func (q *Queue) isSkipped(j *job) bool {
+	if j.attempt == 0 {
+		return q.isNever(j)
+	}
+	short := q.shortage(j.leaf, j.class, j.demand(), installed)
+	return short.isLimit() && !short.guarantee
+}
+
+// firstPossible returns the first node from n on whose job is not skipped, or else the last one.
 func (g *lobby) firstPossible(n *node) *node {
 	var skipped *job
-	for n.Next() != nil && (skipped != nil && n.Item.isLike(skipped) || g.q.isNever(n.Item)) {
+	for n.Next() != nil && (skipped != nil && n.Item.isLike(skipped) || g.q.isSkipped(n.Item)) {
 		skipped, n = n.Item, n.Next()
 	}
 	return n
@@ -119,7 +130,7 @@ func (g *lobby) appendOutdated(list []*keyLine, c *class, w *watch) []*keyLine {
 	clear(w.most)
 	for _, l := range w.lines {
 		w.cover(l.front)
-		if g.q.isNever(l.front) {
+		if g.q.isSkipped(l.front) {
 			list = append(list, l)
 		}
 	}

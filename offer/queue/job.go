@@ -41,15 +41,17 @@ type Job struct {
 	Prefer []offer.ConstraintGroup
 	// Key names something that only a few jobs may use at a time, such as a branch or a deployment. The job starts only
 	// while fewer than KeyLimit jobs with this key run, in all roles. Jobs with one key start in the order of their
-	// submission; jobs that are on hold or can never start are skipped. No job is stopped to free a key. The job in
-	// front, and those that run, get the highest priority of their role's jobs that wait for the key.
+	// submission; jobs that are on hold or can never start are skipped. But a job that has started once keeps its place
+	// while its agents are missing. No job is stopped to free a key. The job in front, and those that run, get the highest
+	// priority of their role's jobs that wait for the key.
 	Key      string
 	KeyLimit int // 0 means 1
 	// Hold keeps the job from starting, until [Queue.Update] releases it. It then holds up no other job.
 	Hold bool
 
-	// Hosts limits the job to these agents, if its Constraints allow them, too. Empty means all agents. An agent need not
-	// be known yet.
+	// Hosts limits the job to these agents, if its Constraints allow them, too. An agent need not be known yet.
+	//
+	// An empty list means all agents, not none. If a filter makes the list, check that it has found an agent before you submit.
 	Hosts []offer.AgentID `json:",omitempty"`
 	// Apart keeps the members on different agents.
 	Apart bool `json:",omitempty"`

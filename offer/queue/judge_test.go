@@ -304,7 +304,7 @@ func (h *history) judgeAgents() {
 		used := m.total.plus(m.reserved, 1).plus(open, -1).plus(reserved, -1)
 		want := queue.AgentStatus{Agent: m.spec(), Used: used.quantities(), Idle: used == amounts{}}
 		if want.Idle {
-			want.IdleSince = m.lastUsed
+			want.IdleSince, want.Needed = m.lastUsed, s.Needed && len(h.waiting()) > 0
 		}
 		if w := m.window; w.Duration != offer.Endless && w.Start.Add(w.Duration) <= h.now { // the queue may have forgotten it
 			want.Agent.Window = s.Agent.Window

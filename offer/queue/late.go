@@ -94,8 +94,21 @@ func (k *keeper) tendLate() {
 				}
 			}
 		}
+		if j.late && j == k.late[0] && !j.claim.keepsAgents() && !k.q.shortageOf(j).isLimit() {
+			k.dropAdvice(j)
+		}
 		if _, ok := k.mayClaim(j); ok {
 			k.keepFor(j)
+		}
+	}
+}
+
+// dropAdvice drops the claims of other roles that only advise, and compete with j. Otherwise one after the other could
+// keep j from ever getting a claim.
+func (k *keeper) dropAdvice(j *job) {
+	for _, c := range slices.Clone(k.onAgents) {
+		if c.isAwake() && !c.isBinding() && !c.job.late && c.job.leaf != j.leaf && k.q.overlaps(c.job, j) {
+			k.drop(c)
 		}
 	}
 }

@@ -250,4 +250,6 @@ func (j *job) mayLoseItsTurn() bool {
 }
 
 // comesBackBefore reports whether the running job j, if it waited again, would have its key before k.
-func (j *job) comesBackBefore(k *job) bool { return !j.hold && bySubmission(j, k) < 0 }
+func (j *job) comesBackBefore(k *job) bool {
+	return !j.hold && j.run.ending != Cancelled && bySubmission(j, k) < 0
+}

@@ -11,7 +11,8 @@ import (
 
 // AgentsNeeded says how many agents of each kind would let the waiting jobs start, if no running job ended. It is for
 // autoscalers. It packs jobs together, and takes the first kind that fits a job. Kinds need no ID, and an invalid kind
-// fits no job. A kind without Hostname is none of the hosts that a job names.
+// fits no job. A kind without Hostname is none of the hosts that a job names. A kind whose ID is in [Job.Hosts] is that one
+// agent for such a job, unless the queue has it already.
 //
 // It counts only jobs that agents can help: none on hold, and no more than keys and limits allow. It does not care which
 // agents ask. Guarantees that are idle and not lent count, because other jobs must leave them free. The result is an
@@ -27,7 +28,8 @@ func (q *Queue) AgentsNeeded(kinds ...offer.AgentSpec) []int {
 	f.kept.dropAll()
 	f.lobby.beginPoll()
 	f.endWindows()
-	s := scaler{q: f, counts: counts}
+	f.updateOffline()
+	s := scaler{q: f, kinds: kinds, counts: counts}
 	for _, kind := range kinds {
 		s.addKind(kind)
 	}
@@ -75,6 +77,7 @@ func (q *Queue) inTurns() (list []*job) {
 // scaler starts the jobs of a copy of a queue, and adds the agents that they need.
 type scaler struct {
 	q       *Queue
+	kinds   []offer.AgentSpec
 	samples []*agent // an agent of each kind that is not in the queue; nil: the kind is invalid
 	counts  []int
 	added   int
@@ -103,7 +106,7 @@ func (s *scaler) add(kind offer.AgentSpec) (offer.AgentID, bool) {
 func (s *scaler) placeKey(l *keyLine) {
 	for n := l.waiting.First; n != nil; {
 		j, next := n.Item, n.Next()
-		if (l.isFullFor(j) || !s.place(j)) && !s.q.isNever(j) {
+		if (l.isFullFor(j) || !s.place(j)) && !s.q.isSkipped(j) {
 			return
 		}
 		n = next
@@ -116,21 +119,101 @@ func (s *scaler) place(j *job) bool {
 	if j.promise != nil || q.shortageOf(j).isLimit() {
 		return false
 	}
-	if q.startIfFits(j) {
+	if q.startIfFits(j) || s.placeOnNamed(j) {
 		return true
 	}
-	i := slices.IndexFunc(s.samples, func(g *agent) bool {
-		m := j.class.match
-		return g != nil && g.active && g.unitsOf(&g.empty, j, 1) > 0 && !g.isDown(q.now, q.now, j.demand().takes()) && (m == nil || m.allows(&g.spec))
-	})
-	for i >= 0 { // for its members, and for the guarantees of other roles
-		if _, ok := s.add(s.samples[i].spec); !ok {
-			break
+	m := j.class.match
+	kind := slices.IndexFunc(s.samples, func(g *agent) bool { return s.couldHold(g, j) && (m == nil || m.allows(&g.spec)) })
+	return s.addUntilStart(j, kind) || s.placeBesideGuarantees(j)
+}
+
+// couldHold reports whether a sample, which may be nil, has room for a member of j.
+func (s *scaler) couldHold(g *agent, j *job) bool {
+	return g != nil && g.active && g.unitsOf(&g.empty, j, 1) > 0 && !g.isDown(s.q.now, s.q.now, j.demand().takes())
+}
+
+// placeOnNamed adds the kinds that Job.Hosts names, until j starts. If they are not enough, it adds none.
+func (s *scaler) placeOnNamed(j *job) bool {
+	q, m := s.q, j.class.match
+	if m == nil || m.hosts == nil {
+		return false
+	}
+	var added []int
+	for i, kind := range s.kinds {
+		if !s.couldHold(s.samples[i], j) || !m.allows(&kind) || q.AddAgent(q.now, kind) != nil {
+			continue
 		}
-		s.counts[i]++
-		if q.startIfFits(j) {
+		added = append(added, i)
+		if q.startIfFits(j) || s.placeBesideGuarantees(j) {
+			for _, i := range added {
+				s.counts[i]++
+			}
+			return true
+		}
+	}
+	for _, i := range added {
+		_ = q.RemoveAgent(q.now, s.kinds[i].ID) // it was just added
+	}
+	return false
+}
+
+// placeBesideGuarantees starts a job that has room on its own agents, but must leave that room to guarantees. Any agents
+// can cover these guarantees instead.
+func (s *scaler) placeBesideGuarantees(j *job) bool {
+	q := s.q
+	if q.shortageOf(j).team != q.root || q.tally(j, freeAgents).fit < j.count() {
+		return false
+	}
+	for short := q.shortageOf(j); short.team == q.root; short = q.shortageOf(j) {
+		i := slices.IndexFunc(s.samples, func(g *agent) bool { return g != nil && g.active && g.empty.free.At(short.resource) > 0 })
+		if !s.addOne(i) {
+			return false
+		}
+	}
+	return q.startIfFits(j)
+}
+
+// addUntilStart adds agents of kind i until j starts: for its members, and for the guarantees of other roles.
+func (s *scaler) addUntilStart(j *job, i int) bool {
+	for s.addOne(i) {
+		if s.q.startIfFits(j) {
 			return true
 		}
 	}
 	return false
+}
+
+// addOne adds and counts an agent of kind i, and reports whether it could. -1 is no kind.
+func (s *scaler) addOne(i int) bool {
+	if i < 0 {
+		return false
+	}
+	_, ok := s.add(s.samples[i].spec)
+	if ok {
+		s.counts[i]++
+	}
+	return ok
+}
+
+// neededAgents returns the indices of the empty agents that waiting jobs count on.
+func (q *Queue) neededAgents() (needed set) {
+	empty := slices.DeleteFunc(slices.Clone(q.agents), func(g *agent) bool { return g == nil || !g.active || len(g.places) > 0 })
+	for _, t := range q.leaves {
+		for _, l := range t.lanes {
+			c, short := l.class, q.shortage(t, l.class, l.least, firm)
+			if len(empty) == 0 || short.isLimit() {
+				continue
+			}
+			forGuarantees := short.team != nil && q.tally(l.first(), freeAgents).fit >= l.first().count()
+			empty = slices.DeleteFunc(empty, func(g *agent) bool {
+				holds := g.units(&g.empty, t, l.least.needs(), c.gpus, 1) > 0 && c.match.admits(g) &&
+					!g.isDown(q.now, q.now, l.least.takes())
+				if holds || forGuarantees && g.empty.free.At(short.resource) > 0 {
+					needed.Add(g.index)
+				}
+				return needed.Has(g.index)
+			})
+		}
+	}
+	return needed
 }

@@ -25,6 +25,9 @@ func (k *keeper) enqueued(j *job) {
 // dequeued is called before j leaves its lane.
 func (k *keeper) dequeued(j *job) {
 	k.drop(j.claim)
+	if j.leaf.waiting == 1 {
+		k.calm = 0
+	}
 	delete(k.hopeless, j)
 	if j.late {
 		j.late, k.late = false, remove(k.late, j)

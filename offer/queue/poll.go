@@ -22,10 +22,12 @@ func (q *Queue) Poll(now offer.Time, out *Batch) {
 // decide starts and stops jobs until nothing more can be done at this time.
 func (q *Queue) decide() {
 	// 1. See what the time has changed. Room that was kept only for the last Poll is open again.
+	news := q.changed || q.otherDeadline() <= q.now
 	q.invalidate()
 	q.endWindows()
+	q.updateOffline()
 	q.lobby.beginPoll()
-	q.reviewCrews()
+	q.reviewCrews(news)
 	q.stops.beginPoll()
 	q.kept.beginPoll()
 
@@ -40,7 +42,8 @@ func (q *Queue) decide() {
 		// 4. Start the first job that fits, after keeping room for the jobs before it. If there is none:
 		// 5. start a job within its guarantee in room that is kept for others. If there is none:
 		// 6. stop jobs for one that waits, and at last take back the stops that have become needless.
-		progress = q.startNext() || q.startGuaranteed() || q.stops.reclaim() || q.kept.handOverAgain() || q.stops.spareOne() || q.stops.startEarmarked()
+		progress = q.startNext() || q.startGuaranteed() || q.stops.reclaim() || q.kept.handOverAgain() || q.stops.spareOne() ||
+			q.stops.startEarmarked() || q.moveToPreferred()
 	}
 
 	// 7. Prepare the next Poll.
@@ -67,7 +70,7 @@ func (q *Queue) report(out *Batch) {
 		q.ids = r.agents(q.ids)
 		out.Start = append(out.Start, Start{Job: j.id, On: q.ids[from:len(q.ids):len(q.ids)], Attempt: j.attempt, Devices: r.devices(), Data: j.programData()})
 	}
-	q.begun = q.begun[:0]
+	q.begun, q.tookBack = q.begun[:0], false
 	out.Stop = q.stops.report(out.Stop)
 }
 
@@ -80,11 +83,16 @@ func (q *Queue) NextDeadline() (offer.Time, bool) {
 	if len(q.jobs) == q.running {
 		return 0, false
 	}
-	at := min(firstTime(&q.kept.due), firstTime(&q.windows), q.stops.deadline(), q.crewDeadline())
+	at := min(q.otherDeadline(), q.crewDeadline())
 	if at == never {
 		return 0, false
 	}
 	return max(at, q.now), true
+}
+
+// otherDeadline returns the next deadline besides that of the crews, or never.
+func (q *Queue) otherDeadline() offer.Time {
+	return min(firstTime(&q.kept.due), firstTime(&q.windows), q.stops.deadline())
 }
 
 // startNext starts the first job that fits, or keeps room for a job before it. It reports whether it did either.
@@ -97,7 +105,8 @@ func (q *Queue) startNext() bool {
 		if j == nil {
 			continue
 		}
-		orderChanged := q.stops.beforeLending(j) || q.kept.serveTargets(j, st) || q.kept.keepAhead(j, st) || st == byShares && q.blockFailed(j.leaf)
+		orderChanged := q.stops.beforeLending(j) || q.kept.serveTargets(j, st) || q.kept.keepAhead(j, st) ||
+			st == byShares && q.blockFailed(j.leaf)
 		if !orderChanged {
 			q.start(q.queryFor(j, obeysAll))
 		}
@@ -160,6 +169,7 @@ func (q *Queue) unstart(r *run) {
 	j := r.job
 	q.end(r)
 	j.attempt--
+	q.tookBack = true
 	j.front = r.before.front
 	q.kept.resetPassing(j, r.before.passed)
 	q.useAsks(r, -1)

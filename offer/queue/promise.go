@@ -106,18 +106,24 @@ func (s *stopper) takeBack(r *run, taker *job, state runState) {
 
 // stop marks r, or names it in Batch.Stop.
 func (s *stopper) stop(r *run, j *job, state runState) {
+	s.setLeaving(r, j.id, state)
+	s.leftovers = append(s.leftovers, r)
+	if state == stopping {
+		s.dropVictim(r)
+		s.named, r.namedIn = append(s.named, r), s.reports
+	}
+}
+
+// setLeaving lets promises count on the room of r.
+func (s *stopper) setLeaving(r *run, taker JobID, state runState) {
 	s.setState(r, state)
-	r.stopFor, r.links = j.id, &links{}
+	r.stopFor, r.links = taker, &links{}
 	for i := range r.places {
 		p := &r.places[i]
 		p.left = slices.Clone(p.parts)
 		s.q.kept.doubt(p.agent.claim)
 	}
-	s.leaving, s.leftovers = append(s.leaving, r), append(s.leftovers, r)
-	if state == stopping {
-		s.dropVictim(r)
-		s.named, r.namedIn = append(s.named, r), s.reports
-	}
+	s.leaving = append(s.leaving, r)
 }
 
 // unstop undoes stop. No promise may count on r.
@@ -202,7 +208,7 @@ func (s *stopper) ended(r *run) {
 // requeued is called before the job of r waits again.
 func (s *stopper) requeued(r *run) {
 	j := r.job
-	if r.state != stopping {
+	if r.state != stopping || r.stopFor == "" {
 		s.yields.renew(j.id)
 		return
 	}

@@ -12,7 +12,8 @@ import (
 // ever asked or been busy there at one time. A gang that needs more workers keeps no room, and stops no job.
 //
 // After the last job on an agent has ended, the queue waits 5 minutes for its workers to ask. Then other jobs may use
-// the kept room. That time doubles with each miss, up to 80 minutes.
+// the kept room. That time doubles with each miss, up to 80 minutes. No job is stopped for one that needs a worker that is
+// overdue by that time.
 //
 // An agent that does not ask still counts for shares and guarantees. So deactivate or remove an agent that has gone quiet.
 func (q *Queue) Ask(now offer.Time, id offer.AgentID, members int) error {
@@ -64,6 +65,8 @@ func (a *query) asksOf(g *agent) int {
 	switch {
 	case a.isEmpty():
 		return g.workers
+	case a.crews && a.q.stops.ahead:
+		return g.asksForStops(a.q.now)
 	case a.crews:
 		return g.spareAsks()
 	case a.most != nil:

@@ -219,6 +219,10 @@ func (q *Queue) Finish(now offer.Time, id JobID) error {
 		return fmt.Errorf("finish: %w", err)
 	}
 	q.change(now)
+	if j.run.ending == Requeued {
+		q.again(j)
+		return nil
+	}
 	q.end(j.run)
 	q.forget(j)
 	return nil
@@ -276,15 +280,21 @@ func (q *Queue) runningJob(id JobID) (*job, error) {
 	return j, nil
 }
 
-// again ends the run of j and lets it wait before all others.
+// again ends the run of j and lets it wait before all others, unless it is cancelled.
 func (q *Queue) again(j *job) {
+	if j.run.ending == Cancelled {
+		q.end(j.run)
+		q.forget(j)
+		return
+	}
 	q.stops.requeued(j.run)
 	q.end(j.run)
 	j.front = true
 	q.lobby.enter(j)
 }
 
-// Cancel removes a job. If it runs, stop it first, because its resources count as free at once.
+// Cancel removes a job. If it runs, its resources count as free at once. To hold them until it has stopped, use
+// [Queue.SetEnding].
 func (q *Queue) Cancel(now offer.Time, id JobID) error {
 	j := q.jobs[id]
 	if j == nil {

@@ -25,7 +25,7 @@ type Cause uint8
 const (
 	NotKnown     Cause = iota // the job was never submitted, or it has ended
 	Runs                      // it runs
-	BeingStopped              // it runs, and is being stopped for Job
+	BeingStopped              // it runs, and is being stopped: for Job, or else by the program
 	NextPoll                  // nothing stands in its way but the order of turns
 	NoAgents                  // the queue has no agents
 	Inactive                  // it needs agents that are not active

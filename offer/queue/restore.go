@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -29,13 +30,13 @@ func (q *Queue) Restore(now, since offer.Time, j Job, on ...offer.AgentID) error
 }
 
 // RestoreStatus adds a waiting or running job as Status describes it. After a restart, add the agents, and then pass
-// it each element of Jobs. A job that was being stopped runs again; the queue names it again if it still has to stop.
+// it each element of Jobs. A job that Batch.Stop had named counts as running; the queue names it again if it still has to stop.
 // If s.Devices is nil, the queue picks the devices. A running job is restored even if its agent has become too small
 // for it.
 func (q *Queue) RestoreStatus(now offer.Time, s Status) error {
 	m, err := q.admit(&s.Job)
 	if err == nil {
-		err = q.checkStatus(&s)
+		err = cmp.Or(q.checkStatus(&s), checkEnding(&s))
 	}
 	if err != nil {
 		return fmt.Errorf("restore job %q: %w", s.Job.ID, err)
@@ -71,6 +72,10 @@ func (q *Queue) RestoreStatus(now offer.Time, s Status) error {
 	q.begin(r, s.Started)
 	for _, p := range r.places {
 		q.countWorkers(p.agent)
+	}
+	r.finish(s.Finished...)
+	if s.Ending != 0 {
+		q.stops.letEnd(r, s.Ending)
 	}
 	q.kept.doubtAll()
 	return nil

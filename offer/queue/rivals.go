@@ -60,7 +60,8 @@ func (k *keeper) contestedSizes(m *match, reserver *team) set {
 	k.rivalSizes = k.rivalSizes[:0]
 	for _, c := range k.onAgents {
 		h := c.job
-		if c.isAwake() && !c.isForTarget() && (h.class.match == nil || h.class.match == m) && (reserver == nil || reserver == h.leaf.reserver()) {
+		if c.isAwake() && !c.isForTarget() && (h.class.match == nil || h.class.match == m) &&
+			(reserver == nil || reserver == h.leaf.reserver()) {
 			k.rivalSizes.Join(k.sizesOf(c))
 		}
 	}

@@ -117,11 +117,11 @@ func (g *agent) unitsOf(m *room, j *job, most int) int {
 
 // deviceUnits returns how often the devices in m have room for this amount: whole devices, or a share of one.
 func (g *agent) deviceUnits(m *room, amount int64) int {
-	untouched, shares := g.gpus, 0
-	for _, used := range m.devices[:min(len(m.devices), g.gpus)] {
+	untouched, shares := g.gpus-g.idleOffline(m), 0
+	for d, used := range m.devices[:min(len(m.devices), g.gpus)] {
 		if used > 0 {
 			untouched--
-			if used+amount <= whole {
+			if used+amount <= whole && !g.isOffline(d) {
 				shares += int(uint32(whole-used) / uint32(amount))
 			}
 		}
@@ -165,7 +165,7 @@ func (g *agent) take(parts []part, j *job, n int, devices [][]int, reserved *roo
 		case amount < whole:
 			d = g.fullestDevice(amount)
 		default:
-			d = m.untouchedDevice(d + 1)
+			d = g.untouchedDevice(d + 1)
 		}
 		m.devices.Add(d, amount)
 		parts = append(parts, part{onDevice, int32(d), amount})
@@ -175,8 +175,8 @@ func (g *agent) take(parts []part, j *job, n int, devices [][]int, reserved *roo
 
 // untouchedDevice returns the first device from d on that no job uses. For a restored job on an agent that has shrunk,
 // this may be a device that the agent has lost.
-func (m *room) untouchedDevice(d int) int {
-	for m.devices.At(d) > 0 {
+func (g *agent) untouchedDevice(d int) int {
+	for g.room.devices.At(d) > 0 || g.isOffline(d) {
 		d++
 	}
 	return d
@@ -186,12 +186,12 @@ func (m *room) untouchedDevice(d int) int {
 func (g *agent) fullestDevice(share int64) int {
 	best, most := -1, int64(0)
 	for d, used := range g.room.devices[:min(len(g.room.devices), g.gpus)] {
-		if used > most && used+share <= whole {
+		if used > most && used+share <= whole && !g.isOffline(d) {
 			best, most = d, used
 		}
 	}
 	if best < 0 {
-		return g.room.untouchedDevice(0)
+		return g.untouchedDevice(0)
 	}
 	return best
 }

@@ -27,6 +27,17 @@ func (q *Queue) isEntitled(t *team, c *class, d demand, rule Reclaim) bool {
 	return false
 }
 
+// isBehindUnderLimit reports whether the part of a limit that j needs is kept for an earlier job of its role. Stops for shares
+// must not let later jobs fill that limit again and again.
+func (q *Queue) isBehindUnderLimit(j *job) bool {
+	if len(j.leaf.holders) == 0 || q.quota.Len() == 0 || q.cfg.Behind != Backfill {
+		return false
+	}
+	a := q.queryFor(j, obeysAll)
+	short, by := q.refusal(&a)
+	return by != nil && short.isLimit() && by.job.leaf == j.leaf && by.job.priority >= j.priority
+}
+
 // isLess compares two weighted shares. Shares that differ only by rounding are equal.
 func isLess(a, b float64) bool { return a < b && b-a > 1e-14*math.Abs(b) }
 

@@ -14,6 +14,7 @@ type runs struct {
 	running          int
 	starts           int64 // counts runs and promises
 	begun            []*run
+	tookBack         bool // a start of this Poll was taken back
 	lost             []JobID
 	ends             jobTree // the jobs with an estimate, by their expected end
 	updates          int     // how many of them updateEnds may move
@@ -38,7 +39,8 @@ type run struct {
 	seq        int64
 	since      offer.Time
 	prev, next *run
-	at         int // index in line.runs
+	at         int      // index in line.runs
+	finished   *members // see FinishMember
 
 	fresh   bool // it began in this Poll, so the program does not know of it yet
 	before  waited

@@ -164,7 +164,8 @@ func (l *lab) play(t *testing.T, seed uint64) []float64 {
 				f.add(1, u.role, u.cpus, minutes(u.minutes/2+r.IntN(u.minutes)), count(u.nodes), apart, func(j *queue.Job) {
 					j.Needs = scalars(u.cpus, 0, u.gpus)
 					if u.rack != "" {
-						j.Constraints = []offer.ConstraintGroup{{Attributes: []offer.Constraint{{Name: "rack", Is: offer.Equals, Value: u.rack}}}}
+						rack := offer.Constraint{Name: "rack", Is: offer.Equals, Value: u.rack}
+						j.Constraints = []offer.ConstraintGroup{{Attributes: []offer.Constraint{rack}}}
 					}
 					if l.estimates {
 						j.Takes = minutes(u.minutes * 3 / 2)

@@ -18,7 +18,7 @@ type State uint8
 const (
 	Waiting State = iota
 	Running
-	Stopping // it runs, and Batch.Stop has named it
+	Stopping // it runs, and Batch.Stop has named it or it has an [Ending]
 )
 
 // String returns "waiting", "running" or "stopping".
@@ -39,6 +39,8 @@ type Status struct {
 	Submitted offer.Time
 	Started   offer.Time // of the running attempt
 	For       JobID      // the job for which it is being stopped
+	Ending    Ending     `json:",omitempty"` // see [Queue.SetEnding]
+	Finished  []int      `json:",omitempty"` // the members that [Queue.FinishMember] has got
 
 	// The other fields let [Queue.RestoreStatus] continue exactly where the queue was. They may be left out.
 
@@ -47,6 +49,8 @@ type Status struct {
 	YieldedTo []JobID       // the jobs that have taken its room, once for each time
 	// Reserved has what the members hold of reservations, for each of its agents that has some.
 	Reserved map[offer.AgentID]resource.Resources
+	// Submission is set by package pool, as in [Start].
+	Submission uint64 `json:",omitempty"`
 }
 
 // Status returns the status of a job, and false if the queue has no such job.
@@ -111,7 +115,7 @@ func (q *Queue) statusOf(j *job) Status {
 	s := Status{Job: q.specOf(j), Attempt: j.attempt, Submitted: j.submitted, Number: j.number, Lost: j.lost, YieldedTo: q.stops.yields.list(j.id)}
 	if r := j.run; r != nil {
 		s.State, s.On, s.Devices, s.Started = Running, r.agents(nil), r.devices(), r.since
-		s.Reserved = q.reservedBy(r)
+		s.Reserved, s.Ending, s.Finished = q.reservedBy(r), r.ending, r.finished.list()
 		if r.state == stopping {
 			s.State, s.For = Stopping, r.stopFor
 		}
@@ -148,12 +152,18 @@ type AgentStatus struct {
 	Used      resource.Quantities // by running jobs
 	Idle      bool                // no job runs on it
 	IdleSince offer.Time          // of an idle agent: when its last job ended, or else when it was added
+	// Needed says that a waiting job counts on an idle agent: a gang that waits for more agents, or a job that must leave
+	// a guarantee free. An autoscaler removes only agents that are Idle and not Needed.
+	Needed bool `json:",omitempty"`
+	// InactiveDevices has the gpus that [Queue.SetDeviceActive] has taken out of use.
+	InactiveDevices []int `json:",omitempty"`
 }
 
 // Agents lists the agents by id. An autoscaler finds the agents that it can remove here.
 func (q *Queue) Agents() []AgentStatus {
 	list := make([]AgentStatus, 0, len(q.agentOf))
 	var used vec
+	needed := q.neededAgents()
 	for _, g := range q.agents {
 		if g == nil {
 			continue
@@ -166,7 +176,8 @@ func (q *Queue) Agents() []AgentStatus {
 				used.AddTimes(p.run.job.needs(), int64(p.count))
 			}
 		}
-		s.Used = q.names.Quantities(used)
+		s.Used, s.Needed = q.names.Quantities(used), s.Idle && (needed.Has(g.index) || len(g.places) > 0)
+		s.InactiveDevices = append(s.InactiveDevices, g.offline.devices...)
 		list = append(list, s)
 	}
 	slices.SortFunc(list, func(a, b AgentStatus) int { return cmp.Compare(a.Agent.ID, b.Agent.ID) })

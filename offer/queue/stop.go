@@ -76,7 +76,7 @@ type runState uint8
 const (
 	running   runState = iota
 	marked             // it runs, and an earmark counts on its room. The program does not know that
-	stopping           // Batch.Stop has named it
+	stopping           // Batch.Stop has named it, or it has an Ending
 	promised           // it has not begun, and waits for stopping jobs
 	earmarked          // it has not begun, and waits until borrowers have run for MinRun
 )
@@ -84,7 +84,8 @@ const (
 // runStop is what the stopper knows of a run.
 type runStop struct {
 	state             runState
-	doubted           bool // a promise whose agents or quota have changed
+	ending            Ending // not 0: it is stopping because the program says so
+	doubted           bool   // a promise whose agents or quota have changed
 	stopFor           JobID
 	namedIn, sparedIn uint64 // values of stopper.reports
 	links             *links
@@ -204,6 +205,9 @@ func (s *stopper) stopBy(j *job, rule Reclaim) outcome {
 	q := s.q
 	q.settle()
 	if !q.isEntitled(j.leaf, j.class, j.demand(), rule) || j.mayLoseItsTurn() || q.isStranded(j) {
+		return noRoom
+	}
+	if rule == ForShares && q.isBehindUnderLimit(j) {
 		return noRoom
 	}
 	h := stopSearch{rule: rule}

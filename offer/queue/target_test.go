@@ -82,7 +82,8 @@ func TestExplainNamesAGuaranteeThatComesFirst(t *testing.T) {
 	}
 	r.submit("b1", "b", "cpus:4;gpus:1")
 	r.poll()
-	require.Equal(t, "waits: the only agent is too full (not enough gpus); role a comes first until it has its guarantee of cpus:40", r.Explain("b1"))
+	require.Equal(t, "waits: the only agent is too full (not enough gpus); role a comes first until it has its guarantee of cpus:40",
+		r.Explain("b1"))
 	require.NoError(t, r.Cancel(0, "a3"))
 	require.Equal(t, "waits: the only agent is too full (not enough gpus)", r.Explain("b1"))
 }
@@ -108,5 +109,21 @@ func TestNoRoomIsKeptForEverBesideAGuarantee(t *testing.T) {
 			f.keepBusy(r, 20, "other", 2, gpus(1))
 			f.pass(minutes(10))
 		}
+	}
+}
+
+// A role is at its limit, and may stop others for its share. Its small jobs do not fill that limit for ever before a larger one.
+func TestStopsDoNotPassAJobUnderALimit(t *testing.T) {
+	cfg := queue.Config{Reclaim: queue.ForShares, Quota: []quota.Config{quotaOf("a", "", "cpus:40")}}
+	f, r := newFloor(t, cfg, slices.Repeat([]string{"cpus:32"}, 4)...), rand.New(rand.NewPCG(1, 2))
+	var large queue.JobID
+	for minute := 0; f.began[large] == 0; minute++ {
+		require.Less(t, minute, 2000, "the large job does not start")
+		f.keepBusy(r, 100, "b", 1)
+		f.keepBusy(r, 10, "a", 4)
+		if minute == 60 {
+			large = f.add(1, "a", 12, time.Hour)
+		}
+		f.pass(time.Minute)
 	}
 }

@@ -66,7 +66,11 @@ func (t *trial) count(g *agent) {
 	if t.mayUse(g) {
 		n := g.unitsOf(&g.room, t.job, 2*maxMembers)
 		t.room, g.trial.room = t.room+n-g.trial.room, n
-		if t.q.cfg.Pull && n > 0 {
+		switch {
+		case !t.q.cfg.Pull || n == 0:
+		case t.q.stops.ahead:
+			n = min(n, g.asksForStops(t.q.now))
+		default:
 			n = min(n, g.spareAsks())
 		}
 		t.fit, g.trial.units = t.fit+n-g.trial.units, n

@@ -152,10 +152,11 @@ type gpuRoom struct {
 
 func (g *agent) freeForGPUs(rests []uint32) gpuRoom {
 	free := gpuRoom{cpus: max(g.room.all(cpus), 0), mem: max(g.room.all(mem), 0), untouched: int64(g.gpus), rests: rests}
-	for _, used := range g.room.devices[:min(len(g.room.devices), g.gpus)] {
+	free.untouched -= int64(g.idleOffline(&g.room))
+	for d, used := range g.room.devices[:min(len(g.room.devices), g.gpus)] {
 		if used > 0 {
 			free.untouched--
-			if used < whole {
+			if used < whole && !g.isOffline(d) {
 				free.rests = append(free.rests, uint32(whole-used))
 			}
 		}

@@ -115,3 +115,31 @@ func TestAGangStartsWithSlowWorkers(t *testing.T) {
 		}
 	}
 }
+
+// No job is stopped for a gang that needs a silent agent. It is stopped as soon as that agent asks.
+func TestNoStopForASilentAgent(t *testing.T) {
+	f := newFloor(t, queue.Config{Pull: true, Reclaim: queue.ForPriority}, "cpus:4", "cpus:4")
+	f.add(1, "a", 4, 0)
+	f.askIdle(1)
+	f.pass(10 * time.Hour)
+	f.add(1, "a", 4, 0, count(2), priority(1))
+	f.settle()
+	require.Zero(t, f.stops)
+	f.askIdle(1, 1)
+	require.Equal(t, 1, f.stops)
+}
+
+// Room is first kept when a maintenance ends, and the program makes no other call. Silent agents still hold up nobody for long.
+func TestSilentAgentsDoNotBlockAfterMaintenance(t *testing.T) {
+	f := newFloor(t, queue.Config{Pull: true, Behind: queue.Wait}, "cpus:8", "cpus:4", "cpus:4")
+	f.must(f.SetWindow(0, "n1", offer.Window{Duration: time.Hour}))
+	build := f.add(1, "c", 4, 0)
+	f.askIdle(1)
+	f.add(1, "a", 4, 0, func(j *queue.Job) { j.Hosts = []offer.AgentID{"n2"} })
+	f.add(1, "b", 4, 0, func(j *queue.Job) { j.Hosts = []offer.AgentID{"n3"} })
+	for at, due := f.NextDeadline(); due; at, due = f.NextDeadline() {
+		require.Less(t, at, offer.Time(2*time.Hour))
+		f.pass(at.Sub(f.now))
+	}
+	require.Equal(t, []queue.JobID{build}, f.running)
+}

@@ -99,8 +99,12 @@ func (p *Pool) RemoveAgent(id offer.AgentID) error {
 		}
 		g.askers = nil // the queue's asks no longer count, because the agent stays inactive
 		for _, j := range slices.SortedFunc(maps.Keys(g.jobs), func(a, b *job) int { return cmp.Compare(a.id, b.id) }) {
-			if j.worksOn(id) {
-				p.interrupt(now, j, cause)
+			switch {
+			case !p.worksOn(j, id):
+			case slices.ContainsFunc(j.start.On, func(on offer.AgentID) bool { return on != id }): // its room there comes free soon
+				p.interrupt(now, j, queue.Interrupted, cause)
+			default:
+				p.interrupt(now, j, 0, cause)
 			}
 		}
 		g.removed = true
@@ -112,9 +116,10 @@ func (p *Pool) RemoveAgent(id offer.AgentID) error {
 }
 
 // worksOn reports whether a member on this agent has not been reported yet.
-func (a *attempt) worksOn(id offer.AgentID) bool {
-	for member, on := range a.start.On {
-		if on == id && !a.isReported(member) {
+func (p *Pool) worksOn(j *job, id offer.AgentID) bool {
+	finished := p.finished(j)
+	for member, on := range j.start.On {
+		if on == id && !slices.Contains(finished, member) {
 			return true
 		}
 	}
@@ -144,6 +149,11 @@ func (p *Pool) SetAttributes(id offer.AgentID, attributes resource.Attributes) e
 // SetAgentActive sets whether jobs may start on an agent. Running jobs stay.
 func (p *Pool) SetAgentActive(id offer.AgentID, on bool) error {
 	return p.changeAgent(id, func(now offer.Time, _ *agent) error { return p.queue.SetAgentActive(now, id, on) })
+}
+
+// SetDeviceActive sets whether jobs may start on one gpu of an agent; see [queue.Queue.SetDeviceActive].
+func (p *Pool) SetDeviceActive(id offer.AgentID, device int, on bool) error {
+	return p.changeAgent(id, func(now offer.Time, _ *agent) error { return p.queue.SetDeviceActive(now, id, device, on) })
 }
 
 // SetWindow plans maintenance for an agent; see queue.Queue.SetWindow.

@@ -12,12 +12,9 @@ import (
 // attempt is one start of a job. It ends only when its holders say so. Thus no job runs twice at a time, and no resources
 // are used twice.
 type attempt struct {
-	start    queue.Start      // On is nil while the job waits
-	one      [1]offer.AgentID // memory for start.On
-	held     bool             // somebody has got the start
-	reported []bool           // the members that Finish or Requeue has got; nil: none
-	reports  int              // their number
-	again    bool             // one of them was requeued
+	start queue.Start      // On is nil while the job waits
+	one   [1]offer.AgentID // memory for start.On
+	held  bool             // somebody has got the start
 
 	cause  error           // why the holders should give up; nil: they should not
 	ctx    context.Context // nil: nobody has asked for it yet
@@ -29,7 +26,26 @@ const allMembers = -1
 
 func (a *attempt) runs() bool { return a.start.On != nil }
 
-func (a *attempt) isReported(member int) bool { return a.reported != nil && a.reported[member] }
+// ending returns the queue.Ending of j, which is 0 while it waits.
+func (p *Pool) ending(j *job) queue.Ending {
+	if j.cause == nil { // saves time: each Ending comes with a cause
+		return 0
+	}
+	st, _ := p.queue.Status(j.id)
+	return st.Ending
+}
+
+// finished returns the members of a running job that were reported.
+func (p *Pool) finished(j *job) []int {
+	if !p.reportsMembers(j) {
+		return nil
+	}
+	st, _ := p.queue.Status(j.id)
+	return st.Finished
+}
+
+// reportsMembers reports whether the members of a running job can end one by one.
+func (p *Pool) reportsMembers(j *job) bool { return p.pull && len(j.start.On) > 1 }
 
 // giveUp tells the holders to stop. The first cause counts.
 func (a *attempt) giveUp(cause error) {
@@ -73,17 +89,21 @@ func clone(s queue.Start, on []offer.AgentID) queue.Start {
 	return s
 }
 
-// interrupt asks the holders of a running job to stop. Without holders, the attempt ends at once.
-func (p *Pool) interrupt(now offer.Time, j *job, cause error) {
+// interrupt asks the holders of a running job to stop. Without holders, the attempt ends at once. e is 0 if the queue need not
+// be told.
+func (p *Pool) interrupt(now offer.Time, j *job, e queue.Ending, cause error) {
 	j.giveUp(cause)
+	if e != 0 {
+		_ = p.queue.SetEnding(now, j.id, e) // it runs
+	}
 	if !j.held {
 		p.requeue(now, j)
 	}
 }
 
-// requeue ends the attempt of j, and lets it wait again.
+// requeue ends the attempt of j, and lets it wait again unless it is cancelled.
 func (p *Pool) requeue(now offer.Time, j *job) {
-	if j.cancelled || p.queue.Requeue(now, j.id) != nil {
+	if p.ending(j) == queue.Cancelled || p.queue.Requeue(now, j.id) != nil {
 		p.remove(now, j)
 		return
 	}
@@ -100,6 +120,9 @@ func (p *Pool) endAttempt(now offer.Time, j *job) {
 	}
 	j.giveUp(context.Canceled)
 	j.attempt = attempt{}
+	if j.submission == 0 {
+		j.submission = p.nextSubmission()
+	}
 }
 
 // Finish reports that the work of a start has ended, with or without success. A start from [Pool.Next] stands for one
@@ -129,8 +152,8 @@ func (p *Pool) Requeue(s queue.Start) error {
 		if err != nil {
 			return fmt.Errorf("requeue: %w", err)
 		}
-		j.again = true
 		j.giveUp(errRequeued)
+		_ = p.queue.SetEnding(now, j.id, queue.Requeued) // it runs
 		p.report(now, j, s.Member)
 		return nil
 	})
@@ -138,17 +161,14 @@ func (p *Pool) Requeue(s queue.Start) error {
 
 // report records that a member has ended. The attempt ends with its last member.
 func (p *Pool) report(now offer.Time, j *job, member int) {
-	if j.origin == byDo {
+	if j.byDo {
 		return
 	}
-	if members := len(j.start.On); p.pull && member != allMembers && j.reports+1 < members {
-		if j.reported == nil {
-			j.reported = make([]bool, members)
-		}
-		j.reported[member], j.reports = true, j.reports+1
+	if p.reportsMembers(j) && member != allMembers && len(p.finished(j)) < len(j.start.On)-1 {
+		_ = p.queue.FinishMember(now, j.id, member) // attemptOf has checked the member
 		return
 	}
-	if j.again {
+	if p.ending(j) == queue.Requeued {
 		p.requeue(now, j)
 	} else {
 		p.remove(now, j)
@@ -165,16 +185,16 @@ func (p *Pool) attemptOf(s *queue.Start) (*job, error) {
 		return nil, fmt.Errorf("job %q, attempt %d: %w", s.Job, s.Attempt, queue.ErrOldAttempt)
 	case s.Member < allMembers || s.Member >= len(j.start.On):
 		return nil, fmt.Errorf("job %q has no member %d; pass the start that Next or Wait has returned: %w", s.Job, s.Member, queue.ErrJob)
-	case s.Member != allMembers && j.isReported(s.Member):
+	case slices.Contains(p.finished(j), s.Member):
 		return nil, fmt.Errorf("job %q, attempt %d: member %d was reported before: %w", s.Job, s.Attempt, s.Member, queue.ErrOldAttempt)
 	}
 	return j, nil
 }
 
 // isOtherThan reports whether a start with this submission belongs to an earlier job with the id of j. A start may have
-// been rebuilt without its submission. And the start of a restored job may come from the earlier pool.
+// been rebuilt without its submission.
 func (j *job) isOtherThan(submission uint64) bool {
-	return submission != 0 && submission != j.submission && j.origin != byRestore
+	return submission != 0 && j.submission != 0 && submission != j.submission
 }
 
 // Context returns a context that ends when the holder of s should give up. context.Cause says why:

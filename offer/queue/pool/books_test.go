@@ -272,7 +272,8 @@ func (w *farm) check() {
 		counts := want[k.Role]
 		if k.start != nil {
 			counts[1]++
-			require.Equal(w.t, *k.start, queue.Start{Job: k.ID, On: st.On, Attempt: st.Attempt, Devices: st.Devices})
+			saved := queue.Start{Job: k.ID, On: st.On, Attempt: st.Attempt, Devices: st.Devices, Submission: st.Submission}
+			require.Equal(w.t, *k.start, saved)
 		} else {
 			counts[0]++
 			require.False(w.t, w.mustStart(k), "job %s fits, but %s", k.ID, w.p.Explain(k.ID))

@@ -25,7 +25,7 @@ func (p *Pool) Do(ctx context.Context, j queue.Job, f func(ctx context.Context, 
 	if ctx.Err() != nil {
 		return errorOf(ctx)
 	}
-	k := &job{origin: byDo}
+	k := &job{byDo: true}
 	attempt, w, err := p.letWait(ctx, k, func(now offer.Time) error { return p.submit(now, k, &j) })
 	if err != nil {
 		return err
@@ -51,7 +51,7 @@ func (p *Pool) Do(ctx context.Context, j queue.Job, f func(ctx context.Context, 
 		}
 		failure := err
 		attempt, w, err = p.letWait(ctx, k, func(now offer.Time) error {
-			if k.cause == nil || k.cancelled {
+			if k.cause == nil || p.jobs[k.id] != k || p.ending(k) == queue.Cancelled {
 				return failure
 			}
 			p.requeue(now, k)

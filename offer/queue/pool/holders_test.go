@@ -180,7 +180,7 @@ func (w *server) toggle(id offer.AgentID) {
 	}
 }
 
-// restart moves all jobs into a new pool. The server then holds each running job as a whole.
+// restart moves all jobs into a new pool. The holders keep their starts, and the server takes the other running jobs.
 func (w *server) restart() {
 	for _, id := range machineIDs {
 		if !w.present[id] {
@@ -190,15 +190,20 @@ func (w *server) restart() {
 	w.stop()
 	w.all.Wait()
 	jobs := w.p.Jobs()
+	time.Sleep(time.Millisecond)
 	w.open()
 	require.NoError(w.t, w.p.RestoreStatus(jobs...))
-	w.holds, w.reported = nil, nil
 	for _, st := range jobs {
-		if k := w.requests[st.Job.ID]; st.State != queue.Waiting {
-			k.run, k.attempts, k.cancelled = nil, st.Attempt-1, false
+		k := w.requests[st.Job.ID]
+		switch {
+		case st.State == queue.Waiting:
+			continue
+		case k.run == nil:
 			w.wait(k)()
-			w.seen["a restored job that runs"]++
+		default:
+			k.run.lost = st.Ending == queue.Interrupted
 		}
+		w.seen["a restored job that runs"]++
 	}
 }
 

@@ -1,6 +1,7 @@
 package pool
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 
@@ -11,31 +12,29 @@ import (
 // job is a job that has not ended. Only the queue has its description, so that no copy is outdated by Update.
 type job struct {
 	id         queue.JobID
-	submission uint64 // see queue.Start.Submission; 0 for Do
-	origin     origin
-	cancelled  bool // it does not wait again
+	submission uint64 // see queue.Start.Submission. 0 for an attempt that was restored without it: any start counts
+	byDo       bool   // only its function ends an attempt
 	waiters    []*waiter
 	attempt
 }
 
-// origin is the call that has added a job.
-type origin uint8
+// maxSubmission keeps a wrong status from letting the numbers wrap around.
+const maxSubmission = 1 << 62
 
-const (
-	bySubmit origin = iota
-	byDo            // only its function ends an attempt
-	byRestore
-)
+func (p *Pool) nextSubmission() uint64 {
+	p.submissions++
+	return p.submissions
+}
 
-// Submit adds a job, and returns at once. The job then has its place in the order. A job without an id gets one. Get its
-// start from [Pool.Next] or [Pool.Wait].
+// Submit adds a job, and returns at once. The job then has its place in the order. Get its start from [Pool.Next] or
+// [Pool.Wait]. With [queue.Config.Pull], a job without an id gets one. Otherwise it is refused, because Wait needs the id.
 //
 // Without [queue.Config.Pull], the job starts and holds its resources as soon as it is its turn, even before a call of Wait.
 func (p *Pool) Submit(j queue.Job) error {
-	return p.change(func(now offer.Time) error {
-		p.submissions++
-		return p.submit(now, &job{submission: p.submissions}, &j)
-	})
+	if j.ID == "" && !p.pull {
+		return fmt.Errorf("submit a job: nobody could wait for a job without an id; set Job.ID, or call Do: %w", queue.ErrJob)
+	}
+	return p.change(func(now offer.Time) error { return p.submit(now, &job{}, &j) })
 }
 
 func (p *Pool) submit(now offer.Time, j *job, spec *queue.Job) error {
@@ -48,7 +47,7 @@ func (p *Pool) submit(now offer.Time, j *job, spec *queue.Job) error {
 	}
 	err := p.queue.Submit(now, *spec)
 	if err == nil {
-		j.id, p.jobs[spec.ID] = spec.ID, j
+		j.id, j.submission, p.jobs[spec.ID] = spec.ID, p.nextSubmission(), j
 	}
 	return err
 }
@@ -69,9 +68,9 @@ func (p *Pool) Cancel(id queue.JobID) error {
 		if j == nil {
 			return fmt.Errorf("cancel job %q: %w", id, queue.ErrUnknownJob)
 		}
-		j.cancelled = true
+		j.failWaiters(errCancelled)
 		if j.runs() {
-			p.interrupt(now, j, errCancelled)
+			p.interrupt(now, j, queue.Cancelled, errCancelled)
 		} else {
 			p.remove(now, j)
 		}
@@ -84,14 +83,16 @@ func (p *Pool) remove(now offer.Time, j *job) {
 	_ = p.queue.Cancel(now, j.id)
 	delete(p.jobs, j.id)
 	p.endAttempt(now, j)
-	if len(j.waiters) == 0 {
-		return
-	}
-	err := fmt.Errorf("job %q: %w", j.id, queue.ErrUnknownJob)
-	if j.cancelled {
-		err = fmt.Errorf("%w: %w", errCancelled, err)
-	}
+	j.failWaiters(nil)
+}
+
+// failWaiters tells the calls that wait for j that it will not start. cause may be nil.
+func (j *job) failWaiters(cause error) {
 	for _, w := range j.waiters {
+		err := fmt.Errorf("job %q: %w", j.id, queue.ErrUnknownJob)
+		if cause != nil {
+			err = fmt.Errorf("%w: %w", cause, err)
+		}
 		w.fail(err)
 	}
 	j.waiters = nil
@@ -102,7 +103,8 @@ func (p *Pool) remove(now offer.Time, j *job) {
 // no job is added.
 //
 // The jobs then behave like those of [Pool.Submit]. A running job counts as held by your program: [Pool.Wait] returns its
-// start at once, and it runs until you pass that start to Finish or Requeue.
+// start at once, and it runs until you pass that start to Finish or Requeue. The pool also restores which members were
+// reported, and which jobs should give up: their contexts have ended already.
 func (p *Pool) RestoreStatus(list ...queue.Status) error {
 	return p.change(func(now offer.Time) error {
 		for i, st := range list {
@@ -126,13 +128,16 @@ func (p *Pool) restore(now offer.Time, st queue.Status) error {
 	if err := p.queue.RestoreStatus(now, st); err != nil {
 		return err
 	}
-	p.submissions++
-	j := &job{id: st.Job.ID, submission: p.submissions, origin: byRestore}
+	p.submissions = max(p.submissions, min(st.Submission, maxSubmission))
+	j := &job{id: st.Job.ID, submission: st.Submission}
 	p.jobs[j.id] = j
-	if st.State != queue.Waiting {
-		st, _ = p.queue.Status(j.id) // the queue may have picked the attempt and the devices
-		p.occupy(j, &queue.Start{Job: j.id, On: st.On, Attempt: st.Attempt, Devices: st.Devices, Data: st.Job.Data})
-		j.held = true
+	if st.State == queue.Waiting {
+		j.submission = cmp.Or(j.submission, p.nextSubmission())
+		return nil
 	}
+	st, _ = p.queue.Status(j.id) // the queue may have picked the attempt and the devices
+	p.occupy(j, &queue.Start{Job: j.id, On: st.On, Attempt: st.Attempt, Devices: st.Devices, Data: st.Job.Data})
+	j.held = true
+	j.cause = [...]error{queue.Interrupted: ErrAgentRemoved, queue.Requeued: errRequeued, queue.Cancelled: errCancelled}[st.Ending]
 	return nil
 }

@@ -94,18 +94,63 @@ func (p *Pool) Next(ctx context.Context, id offer.AgentID) (queue.Start, error) 
 		return queue.Start{}, errorOf(ctx)
 	}
 	w := newWaiter()
-	err := p.changeAgent(id, func(now offer.Time, g *agent) error {
-		g.askers = append(g.askers, w)
-		return p.queue.Ask(now, id, len(g.askers))
-	})
-	if err != nil {
+	if err := p.changeAgent(id, func(now offer.Time, _ *agent) error { return p.ask(now, id, w) }); err != nil {
 		return queue.Start{}, fmt.Errorf("%w, or never added: %w", ErrAgentRemoved, err)
 	}
+	return p.awaitOn(ctx, id, w)
+}
+
+// ask lets w wait for a member on an agent that is in the pool.
+func (p *Pool) ask(now offer.Time, id offer.AgentID, w *waiter) error {
+	g := p.agents[id]
+	g.askers = append(g.askers, w)
+	return p.queue.Ask(now, id, len(g.askers))
+}
+
+// awaitOn is await for a waiter that has asked.
+func (p *Pool) awaitOn(ctx context.Context, id offer.AgentID, w *waiter) (queue.Start, error) {
 	return p.await(ctx, w, func(now offer.Time) {
 		g := p.agents[id]
 		g.askers = without(g.askers, w)
 		_ = p.queue.Ask(now, id, len(g.askers))
 	})
+}
+
+// FinishAndNext is [Pool.Finish] and then [Pool.Next] for the agent of that member, in one step. No job starts in between. So
+// the next job of a key can go to the same worker, if it prefers that agent. s must come from Next or FinishAndNext.
+//
+// If Finish would refuse s, FinishAndNext returns that error, and asks for nothing. If the error is that of ctx, or wraps
+// [ErrAgentRemoved], the report has counted.
+func (p *Pool) FinishAndNext(ctx context.Context, s queue.Start) (queue.Start, error) {
+	if !p.pull {
+		return queue.Start{}, fmt.Errorf("finish job %q and ask for the next: Config.Pull is not set: %w", s.Job, queue.ErrConfig)
+	}
+	var id offer.AgentID
+	w := newWaiter()
+	err := p.change(func(now offer.Time) error {
+		j, err := p.attemptOf(&s)
+		if err == nil && s.Member == allMembers {
+			err = fmt.Errorf("the start stands for all members of job %q; pass one that Next has returned: %w", s.Job, queue.ErrJob)
+		}
+		if err != nil {
+			return fmt.Errorf("finish: %w", err)
+		}
+		id = j.start.On[s.Member]
+		p.report(now, j, s.Member)
+		switch g := p.agents[id]; {
+		case g == nil || g.removed:
+			w.fail(fmt.Errorf("%w: %s", ErrAgentRemoved, id))
+		case ctx.Err() != nil:
+			w.fail(errorOf(ctx))
+		default:
+			return p.ask(now, id, w)
+		}
+		return nil
+	})
+	if err != nil {
+		return queue.Start{}, err
+	}
+	return p.awaitOn(ctx, id, w)
 }
 
 // Wait waits until a job runs, and returns its start. The start stands for all members. Pass it to [Pool.Finish] or
@@ -123,7 +168,10 @@ func (p *Pool) Wait(ctx context.Context, id queue.JobID) (queue.Start, error) {
 	switch {
 	case j == nil:
 		w.fail(fmt.Errorf("wait for job %q: %w", id, queue.ErrUnknownJob))
-	case j.runs() && !j.again:
+	case p.ending(j) == queue.Cancelled:
+		j.waiters = append(j.waiters, w)
+		j.failWaiters(errCancelled)
+	case j.runs() && p.ending(j) != queue.Requeued:
 		j.handOut(w, j.whole())
 	default:
 		j.waiters = append(j.waiters, w)

@@ -49,6 +49,7 @@ func TestNextServesTheOldestCalls(t *testing.T) {
 		require.Equal(t, queue.NotAsked, p.Why("gang").Cause)
 		a, b := <-next(t.Context(), p, "m"), <-first
 		want := queue.Start{Job: "gang", On: []offer.AgentID{"m", "m"}, Attempt: 1, Devices: [][]int{{0}, {1}}}
+		want.Submission = p.Jobs()[0].Submission
 		require.Equal(t, result{start: want}, b)
 		want.Member = 1
 		require.Equal(t, result{start: want}, a)

@@ -53,7 +53,7 @@ type Pool struct {
 	jobs        map[queue.JobID]*job
 	agents      map[offer.AgentID]*agent
 	named       uint64      // jobs that got their id here
-	submissions uint64      // jobs of Submit and RestoreStatus
+	submissions uint64      // the last queue.Start.Submission
 	timer       *time.Timer // nil: nothing is due without a call
 	due         offer.Time
 }
@@ -64,7 +64,10 @@ func New(cfg queue.Config) (*Pool, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Pool{began: time.Now(), pull: cfg.Pull, queue: q, jobs: map[queue.JobID]*job{}, agents: map[offer.AgentID]*agent{}}, nil
+	p := &Pool{began: time.Now(), pull: cfg.Pull, queue: q, jobs: map[queue.JobID]*job{}, agents: map[offer.AgentID]*agent{}}
+	// Starting from the time keeps the numbers of an earlier pool from coming again. Microseconds are still exact in JavaScript.
+	p.submissions = uint64(max(p.began.UnixMicro(), 0))
+	return p, nil
 }
 
 // change runs f under the lock. If f succeeds, jobs start and stop.
@@ -84,7 +87,7 @@ func (p *Pool) change(f func(now offer.Time) error) error {
 		for _, s := range p.out.Stop {
 			j := p.jobs[s.Job]
 			stopped = stopped || !j.held
-			p.interrupt(now, j, StopError{For: s.For})
+			p.interrupt(now, j, 0, StopError{For: s.For})
 		}
 	}
 	p.setTimer(now)

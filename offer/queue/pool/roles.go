@@ -55,7 +55,11 @@ func (p *Pool) Why(id queue.JobID) queue.Reason {
 func (p *Pool) Jobs() []queue.Status {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.queue.Jobs()
+	list := p.queue.Jobs()
+	for i := range list {
+		list[i].Submission = p.jobs[list[i].Job.ID].submission
+	}
+	return list
 }
 
 // Roles lists every role with jobs, and the roles above these; see [queue.Queue.Roles].

@@ -74,8 +74,10 @@ func (s *site) runner(name string, hangUp bool) (kill func()) {
 	}
 	s.clients.Go(func() {
 		for alive.Err() == nil {
-			if status, body := s.post(connection, "/next?runner="+name); status == http.StatusOK && alive.Err() == nil {
-				s.work(alive, name, strings.TrimPrefix(body, "build "))
+			status, body := s.post(connection, "/next?runner="+name)
+			for status == http.StatusOK && alive.Err() == nil && s.work(alive, name, strings.TrimPrefix(body, "build ")) {
+				status, body = s.post(connection, "/report?next=1&runner="+name+"&result="+name)
+				assert.True(s.t, status != http.StatusGone || s.ctx.Err() != nil, "%s reports in time, but loses its build", name)
 			}
 			time.Sleep(10 * time.Millisecond)
 		}
@@ -86,21 +88,23 @@ func (s *site) runner(name string, hangUp bool) (kill func()) {
 
 func branchOf(build string) string { return build[:strings.LastIndex(build, " ")] }
 
-func (s *site) work(alive context.Context, name, build string) {
+// work reports whether the build has a result.
+func (s *site) work(alive context.Context, name, build string) bool {
 	s.locked(func() {
 		assert.Empty(s.t, s.building[branchOf(build)], "%s starts on %s while its branch builds", build, name)
 		s.building[branchOf(build)], s.starts = name, append(s.starts, start{build, name})
 	})
 	defer s.locked(func() { delete(s.building, branchOf(build)) })
-	for _, result := range []string{"", "", "", "&result=" + name} {
+	for range 4 {
 		select {
 		case <-alive.Done():
-			return
+			return false
 		case <-time.After(25 * time.Second):
 		}
-		status, _ := s.post(alive, "/report?runner="+name+result)
+		status, _ := s.post(alive, "/report?runner="+name)
 		assert.True(s.t, status == http.StatusOK || s.ctx.Err() != nil, "%s reports in time, but loses %s", name, build)
 	}
+	return true
 }
 
 // after lets time pass, and returns all starts so far.

@@ -181,7 +181,8 @@ func (l *lab) ask(who setup.Login, withTicket bool, n int, request string) (stat
 // The routes of a master that read, and those that change the cluster. AGENT and FRAMEWORK stand for ids.
 var (
 	reads = append(each("GET %s", "/ /state /state-summary /slaves /frameworks /tasks /roles /flags /metrics /metrics/snapshot "+
-		"/weights /quota /maintenance/schedule /maintenance/status /version /runs?all /runs/waiting /runs/r1?why /usage /console/history"),
+		"/weights /quota /maintenance/schedule /maintenance/status /version /runs?all /runs/waiting /runs/r1?why "+
+		"/usage?by=user&since=2026-01-01&until=2026-01-31 /console/history"),
 		each(`POST /api/v1 {"type":"GET_%s"}`, "STATE AGENTS FRAMEWORKS EXECUTORS TASKS OPERATIONS ROLES WEIGHTS QUOTA MASTER")...)
 	changes = []string{
 		`PUT /weights [{"role":"physics","weight":9}]`,

@@ -48,6 +48,7 @@ var commands = map[string]Command{
 	"refuse":               Refuse{},
 	"convert":              Convert{},
 	"set_weights":          SetWeights{},
+	"set_past_use":         SetPastUse{},
 	"set_quota":            SetQuota{},
 	"recover":              Recover{},
 	"give_up":              GiveUp{},
@@ -180,6 +181,10 @@ type (
 	SetWeights struct {
 		Weights []role.Weight `json:"weights"`
 	}
+	// SetPastUse is [Allocator.SetPastUse].
+	SetPastUse struct {
+		List []PastUse `json:"list"`
+	}
 	SetQuota struct {
 		Quota []quota.Config `json:"quota"`
 		Force bool           `json:"force,omitempty"`
@@ -241,6 +246,7 @@ func (c Refuse) do(a *Allocator, now Time) error {
 }
 func (c Convert) do(a *Allocator, now Time) error { return a.Convert(now, c.Allocation, c.Ops...) }
 
+func (c SetPastUse) do(a *Allocator, now Time) error { return a.SetPastUse(now, c.List...) }
 func (c SetWeights) do(a *Allocator, now Time) error { return a.SetWeights(now, c.Weights) }
 func (c SetQuota) do(a *Allocator, now Time) error   { return a.SetQuota(now, c.Quota, c.Force) }
 func (c Recover) do(a *Allocator, now Time) error    { return a.Recover(now, c.Agents, c.Quota) }

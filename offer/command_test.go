@@ -294,7 +294,7 @@ func TestCommandsDoWhatMethodsDo(t *testing.T) {
 func TestEveryMethodHasACommand(t *testing.T) {
 	others := []string{
 		"Answer", "EvictAgent", // are other commands, with more to return
-		"Do", "Hoarding", "Poll", "WhatIf",
+		"Do", "Hoarding", "PastUse", "Poll", "WhatIf",
 	}
 	upper := regexp.MustCompile(`\B[A-Z]`)
 	allocator, found := reflect.TypeFor[*offer.Allocator](), 0
@@ -308,7 +308,7 @@ func TestEveryMethodHasACommand(t *testing.T) {
 		_, err := offer.UnmarshalCommand(fmt.Appendf(nil, `{"op":%q}`, op))
 		require.NotContains(t, fmt.Sprint(err), "not known", "%s: give it a type and a row in command.go", m.Name)
 	}
-	require.Equal(t, 31, found)
+	require.Equal(t, 32, found)
 }
 
 // What is no command is refused with the place.
@@ -379,6 +379,7 @@ func FuzzUnmarshalCommand(f *testing.F) {
 		offer.Charge{Allocation: offer.Allocation{Framework: "F", Role: "a", Agent: "A"}, Resources: resource.MustParse("cpus:1")},
 		offer.SetHint{Framework: "F", Role: "a", Hint: &offer.Hint{Count: 1}}, offer.Whitelist{}, offer.Suppress{Framework: "F"},
 		offer.SetWeights{Weights: []role.Weight{{Role: "a", Weight: 2}}}, offer.Recover{Agents: 3}, offer.Resume{},
+		offer.SetPastUse{List: []offer.PastUse{{Role: "a", Principal: "ann", Share: .5}}},
 		offer.AnswerInverse{Offer: offer.InverseOffer{ID: 3, Framework: "F", Agent: "A"}, Accept: true},
 	} {
 		text, err := offer.MarshalCommand(c)

@@ -12,6 +12,7 @@ import (
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
 )
 
 // The tests of this file are about docs/allocator.md §6.
@@ -71,6 +72,34 @@ func TestJobsThatExcludeEachOtherTakeTurns(t *testing.T) {
 		require.Greater(t, means[0]*float64(1+seed%8), 2., "seed %d", seed)
 		require.Greater(t, means[1]*8, 2., "seed %d", seed)
 	})
+}
+
+// A user starts each large job as a new framework. That gains nothing: neither below a limit, nor on an agent that only one can have.
+func TestNewFrameworksGainNoKeptRoom(t *testing.T) {
+	for limit, agents := range map[string]int{"": 1, "cpus:8": 3} {
+		l := newLab(t, 1, agents, 4)
+		q, err := quota.Parse("lab", "", limit)
+		l.ok(err)
+		l.ok(l.a.SetQuota(0, []quota.Config{q}, true))
+		var run func()
+		run = func() {
+			k := l.jobs(1, 4, time.Hour)
+			m := l.join("ann", "lab", k)
+			k.lasts = func() time.Duration {
+				l.after(time.Hour+time.Second, func() {
+					l.ok(l.a.RemoveFramework(l.now, m.id))
+					run()
+				})
+				return time.Hour
+			}
+		}
+		for range 8 {
+			run()
+		}
+		small := l.jobs(endless, 1, time.Hour)
+		l.join("bob", "lab", small)
+		require.Greater(t, l.meanOf(100*time.Hour, small)[0], map[int]float64{1: 1.2, 3: 3.5}[agents], "limit %q", limit)
+	}
 }
 
 // A user's long job does not let their waiting large jobs take the other user's half, too.

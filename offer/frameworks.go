@@ -118,8 +118,7 @@ func (a *Allocator) dropClient(c *client) {
 		return
 	}
 	a.setHint(c, nil, nil)
-	a.endKeptOffer(c)
-	a.keeping.ForgetClient(c.index)
+	a.noteLeaving(c)
 	a.setMinimum(c, false, nil)
 	a.sched.fresh.Drop(c.index)
 	f, n := c.framework, c.role

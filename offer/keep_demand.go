@@ -17,7 +17,7 @@ type shapeDue struct {
 	size     float64    // the share of one job, with all its members
 	target   int        // the tasks that it would run if everybody had their due
 	lack     int        // how many of them room may be kept for
-	short    float64    // the part of its target that it lacks, as far as its client lacks that as a whole; from 0 to 1
+	short    float64    // the part of its target that it lacks, as far as its user lacks that as a whole; from 0 to 1
 	mayClaim bool       // it may keep room on more agents
 	passed   amount.Vec // what later shapes have started since one of its jobs last did
 }
@@ -229,6 +229,8 @@ func (a *Allocator) fitClaims(c *client) {
 			s.lack -= s.lack % s.Members
 			room = amount.Scaled(&s.unit, s.lack)
 			spare.Sub(&room)
+		}
+		if s.lack > 0 && !c.due.userHas {
 			s.short = s.partOfTarget(below)
 		}
 		if s.lack > 0 { // the fillers count against all shapes after this one

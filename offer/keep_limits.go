@@ -155,7 +155,7 @@ func (a *Allocator) countsFor(k *limitClaim, c *client) bool {
 // clients never wait for each other.
 func (a *Allocator) comesBefore(k *limitClaim, c *client) bool {
 	d, s := a.shapeOf(k.want)
-	return s.lack == s.target && a.seniority(d) < a.seniority(c)
+	return s.short == 1 && a.seniority(d) < a.seniority(c)
 }
 
 // limitsOver returns the claims below limits that c must leave free if it is offered room on g.

@@ -167,6 +167,10 @@ func (m *model) parentOf(c *client) *target.Node {
 	if m.users[c.user()] == nil {
 		m.users[c.user()] = m.ownOf(c.role).AddMember()
 		m.users[c.user()].Start = m.a.pastOfUser(c)
+		past := m.a.keeping.PastOf(m.a.since(), c.user())
+		for n := m.users[c.user()]; n != nil; n = n.Up {
+			n.Past += past
+		}
 	}
 	return m.users[c.user()]
 }
@@ -320,9 +324,6 @@ func (a *Allocator) listWants() {
 	})
 }
 
-// pastLifetimes is over how many lifetimes of a task the past share is averaged.
-const pastLifetimes = 8
-
 // updateSeniority adds the time since the last targets to the past share of c. Kept room counts as use, and later shapes do not. So jobs
 // that exclude each other take turns.
 func (a *Allocator) updateSeniority(c *client, held amount.Vec) {
@@ -336,10 +337,21 @@ func (a *Allocator) updateSeniority(c *client, held amount.Vec) {
 		kept.Add(&held)
 		held = kept
 	}
-	passed := float64(a.now.Sub(a.keeping.planned))
-	weight := passed / (passed + float64(pastLifetimes*float64(max(a.keeping.Usual(), keep.Shortest))))
-	c.due.past += float64((c.due.present - c.due.past) * weight)
+	c.due.past = a.pastUntilNow(c)
 	c.due.present = min(a.order.ShareOf(&held), 1)
+}
+
+func (a *Allocator) pastUntilNow(c *client) float64 {
+	return c.due.past + float64((c.due.present-c.due.past)*a.keeping.Fading(a.now.Sub(a.keeping.planned)))
+}
+
+// noteLeaving is called before c is forgotten. Its user keeps its past share.
+func (a *Allocator) noteLeaving(c *client) {
+	a.endKeptOffer(c)
+	a.keeping.ForgetClient(c.index)
+	if past := a.pastUntilNow(c); past > 0 && a.hasUser(c) {
+		a.keeping.Left(a.since(), c.user(), past)
+	}
 }
 
 // seniority orders clients that hold nothing in the copy: by their past shares, by their present ones, and then by how long they have

@@ -19,7 +19,12 @@ type Lifetime struct{ took, ended time.Duration }
 // A User is a principal in a role. Its frameworks may come and go.
 type User struct{ Role, Principal string }
 
-type lifetimes struct{ tasks, services Lifetime }
+// lifetimes is what the book remembers of a user.
+type lifetimes struct {
+	tasks, services Lifetime
+	past            float64       // the past shares of its frameworks that have left,
+	left            time.Duration // as of this time
+}
 
 // isOutdated reports whether l is too old to say anything about today's tasks.
 func (b *Book) isOutdated(now time.Duration, l Lifetime) bool {
@@ -35,7 +40,7 @@ func (b *Book) note(now time.Duration, l *Lifetime, took time.Duration) {
 func (b *Book) lifetimesOf(u User) lifetimes {
 	l, known := b.lifetimes[u]
 	if !known {
-		makeRoom(b.lifetimes, b.most, func(l lifetimes) time.Duration { return max(l.tasks.ended, l.services.ended) })
+		makeRoom(b.lifetimes, b.most, func(l lifetimes) time.Duration { return max(l.tasks.ended, l.services.ended, l.left) })
 	}
 	return l
 }
@@ -88,6 +93,24 @@ func (b *Book) AgesOf(now time.Duration, u User) Ages {
 // tasks of the agent and of the cluster stand in.
 func (a *Ages) Guessed(onAgent Lifetime) time.Duration {
 	return max(cmp.Or(a.own, min(times(3, onAgent.took), a.cluster), a.cluster), Shortest)
+}
+
+// Fading returns the part of a past share that is forgotten in this time. Past shares are means over about eight lifetimes.
+func (b *Book) Fading(passed time.Duration) float64 {
+	return float64(passed) / (float64(passed) + float64(times(8, max(b.cluster.took, Shortest))))
+}
+
+// Left records that a framework of u has left with this past share. So new frameworks do not make a newcomer of u.
+func (b *Book) Left(now time.Duration, u User, past float64) {
+	l := b.lifetimesOf(u)
+	l.past, l.left = b.PastOf(now, u)+past, now
+	b.lifetimes[u] = l
+}
+
+// PastOf returns the past share of the frameworks of u that have left.
+func (b *Book) PastOf(now time.Duration, u User) float64 {
+	l := b.lifetimes[u]
+	return float64(l.past * (1 - b.Fading(now-l.left)))
 }
 
 // Lingering returns after how long without progress a claim should try another agent. That is three mean lifetimes at first, and twice as

@@ -29,7 +29,8 @@ type lab struct {
 	meter  *Meter // nil: no master runs
 	store  store
 	tasks  []*realTask
-	closed bool // no more tasks start
+	began  offer.Time // when the agents started
+	closed bool       // no more tasks start
 }
 
 type realTask struct {
@@ -82,6 +83,7 @@ func newLab(t *testing.T, seed uint64) *lab {
 	})
 	l.c.Advance(23 * time.Hour) // midnight comes soon
 	l.startMaster()
+	l.began = l.c.Now()
 	executors := host.Executors{"": func(i host.StartInfo) framework.Executor { return &worker{lab: l, user: i.Framework.User} }}
 	for _, name := range []msg.Node{"a", "b"} {
 		l.c.AddAgent(name, msg.AgentInfo{Resources: resource.MustParse("cpus:6;mem:8192")}, executors)
@@ -152,7 +154,7 @@ func (l *lab) compare(blinds []blind) {
 		require.GreaterOrEqual(l.t, row.CPUHours, least[row.User]-oneSecond, row.User)
 		require.LessOrEqual(l.t, row.CPUHours, most[row.User]+oneSecond, row.User)
 	}
-	require.InDelta(l.t, 12*(l.c.Now().Sub(inproc.Begin)-23*time.Hour).Hours(), report.Capacity.CPUHours, 0.01)
+	require.InDelta(l.t, 12*l.c.Now().Sub(l.began).Hours(), report.Capacity.CPUHours, 0.01)
 }
 
 // Without faults the books are exact. With failovers they lose only what no master could know.

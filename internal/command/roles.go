@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
@@ -11,13 +12,15 @@ import (
 
 var rolesCommand = operatorCommand{name: "roles", summary: "list the teams with their weights, quota and use", prints: true,
 	help: `Lists the roles. A role exists while a framework, a weight, a quota or a reservation names it. SHARE is the largest part of any resource
-that the role has. The numbers of a role include the roles below it; mem and disk are in MiB.`,
+that the role has. The numbers of a role include the roles below it; mem and disk are in MiB. If the master has
+--half-life, PAST_SHARE is the average share of the past, in which recent use counts most.`,
 	flags: noFlags(func(o *operator) error { return o.printRoles(offer.RoleReport{}) })}.command()
 
 type roleRow struct {
 	Role      role.Name     `json:"role"`
 	Weight    float64       `json:"weight"`
 	Share     float64       `json:"share"`
+	PastShare float64       `json:"past_share,omitempty"`
 	Used      amountsByName `json:"used"`
 	Guarantee amountsByName `json:"guarantee"`
 	Limit     amountsByName `json:"limit"`
@@ -42,7 +45,22 @@ func (o *operator) printRoles(changed offer.RoleReport) error {
 	}
 	var rows []roleRow
 	for _, r := range all.Roles {
-		rows = append(rows, roleRow{r.Role, r.Weight, r.Share, amountsIn(r.Allocated.All()), amountsIn(r.Guarantee.All()), amountsIn(r.Limit.All()), amountsIn(r.Reserved.All())})
+		rows = append(rows, roleRow{r.Role, r.Weight, r.Share, r.PastShare, amountsIn(r.Allocated.All()), amountsIn(r.Guarantee.All()),
+			amountsIn(r.Limit.All()), amountsIn(r.Reserved.All())})
 	}
-	return printRows(o, roleHeader, rows)
+	if !slices.ContainsFunc(rows, func(r roleRow) bool { return r.PastShare > 0 }) {
+		return printRows(o, roleHeader, rows)
+	}
+	withPast := make([]rowWithPast, len(rows))
+	for i, r := range rows {
+		withPast[i] = rowWithPast{r}
+	}
+	return printRows(o, roleHeader+" PAST_SHARE", withPast)
+}
+
+// rowWithPast is a row of a master with --half-life.
+type rowWithPast struct{ roleRow }
+
+func (r rowWithPast) cells() []string {
+	return append(r.roleRow.cells(), fmt.Sprintf("%.0f%%", 100*r.PastShare))
 }

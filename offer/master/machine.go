@@ -194,6 +194,8 @@ func (m *Machine) handle(in msg.Input) error {
 	case msg.Deposed:
 		m.resign(fmt.Errorf("%w: %s", ErrDeposed, in.Cause))
 		return nil
+	case msg.RestorePastUse:
+		return m.restorePastUse(in)
 	case msg.LinkUp:
 		return m.linkUp(in)
 	case msg.LinkDown:

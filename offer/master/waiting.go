@@ -196,7 +196,7 @@ func (e *explainer) explain(w WaitingRow, constraints []offer.ConstraintGroup) (
 		}
 	}
 	if passing := cmp.Or(withheld, busy, unwanted); passing != "" {
-		return cmp.Or(limit, passing) + e.keptFor(w), false
+		return cmp.Or(limit, passing) + e.pastReason(w) + e.keptFor(w), false
 	}
 	byAmount := slices.ContainsFunc(constraints, func(g offer.ConstraintGroup) bool { return !g.AtLeast.IsEmpty() || g.ReservedOnly })
 	return cmp.Or(away, unfit), away == "" && e.allHere && !byAmount && len(large) <= e.questions

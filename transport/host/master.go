@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/replay"
@@ -17,6 +18,8 @@ import (
 // MasterNode runs a [master.Machine]. [OpenMaster] makes one.
 type MasterNode struct {
 	*node
+	lastPastUse atomic.Pointer[[]offer.PastUse] // nil until Run has returned
+
 	machine *master.Machine
 	watch   stopwatch // measures the machine of a live node
 	rd      master.Ready
@@ -93,7 +96,11 @@ func RunMaster(ctx context.Context, tr transport.Transport, cfg master.Config, o
 }
 
 // Run runs a live node until ctx ends or Close is called. Call it once.
-func (n *MasterNode) Run(ctx context.Context) error { return n.run(ctx, func() { n.end(nil) }) }
+func (n *MasterNode) Run(ctx context.Context) error {
+	err := n.run(ctx, func() { n.end(nil) })
+	n.lastPastUse.Store(new(n.machine.PastUse()))
+	return err
+}
 
 // Machine returns the machine of a node that is run by hand, for reading between two Polls. For a live node use Do.
 func (n *MasterNode) Machine() *master.Machine { return n.machine }

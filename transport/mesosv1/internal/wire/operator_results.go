@@ -116,6 +116,9 @@ func roleRow(o *Object, r *offer.RoleReport) {
 		if !o.reading || o.Get("share", May) != nil {
 			Double(o, "share", &r.Share)
 		}
+		if !o.reading && r.PastShare > 0 || o.reading && o.Get("past_share", May) != nil {
+			Double(o, "past_share", &r.PastShare)
+		}
 	}
 }
 

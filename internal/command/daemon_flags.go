@@ -192,6 +192,8 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 	f.IntVar(subscriptions, "max-subscriptions", 1000, "largest `NUMBER` of frameworks that are subscribed at a time; each proffer run is one")
 	keep := f.String("keep-room", "72h", "longest `TIME` for which free resources stay idle for a large task that gets no closer to its start. They are kept so that small tasks cannot starve it; 0: never keep any")
 	name := f.String("offer-rules", byDefault, "`RULES` for offers. v1: free resources are offered at once, an unanswered offer ends after a minute, and sub-roles can have quota. mesos: exactly the decisions of Mesos. mesos+hints: the same, but run and submit get their shares, too")
+	halfLife := f.Duration("half-life", 0, "`TIME` after which past use counts half in the shares of roles and users, such as 168h; "+
+		"0: only present use counts")
 	return func() error {
 		room, err := time.ParseDuration(*keep)
 		switch {
@@ -199,6 +201,10 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 			return fmt.Errorf("--max-subscriptions %d: want at least 1", *subscriptions)
 		case err != nil || room < 0:
 			return fmt.Errorf("--keep-room %q: want minutes or hours, such as 30m, or 0", *keep)
+		case *halfLife < 0:
+			return fmt.Errorf("--half-life %v: want hours, such as 168h, or 0", *halfLife)
+		case *name == "mesos" && *halfLife > 0:
+			return errors.New("--half-life needs --offer-rules v1 or mesos+hints")
 		case *name == "v1":
 			cfg.Rules = promptRules()
 			cfg.Rules.KeepWhole = room
@@ -212,6 +218,7 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 		default:
 			return fmt.Errorf("--offer-rules %q: want v1 or mesos+hints, or mesos for exactly the decisions of Mesos", *name)
 		}
+		cfg.Rules.HalfLife = *halfLife
 		return nil
 	}
 }

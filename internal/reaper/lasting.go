@@ -42,6 +42,7 @@ type state struct {
 	Excess  cgroup.Excess `json:",omitzero"`
 
 	Survivors string `json:",omitempty"`
+	Used      Used   `json:",omitzero"`
 }
 
 // LastingProcess is a command that may outlive this program.
@@ -50,6 +51,7 @@ type LastingProcess struct {
 	cut          Cut
 	excess       cgroup.Excess
 	survivors    string
+	used         Used
 	orders, life *os.File               // nil: the parent has ended
 	parent       atomic.Pointer[parent] // nil: an earlier run of this program started it, or it is released
 }
@@ -160,7 +162,7 @@ func (p *LastingProcess) Wait() (Exit, error) {
 		last, err := parent.hear() // an error: it has ended
 		parent.release(last)
 		if err == nil {
-			p.cut, p.excess, p.survivors = last.Cut, last.Excess, last.Survivors
+			p.cut, p.excess, p.survivors, p.used = last.Cut, last.Excess, last.Survivors, last.Used
 			return last.Exit, nil
 		}
 	}
@@ -169,7 +171,7 @@ func (p *LastingProcess) Wait() (Exit, error) {
 		s.killGroup()
 		s.Exit = Exit{Status: -1}
 	}
-	p.cut, p.excess, p.survivors = s.Cut, s.Excess, s.Survivors
+	p.cut, p.excess, p.survivors, p.used = s.Cut, s.Excess, s.Survivors, s.Used
 	if s.Failure != "" {
 		return s.Exit, errors.New(s.Failure)
 	}
@@ -214,7 +216,7 @@ func (s state) write(dir string) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(f, "%-256s", text) // the spaces keep room for a later record
+	_, err = fmt.Fprintf(f, "%-512s", text) // the spaces keep room for a later record
 	return errors.Join(err, f.Close())
 }
 
@@ -233,7 +235,7 @@ func (g *guardian) note(r report) {
 		s.Process, s.Began, s.Boot = r.PID, beganAt(r.PID), boot()
 	} else {
 		s.Over, s.Failure, s.Exit, s.Cut, s.Excess = true, r.Failure, r.Exit, r.Cut, r.Excess
-		s.Survivors = r.Survivors
+		s.Survivors, s.Used = r.Survivors, r.Used
 	}
 	_ = g.state.write(g.lasting.Dir) // an error: how the command ended is unknown
 }

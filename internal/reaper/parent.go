@@ -51,6 +51,7 @@ type guardian struct {
 	lasting *Lasting // nil: the command ends with the program that started it
 	state   state    // of a lasting command
 	once    sync.Once
+	used    Used // complete when guard returns
 
 	mu      sync.Mutex
 	asked   bool // to end: SIGTERM or Command.Signal was sent
@@ -102,7 +103,7 @@ func serve() {
 		_ = os.Chdir("/")
 		g.mu.Lock() // if this process ends, it is never unlocked, so that no other report follows
 		idle := !g.killing && len(stopped) == 0 && !spoiled
-		g.tell(report{Exit: g.exit, Cut: g.cut, Excess: excess, Idle: idle})
+		g.tell(report{Exit: g.exit, Cut: g.cut, Excess: excess, Used: g.used, Idle: idle})
 		if !idle {
 			return
 		}
@@ -128,6 +129,7 @@ func (g *guardian) guard(c Command, stdout, stderr, orders *os.File) bool {
 	signal.Notify(stop, stopSignals...)
 	defer close(stop)
 	defer signal.Stop(stop)
+	began := time.Now()
 	finish, err := g.begin(c, stdout, stderr)
 	if err != nil {
 		g.tell(report{Failure: err.Error(), NotFound: errors.Is(err, ErrNotFound)})
@@ -144,6 +146,7 @@ func (g *guardian) guard(c Command, stdout, stderr, orders *os.File) bool {
 		defer time.AfterFunc(l.Limit, g.timeUp).Stop()
 	}
 	g.reap()
+	g.used.finish(began, c.Group)
 	finish()
 	return true
 }
@@ -216,7 +219,8 @@ func (g *guardian) reap() {
 			options = syscall.WNOHANG
 		}
 		var ws syscall.WaitStatus
-		pid, err := syscall.Wait4(-1, &ws, options, nil)
+		var used syscall.Rusage
+		pid, err := syscall.Wait4(-1, &ws, options, &used)
 		switch {
 		case errors.Is(err, syscall.EINTR):
 			continue
@@ -227,6 +231,7 @@ func (g *guardian) reap() {
 			over = false
 			continue
 		}
+		g.used.add(&used)
 		g.mu.Lock()
 		if pid == g.pid {
 			g.ended, g.exit = true, exitOf(ws)

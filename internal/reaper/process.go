@@ -21,6 +21,7 @@ type Process struct {
 	pid    int      // of the command's first process, which leads a group
 
 	survivors string // set by Wait
+	used      Used   // the same
 
 	mu     sync.Mutex // of orders
 	closed bool
@@ -48,8 +49,9 @@ type report struct {
 	Exit      Exit
 	Cut       Cut
 	Excess    cgroup.Excess // only for a lasting command
-	Survivors string        // see Process.Survivors
-	Idle      bool          // no process of the command is left, and the sender waits for another job
+	Used      Used
+	Survivors string // see Process.Survivors
+	Idle      bool   // no process of the command is left, and the sender waits for another job
 }
 
 // patience is the timeout for the start of a command.
@@ -153,6 +155,6 @@ func (p *Process) Wait() Exit {
 	p.orders.Close()
 	p.mu.Unlock()
 	p.parent.release(r)
-	p.survivors = r.Survivors
+	p.survivors, p.used = r.Survivors, r.Used
 	return r.Exit
 }

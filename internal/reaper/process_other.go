@@ -65,6 +65,12 @@ func Clear(string) bool { return false }
 // NeverBegan returns true.
 func NeverBegan(string) bool { return true }
 
+// Used returns nothing.
+func (*Process) Used() Used { return Used{} }
+
+// Used returns nothing.
+func (*LastingProcess) Used() Used { return Used{} }
+
 // Cut returns "".
 func (*LastingProcess) Cut() Cut { return "" }
 

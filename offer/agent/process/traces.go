@@ -33,6 +33,9 @@ func readTraces(t *task, exit reaper.Exit, hadImage bool) (found traces) {
 	if builtin.IsBrief(t.info) {
 		found.labels = emptyFiles(t.dir)
 	}
+	if p, ok := t.proc.(interface{ Used() reaper.Used }); ok && p.Used() != (reaper.Used{}) {
+		found.labels = append(found.labels, builtin.Used(p.Used()).Label())
+	}
 	if lostOutput(t.dir, found.labels) {
 		found.labels = append(found.labels, resource.Label{Key: builtin.LostOutputLabel})
 	}

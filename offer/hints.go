@@ -37,7 +37,7 @@ type Hint struct {
 // MaxShapes is the largest number of [Hint.Shapes].
 const MaxShapes = 8
 
-// mostShapes includes those of Hint.More.
+// mostShapes limits Hint.Shapes and Hint.More together.
 const mostShapes = 4 * MaxShapes
 
 // A Service is the sum of the tasks on one agent that never end by themselves ([Hint.Services]).

@@ -56,7 +56,7 @@ func (a *Allocator) claimOn(g *agent) *claim {
 }
 
 // keepOn renews the claims on these agents, and gives their free room to the shapes that lack tasks. Shapes that have nothing come
-// first. Then come those that fit into the room now, and then those that would after more tasks have ended.
+// first. Then come shapes that fit into the room now. Last come shapes that must wait for more tasks to end.
 func (a *Allocator) keepOn(agents []*agent) {
 	for _, g := range agents {
 		if k := a.claimOn(g); k != nil {

@@ -9,15 +9,16 @@ import (
 	"github.com/proffer-go/proffer/offer/internal/target"
 )
 
-// This file says what a client wants, and how many tasks its shapes lack. The demand of a client is what it runs plus what waits.
+// This file says what a client wants, and how many tasks its shapes lack. Demand is the running tasks plus the waiting ones.
 
-// shapeDue is what a shape knows of its target. It lasts while the hints list that shape.
+// shapeDue has the target of a shape. It lasts while the hints list that shape.
 type shapeDue struct {
 	unit     amount.Vec // the scalars of one task; zero if no job can start
 	size     float64    // the share of one job, with all its members
 	target   int        // the tasks that it would run if everybody had their due
 	lack     int        // how many of them room may be kept for
 	short    float64    // the part of its target that it lacks, as far as its user lacks that as a whole; from 0 to 1
+	blocked  bool       // services leave no room for a job; set only for the first waiting shape
 	mayClaim bool       // it may keep room on more agents
 	passed   amount.Vec // what later shapes have started since one of its jobs last did
 }
@@ -63,7 +64,7 @@ func (d *demand) wishes() []*target.Wish {
 	return slices.DeleteFunc(append(list, &d.fillers.wish), func(w *target.Wish) bool { return w.Tasks == 0 })
 }
 
-// demandOf returns the demand of c. held is what it holds apart from its services.
+// demandOf returns the demand of c. held has its resources without those of its services.
 func (a *Allocator) demandOf(c *client, held amount.Vec, resting *amount.Vec) demand {
 	if c.hint == nil {
 		return a.demandWithoutHint(c, held)

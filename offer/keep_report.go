@@ -1,6 +1,7 @@
 package offer
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -17,27 +18,38 @@ type KeptRoom struct {
 	Limit     role.Name           // room is kept below the limit of this role; "": none is
 	WhyNot    string              // for people: why no room is kept
 
-	// Due is what the user would hold in the role if the empty cluster were given away now. Holds is what their tasks hold there. The
-	// user is the framework's principal ([Rules.ByPrincipal]), or else the framework.
+	// Due has the resources that the user would get in the role if the empty cluster were given away now. Holds has their tasks and offers
+	// there. The user is the framework's principal ([Rules.ByPrincipal]), or else the framework.
 	Due, Holds resource.Quantities
 }
 
 // KeptRoom lists the clients whose hints have tasks that were not offered room in the last run.
 func (a *Allocator) KeptRoom() (list []KeptRoom) {
 	for i := range a.keeping.hinted.All() {
-		if x, waits := a.keptRoomOf(a.clients.list[i]); waits {
-			list = append(list, x)
+		c := a.clients.list[i]
+		if !a.hasWaitingTasks(c) {
+			continue
 		}
+		x := a.keptRoomOf(c)
+		for j := range c.shapes {
+			for _, g := range c.shapes[j].claims {
+				x.Agents = append(x.Agents, a.agents.list[g].id)
+			}
+		}
+		x.Agents = sorted(x.Agents)
+		list = append(list, x)
 	}
 	return list
 }
 
-func (a *Allocator) keptRoomOf(c *client) (x KeptRoom, waits bool) {
-	if !a.keeping.hinted.Has(c.index) || !c.listed() || c.waits() == 0 {
-		return x, false
-	}
+func (a *Allocator) hasWaitingTasks(c *client) bool {
+	return a.keeping.hinted.Has(c.index) && c.listed() && c.waits() > 0
+}
+
+// keptRoomOf leaves Agents empty. Its work does not grow with the cluster, because Explain calls it for each agent.
+func (a *Allocator) keptRoomOf(c *client) KeptRoom {
 	held := a.order.HeldByUser(c.index).View()
-	x = KeptRoom{Framework: c.framework.id, Role: c.role.name, Due: a.sizes.Quantities(&c.due.ofUser), Holds: a.sizes.Quantities(&held)}
+	x := KeptRoom{Framework: c.framework.id, Role: c.role.name, Due: a.sizes.Quantities(&c.due.ofUser), Holds: a.sizes.Quantities(&held)}
 	for i := len(c.shapes) - 1; i >= 0; i-- {
 		s := &c.shapes[i]
 		for _, k := range a.keeping.limits {
@@ -45,14 +57,14 @@ func (a *Allocator) keptRoomOf(c *client) (x KeptRoom, waits bool) {
 				x.Unit, x.Limit = s.Unit, a.roles.list[k.role].name
 			}
 		}
-		for _, g := range s.claims {
-			x.Unit, x.Agents = s.Unit, append(x.Agents, a.agents.list[g].id)
+		if len(s.claims) > 0 {
+			x.Unit = s.Unit
 		}
 	}
-	if x.Agents = sorted(x.Agents); x.Agents == nil && x.Limit == "" {
+	if x.Unit.IsEmpty() {
 		x.WhyNot = a.whyNotKept(c)
 	}
-	return x, true
+	return x
 }
 
 // whyNotKept says why c has no claim for its first waiting job that could start.
@@ -67,28 +79,22 @@ func (a *Allocator) whyNotKept(c *client) string {
 		return "that begins when a task ends on an agent that suits it"
 	case s.lack > 0:
 		return "its user or its team has more than its share"
-	case !a.fitsBesideServices(c, s):
+	case s.blocked:
 		return "it does not fit beside the tasks that are not expected to end"
 	}
 	return "it would then have more than its share"
 }
 
-// fitsBesideServices reports whether a job of s could start once all tasks but the services have ended.
-func (a *Allocator) fitsBesideServices(c *client, s *shape) bool {
-	members := 0
-	for g := range a.agents.all() {
-		if members += a.roomBesideServices(c, s, g); members >= s.Members {
-			return true
-		}
-	}
-	return false
-}
-
 // shareReason is Verdict.Share.
 func (a *Allocator) shareReason(c *client) string {
-	x, waits := a.keptRoomOf(c)
-	if !waits {
+	if !a.hasWaitingTasks(c) {
 		return ""
+	}
+	x, claims, first := a.keptRoomOf(c), 0, AgentID("")
+	for i := range c.shapes {
+		if list := c.shapes[i].claims; len(list) > 0 {
+			claims, first = claims+len(list), cmp.Or(first, a.agents.list[list[0]].id)
+		}
 	}
 	orNothing := func(q resource.Quantities) string {
 		if q.IsEmpty() {
@@ -98,10 +104,10 @@ func (a *Allocator) shareReason(c *client) string {
 	}
 	text := fmt.Sprintf("Its user is due %s, and holds %s. ", orNothing(x.Due), orNothing(x.Holds))
 	switch {
-	case len(x.Agents) > 1:
-		return text + fmt.Sprintf("Room is kept for it on agent %q and %d more", x.Agents[0], len(x.Agents)-1)
-	case len(x.Agents) == 1:
-		return text + fmt.Sprintf("Room is kept for it on agent %q", x.Agents[0])
+	case claims > 1:
+		return text + fmt.Sprintf("Room is kept for it on agent %q and %d more", first, claims-1)
+	case claims == 1:
+		return text + fmt.Sprintf("Room is kept for it on agent %q", first)
 	case x.Limit != "":
 		return text + fmt.Sprintf("Room is kept for it below the limit of role %q", x.Limit)
 	}

@@ -11,7 +11,7 @@ import (
 
 // This file finds the services: tasks that no job should wait for. A hint can declare them. Other tasks are judged by their age.
 
-// age is what a use knows of the age of its tasks. The allocator sees only their sum.
+// age records how old the tasks of a use are. The allocator sees only their sum.
 type age struct {
 	born      Time        // the mean time at which its resources were accepted
 	outlasted bool        // a claim has waited for it in vain, and none of its tasks has ended since
@@ -100,4 +100,15 @@ func (a *Allocator) roomBesideServices(c *client, s *shape, g *agent) int {
 		return 0
 	}
 	return min(unitsIn(room, s.Unit), s.perAgent())
+}
+
+// fitsBesideServices reports whether a job of s could start once all tasks but the services have ended.
+func (a *Allocator) fitsBesideServices(c *client, s *shape) bool {
+	members := 0
+	for g := range a.agents.all() {
+		if members += a.roomBesideServices(c, s, g); members >= s.Members {
+			return true
+		}
+	}
+	return false
 }

@@ -19,7 +19,7 @@ const (
 	endOfTime = Time(math.MaxInt64)
 )
 
-// due is what a client knows of its target as a whole.
+// due has the target of a client as a whole.
 type due struct {
 	base     amount.Vec // the part of its target for its services, and for its tasks from before the waiting ones
 	fillers  amount.Vec // what it holds that has only filled gaps, and is in no shape; see split
@@ -51,7 +51,7 @@ type modelClient struct {
 	demand
 }
 
-// holding is what the clients below a node hold on the real cluster.
+// holding sums the tasks of the clients below a node, on the real cluster.
 type holding struct {
 	amount.Vec
 	clients int
@@ -289,6 +289,7 @@ func (m *model) readTargets() {
 		for i := range c.shapes {
 			s := &c.shapes[i]
 			a.setTarget(c, i, x.shapes[i].Got)
+			s.blocked = s.target == 0 && s == c.firstWaiting() && !a.fitsBesideServices(c, s)
 			s.mayClaim = most < s.size-tiny && a.pauseOf(c, s) == 0
 		}
 		a.fitClaims(c)

@@ -19,7 +19,7 @@ type Lifetime struct{ took, ended time.Duration }
 // A User is a principal in a role. Its frameworks may come and go.
 type User struct{ Role, Principal string }
 
-// lifetimes is what the book remembers of a user.
+// lifetimes is the record of a user.
 type lifetimes struct {
 	tasks, services Lifetime
 	past            float64       // the past shares of its frameworks that have left,

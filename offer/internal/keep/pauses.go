@@ -22,7 +22,7 @@ type pause struct {
 	doublings int
 }
 
-// A Job is what a pause is about. Jobs are compared by their shares of today's cluster.
+// A Job names a principal and a size. Jobs are compared by their shares of today's cluster.
 type Job struct {
 	Principal string
 	Needs     amount.Vec // of all its members

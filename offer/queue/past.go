@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/internal/past"
 	"github.com/proffer-go/proffer/role"
 )
 
-// This file has fairness over time. Every product is converted to float64 before it is added to anything. That
-// conversion forbids fused operations, so all processors compute the same bits.
+// This file has fairness over time. Package past computes the means.
 
 // PastUse is the mean share that a role has had, without its weight. See [Config.HalfLife].
 type PastUse struct {
@@ -17,25 +17,17 @@ type PastUse struct {
 	Share float64   `json:"share"` // 1: the role always had the whole cluster
 }
 
-// past has the past use of a team. In a queue with many roles, the mean counts only as of the end of each tick, so that
+// teamPast has the past use of a team. In a queue with many roles, the mean counts only as of the end of each tick, so that
 // their order need not be computed anew for every call.
-type past struct {
-	counted float64    // the mean by which the team is ordered
-	mean    float64    // at the beginning of the tick
-	sum     float64    // share × nanoseconds in this tick,
-	at      offer.Time // until this time
-	rate    float64    // the share since then
-	stale   bool       // rate is outdated; in the root: all rates are
+type teamPast struct {
+	past.Mean
+	counted float64 // the mean by which the team is ordered
+	stale   bool    // its present share is outdated; in the root: all are
 }
 
-const (
-	ticksPerHalfLife = 256
-	keptPerTick      = 0.9972960560854701 // 2^(-1/256)
-	forgotten        = 1e-15              // less than any start adds to a mean
-	fewTeams         = 64
-)
+const fewTeams = 64
 
-func (q *Queue) tick() offer.Time { return max(offer.Time(q.cfg.HalfLife/ticksPerHalfLife), 1) }
+func (q *Queue) tick() past.Tick { return past.TickOf(q.cfg.HalfLife) }
 
 // useChanged records that the running jobs of a leaf have changed.
 func (q *Queue) useChanged(leaf *team) {
@@ -60,56 +52,33 @@ func (q *Queue) remember(now offer.Time) {
 		t.past = q.currentPast(t, true)
 	}
 	q.changedUse = q.changedUse[:0]
-	if tick := q.tick(); now/tick > q.now/tick {
+	if tick := q.tick(); now/offer.Time(tick) > q.now/offer.Time(tick) {
 		for _, t := range q.teams {
-			t.past.advance(now, tick)
+			if mean, closed := t.past.Advance(int64(now), tick); closed {
+				t.past.counted = mean
+			}
 		}
 		q.reorder = true
 	}
 	if len(q.teams) <= fewTeams {
 		for _, t := range q.teams {
-			t.past.counted = t.past.meanAt(now, q.tick())
+			t.past.counted = t.past.At(int64(now), q.tick())
 		}
 		q.reorder = true
 	}
 }
 
 // currentPast returns the past of t at q.now, with its present rate.
-func (q *Queue) currentPast(t *team, stale bool) past {
+func (q *Queue) currentPast(t *team, stale bool) teamPast {
 	p := t.past
-	p.sumUntil(q.now)
-	p.stale = false
+	share := p.Rate()
 	if stale {
 		q.scratch = t.held(q.scratch)
-		p.rate = q.shareOf(q.scratch)
+		share = q.shareOf(q.scratch)
 	}
+	p.Hold(int64(q.now), share)
+	p.stale = false
 	return p
-}
-
-func (p *past) sumUntil(at offer.Time) {
-	p.sum += float64(p.rate * float64(at-p.at))
-	p.at = at
-}
-
-// advance closes all ticks that end until now.
-func (p *past) advance(now, tick offer.Time) {
-	ticks := now/tick - p.at/tick
-	if ticks <= 0 {
-		return
-	}
-	p.sumUntil((p.at/tick + 1) * tick)
-	p.mean = float64(p.mean*keptPerTick) + float64(p.sum/float64(tick)*(1-keptPerTick))
-	gap := p.mean - p.rate
-	for kept, n := keptPerTick, ticks-1; n > 0; kept, n = kept*kept, n>>1 {
-		if n&1 == 1 {
-			gap = float64(gap * kept)
-		}
-	}
-	p.mean = p.rate + gap
-	if p.rate == 0 && p.mean < forgotten {
-		p.mean = 0
-	}
-	p.counted, p.sum, p.at = p.mean, 0, now/tick*tick
 }
 
 // pastAt returns the mean share of t until now, which is not before q.now.
@@ -117,14 +86,7 @@ func (q *Queue) pastAt(t *team, now offer.Time) float64 {
 	if q.cfg.HalfLife == 0 {
 		return 0
 	}
-	return q.currentPast(t, t.past.stale || q.root.past.stale).meanAt(now, q.tick())
-}
-
-func (p past) meanAt(now, tick offer.Time) float64 {
-	p.advance(now, tick)
-	p.sumUntil(now)
-	more := p.sum - float64(p.mean*float64(now%tick))
-	return p.mean + float64(more/float64(tick)*(1-keptPerTick))
+	return q.currentPast(t, t.past.stale || q.root.past.stale).At(int64(now), q.tick())
 }
 
 // PastUse returns the past use of all roles that have some, sorted by role. A role's use includes that of the roles
@@ -171,7 +133,8 @@ func (q *Queue) SetPastUse(now offer.Time, list ...PastUse) error {
 }
 
 func (q *Queue) setPast(t *team, share float64) {
-	t.past.counted, t.past.mean, t.past.sum, t.past.at = share, share, float64(share*float64(q.now%q.tick())), q.now
+	t.past.counted = share
+	t.past.Set(int64(q.now), q.tick(), share)
 	q.shareChanged(t)
 }
 

@@ -57,7 +57,7 @@ type team struct {
 	teamClaims
 	teamStops
 	backlog
-	past past
+	past teamPast
 
 	owns   int // agents that list the team as an owner of reservations
 	agents [views]index
@@ -146,7 +146,8 @@ func (q *Queue) teamFor(r role.Name) *team {
 func (q *Queue) newTeam(parent *team, r role.Name) *team {
 	q.teamsMade++
 	t := &team{parent: parent, name: r, number: q.teamsMade, weight: 1}
-	t.counts, t.taken, t.past.at = t.rank.small[:0], t.smallTaken[:0], q.now
+	t.counts, t.taken = t.rank.small[:0], t.smallTaken[:0]
+	t.past.Hold(int64(q.now), 0)
 	t.largest, t.wanted.low = t.smallLargest[:0], t.wanted.small[:0]
 	parent.kids, q.teams = append(parent.kids, t), append(q.teams, t)
 	if len(parent.kids) == 2 { // an only child has no share

@@ -22,10 +22,11 @@
 //
 // # Test a sharing policy
 //
-// Start from [offertest.CheckPolicy]. It runs your [offer.Policy] on random clusters, and prints a short script that breaks a property.
-// [offertest.CheckFairness] searches for counterexamples to the properties of dominant-resource fairness.
+// Start from [github.com/proffer-go/proffer/offer/queue/queuetest.Check]. It plays random jobs on a queue with your weights and quota,
+// and prints a short history if a team starves. For the allocator, [offertest.CheckPolicy] runs your [offer.Policy] on random clusters,
+// and [offertest.CheckFairness] searches for counterexamples to the properties of dominant-resource fairness.
 //
-// See the [example of a test of a policy], and the manual's page [Test a policy].
+// See the [example of a test of a policy] of the allocator, and the manual's page [Test a policy].
 //
 // # Which packages you need
 //

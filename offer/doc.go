@@ -1,5 +1,5 @@
-// Package offer is the allocator: it decides which framework is offered which resources. Its input is agents, frameworks, weights,
-// quota, answers to offers and the time.
+// Package offer is the allocator, for schedulers that place work themselves: it decides who is offered which resources. Its input is
+// agents, frameworks, weights, quota, answers to offers and the time.
 //
 // Start from [New]. If you have jobs to place, the job queue in package [github.com/proffer-go/proffer/offer/queue] is simpler.
 // [docs/allocator.md] explains offers and refusals.

@@ -1,5 +1,5 @@
-// Package reservation applies operations to resources: they reserve and unreserve them, and create, destroy and resize persistent
-// volumes. No operation changes the amount of any resource.
+// Package reservation computes reservations and volumes for masters and agents; most programs do not need it. Its operations reserve and
+// unreserve resources, and create, destroy and resize persistent volumes. No operation changes the amount of any resource.
 //
 //   - [Apply] validates and applies one operation, [ApplyAll] several.
 //   - [Pool] applies the operations and launches of one accept, in order.

@@ -1,4 +1,4 @@
-// Package role has role names, their hierarchy and their weights.
+// Package role names your teams, and has their hierarchy and their weights.
 //
 // A role is a group of users that shares resources. Slashes in the names make a tree: "eng/web" is below "eng". [Parse] checks a [Name],
 // and a [Weight] sets the share of a role ([docs/roles.md §1], [docs/roles.md §2]).

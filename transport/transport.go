@@ -1,6 +1,6 @@
-// Package transport defines how nodes exchange messages: a node opens a port, dials other nodes, and sends and receives envelopes. It has
-// no implementation. Package [github.com/proffer-go/proffer/transport/inproc] is the reference; a program can use its own by implementing
-// [Transport].
+// Package transport defines how nodes exchange messages; you need it only to write your own transport. A node opens a port, dials other
+// nodes, and sends and receives envelopes. It has no implementation. Package [github.com/proffer-go/proffer/transport/inproc] is the
+// reference; a program can use its own by implementing [Transport].
 //
 // Every transport promises this, and nothing more ([docs/design.md §5]):
 //

@@ -1,4 +1,5 @@
-// Package registry stores the data that a master must not forget. It converts records to keys and values for a [Store], and back.
+// Package registry defines how a master stores what it must not forget; you need it only to write your own store. It converts records to
+// keys and values for a [Store], and back.
 //
 // A registry is a key-value store with one revision. A [Commit] is a set of puts and deletes. It succeeds as a whole if the store is at the
 // revision that the commit names, and otherwise changes nothing. So if a new leader has written, the old one cannot write any more: it is

@@ -1,5 +1,5 @@
-// Package scenario replays the events of an allocator from a file, step by step, and returns the offers after each
-// step. Equal files, rules and seeds give equal results, byte for byte.
+// Package scenario does the work of the command proffer sim; most programs do not need it. It replays the events of an allocator from a
+// file, step by step, and returns the offers after each step. Equal files, rules and seeds give equal results, byte for byte.
 //
 // A file is JSON, {"cases":[…]}. Each case has a name, options and steps. It may also have records: the results of each step, and the books
 // at the end. [Parse] reads a file and refuses unknown fields. [New] and [Replay.Next] replay a case on its own allocator, one step at a

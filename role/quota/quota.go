@@ -1,4 +1,4 @@
-// Package quota has the guarantees and limits of roles, and checks them.
+// Package quota gives your teams guarantees and limits, and checks them.
 //
 // A role can always get its guarantee and never exceeds its limit. Both count for the role and all roles below it. Amounts are thousandths
 // of a unit ([resource.Scalar]). A resource without a guarantee has guarantee 0. A resource without a limit is not limited; a limit of 0 is

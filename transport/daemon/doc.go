@@ -1,6 +1,6 @@
-// Package daemon runs a real cluster inside a program: [StartMaster], [StartAgent], or both with [StartLocal]. It puts the other packages
-// together: the HTTP API of Mesos, the web page, links between machines, TLS, access control, stored state, failover, and the order of
-// shutdown. The commands proffer master, proffer agent and proffer local use nothing else.
+// Package daemon runs a real master or agent inside your program. Call [StartMaster] or [StartAgent], or [StartLocal] for both. It puts
+// the other packages together: the HTTP API of Mesos, the web page, links between machines, TLS, access control, stored state, failover,
+// and the order of shutdown. The commands proffer master, proffer agent and proffer local use nothing else.
 //
 // [docs/operating.md] and [docs/security.md] explain the settings of [MasterConfig] and [AgentConfig] by their flags.
 //

@@ -1,4 +1,4 @@
-// Package transporttest tests implementations of package [transport]. Call [Run] in the tests of your own transport:
+// Package transporttest tests your own transport, if you write one. Call [Run] in the tests of your [transport.Transport]:
 //
 //	func TestPromises(t *testing.T) {
 //		transporttest.Run(t, transporttest.Harness{Open: func() transport.Transport { return mine.New() }})

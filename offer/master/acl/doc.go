@@ -1,5 +1,5 @@
-// Package acl decides who may do what at a master and its agents, by a file of rules in the form of Mesos. [Parse] reads such a file into
-// [Rules], and [docs/security.md] has a complete one:
+// Package acl decides who may do what, for programs that run a master or an agent. Its rules are a file in the form of Mesos. [Parse]
+// reads such a file into [Rules], and [docs/security.md] has a complete one:
 //
 //	{
 //	  "permissive": false,

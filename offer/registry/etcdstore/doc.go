@@ -1,5 +1,5 @@
-// Package etcdstore keeps a master's registry in etcd and elects one master among several machines. A [Store] is a [registry.Store], a
-// [transport.Contender] and a [transport.Detector] in one:
+// Package etcdstore keeps the registry in etcd and elects a leader, for programs that run masters on several machines. A [Store] is a
+// [registry.Store], a [transport.Contender] and a [transport.Detector] in one:
 //
 //	store, err := etcdstore.Open(ctx, clientv3.Config{Endpoints: []string{"10.0.0.1:2379"}}, "/proffer", etcdstore.AnnounceWhenReady())
 //	node, err := host.OpenMaster(ctx, links, master.Config{}, host.As("10.0.0.1:5050"), host.WithStore(store), host.WithContender(store))

@@ -1,4 +1,5 @@
-// Package filestore stores a registry in a directory. Its [Store] implements [registry.Store]. A successful commit survives any crash.
+// Package filestore stores a master's registry in a directory; most programs get it through package daemon. Its [Store] implements
+// [registry.Store]. A successful commit survives any crash.
 //
 // The directory has three files:
 //

@@ -1,5 +1,5 @@
-// Package mesosv1test gives a test a cluster that serves the Mesos v1 HTTP API on a loopback port. So a framework in any language,
-// or an HTTP client, is tested against a master whose agents fail when the test says so:
+// Package mesosv1test tests your Mesos framework, in any language, over HTTP. It gives a test a cluster that serves the Mesos v1 HTTP API
+// on a loopback port, and whose agents fail when the test says so:
 //
 //	c := mesosv1test.New(t, offertest.WithAgents(2, "cpus:4;mem:1024"))
 //	go runMyFramework(c.URL())

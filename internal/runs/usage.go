@@ -60,6 +60,7 @@ func (h *Host) NoteEvent(now offer.Time, e master.Event) {
 
 // loadUsage is called when no earlier leader can write any more.
 func (h *Host) loadUsage(data map[string][]byte) {
+	h.restorePastUse(data)
 	if damaged := h.usage.meter.Load(h.usage.now(), data); len(damaged) > 0 {
 		h.Log.Warn("cannot read some records of the cluster's use; proffer usage leaves them out", "count", len(damaged), "first", damaged[0])
 	}
@@ -76,6 +77,7 @@ func (h *Host) storeUsage(ctx context.Context, store registry.Store, at *registr
 	}
 	h.usage.written = time.Now()
 	err := h.usage.meter.Store(h.usage.now(), func(ops []registry.Op) error {
+		ops = h.withPastUse(ctx, ops)
 		bytes := 0
 		for _, o := range ops {
 			bytes += len(o.Key) + len(o.Value)

@@ -162,3 +162,15 @@ func TestPeak(t *testing.T) {
 		require.False(t, known, text)
 	}
 }
+
+// A task has begun after the last write of the former leader, so only its own time counts.
+func TestBooksBeginWithTheTask(t *testing.T) {
+	m, s := &Meter{}, store{cursorKey: encode(cursor{Until: noon})}
+	m.Load(noon+3*hour, s)
+	info := msg.AgentInfo{ID: "a"}
+	m.Note(noon+3*hour, master.AgentsInherited{Recovered: []master.RecoveredRow{{Info: info}}})
+	m.Note(noon+3*hour, master.AgentAdded{Agent: master.AgentReport{Info: info}})
+	m.Note(noon+3*hour, master.TaskAdded{Task: &master.TaskReport{Agent: "a", ID: "t", Role: "web", Resources: oneOfEach, Launched: noon + hour}})
+	require.NoError(t, m.Store(noon+4*hour, s.commit))
+	require.Equal(t, hours(3), s.report(t, noon+4*hour, ByRole).Total())
+}

@@ -46,8 +46,12 @@ func visibleGPUs() string {
 // Tasks get indexes, because common programs such as vLLM cannot read UUIDs. By default CUDA counts the fastest card first, so all
 // tasks must use one order.
 func gpuEnv(devices []string, hide bool) (env []msg.EnvVar) {
+	order, set := os.LookupEnv("CUDA_DEVICE_ORDER") // it stays as it is if the agent hands out no devices
 	if len(devices) > 0 {
-		env = append(env, msg.EnvVar{Name: "CUDA_DEVICE_ORDER", Value: "PCI_BUS_ID"})
+		order, set = "PCI_BUS_ID", true
+	}
+	if set {
+		env = append(env, msg.EnvVar{Name: "CUDA_DEVICE_ORDER", Value: order})
 	}
 	for _, name := range []string{rocrDevices, "GPU_DEVICE_ORDINAL"} { // they decide which device an index means
 		if value, set := os.LookupEnv(name); set {

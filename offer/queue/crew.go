@@ -11,9 +11,10 @@ import (
 
 // crew is what the queue knows of the workers of an agent.
 type crew struct {
-	asks           int // see Queue.Ask
-	busy, promised int // the members of running jobs, and of promises
-	workers        int // the estimate: the most that have asked or been busy at one time
+	asks           int        // see Queue.Ask
+	busy, promised int        // the members of running jobs, and of promises
+	heard          offer.Time // the last call of Ask
+	workers        int        // the estimate: the most that have asked or been busy at one time
 
 	// Some programs ask again while they are busy, so the estimate can be too high. Each time that it is, the queue
 	// waits longer for the agent. In return, busy workers do not raise the estimate for a much longer time.
@@ -76,7 +77,7 @@ func (g *agent) sureAsks() int {
 // asksForStops is like spareAsks, but leaves out the workers that should have asked by now. Work is lost by a stop, so the
 // queue must not first stop jobs, and then find that these workers are gone.
 func (g *agent) asksForStops(now offer.Time) int {
-	if g.lastUsed.Add(g.patience()) <= now {
+	if max(g.lastUsed, g.heard).Add(g.patience()) <= now {
 		return max(g.sureAsks(), 0)
 	}
 	return g.spareAsks()

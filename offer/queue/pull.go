@@ -12,8 +12,8 @@ import (
 // ever asked or been busy there at one time. A gang that needs more workers keeps no room, and stops no job.
 //
 // After the last job on an agent has ended, the queue waits 5 minutes for its workers to ask. Then other jobs may use
-// the kept room. That time doubles with each miss, up to 80 minutes. No job is stopped for one that needs a worker that is
-// overdue by that time.
+// the kept room. That time doubles with each miss, up to 80 minutes. If an agent has been silent for that long, no job
+// is stopped for one that needs its missing workers.
 //
 // An agent that does not ask still counts for shares and guarantees. So deactivate or remove an agent that has gone quiet.
 func (q *Queue) Ask(now offer.Time, id offer.AgentID, members int) error {
@@ -27,6 +27,7 @@ func (q *Queue) Ask(now offer.Time, id offer.AgentID, members int) error {
 		return fmt.Errorf("ask for agent %q: %d members; the number must not be negative: %w", id, members, offer.ErrSpec)
 	}
 	q.change(now)
+	g.heard = q.now
 	q.setAsks(g, members)
 	q.countWorkers(g)
 	return nil

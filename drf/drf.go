@@ -1,5 +1,6 @@
-// Package drf decides which client is served next. It takes clients, their weights, their holdings and the cluster's totals, and
-// returns the clients in the order of their weighted dominant share. Equal calls give equal orders on every platform.
+// Package drf is the allocator's order of clients; most programs do not need it. It takes clients, their weights, their holdings and the
+// cluster's totals, and returns the clients in the order of their weighted dominant share. Equal calls give equal orders on every
+// platform.
 //
 // A client is a path in a tree: a role ("eng/ml") in the sorter of roles, a framework's id in the sorter of one role. Its share is the
 // largest fraction of any one resource that its subtree holds, divided by its weight ([docs/roles.md §2]). [New] returns a [Sorter] with

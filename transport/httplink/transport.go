@@ -1,5 +1,6 @@
-// Package httplink links nodes on different machines. It implements [transport.Transport] over upgraded HTTP/1.1 connections. They share
-// the port, TLS and authentication of the HTTP API. Start from [New]; [docs/design.md §5] has the rules of links.
+// Package httplink links agents to masters on other machines; most programs get it through package daemon. It implements
+// [transport.Transport] over upgraded HTTP/1.1 connections. They share the port, TLS and authentication of the HTTP API. Start from
+// [New]; [docs/design.md §5] has the rules of links.
 //
 //   - A node is dialed by its name, host:port. A master needs such a name; agents and schedulers only dial, so any name works.
 //   - Nodes that are open on the same [Transport], such as an agent and its in-process executors, reach each other without a network, and

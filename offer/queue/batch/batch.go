@@ -1,6 +1,6 @@
-// Package batch runs the jobs of package [queue] on a master. [New] returns a [Scheduler], which starts jobs on the offers that it gets,
-// and declines the rest. The master divides its resources among the roles of the framework. Within a role the queue
-// decides. See [The job queue].
+// Package batch is a ready-made framework, for programs that run the jobs of a queue on a cluster. [New] returns a [Scheduler], which
+// starts jobs on the offers that it gets, and declines the rest. The master divides its resources among the roles of the framework.
+// Within a role the queue decides. See [The job queue].
 //
 // Every job ends exactly once. A job that is lost with an agent or a master waits again, before all others of its
 // priority. All members of a job start at once. The scheduler tells the master which jobs wait ([offer.Hint]), so that it

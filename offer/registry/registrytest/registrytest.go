@@ -1,4 +1,4 @@
-// Package registrytest tests implementations of [registry.Store]. Call [Run] in the tests of your own Store:
+// Package registrytest tests your own store for a master's registry, if you write one. Call [Run] in the tests of your [registry.Store]:
 //
 //	func TestPromises(t *testing.T) {
 //		registrytest.Run(t, registrytest.Harness{Open: func(t registrytest.TB) registry.Store { return mine.New() }})

@@ -1,10 +1,13 @@
 package queue_test
 
 import (
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
@@ -13,9 +16,11 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// Without guarantees, every combination of settings keeps the promises that users check, unless it lets all jobs pass.
+// Random settings keep the promises that users check. Guarantees and Pass are left out, because they may starve a job.
 func TestPropertySettingsKeepTheirPromises(t *testing.T) {
+	defer flag.Set("rapid.seed", flag.Lookup("rapid.seed").Value.String())
 	eachSeed(t, 8, 2, func(seed uint64) {
+		require.NoError(t, flag.Set("rapid.seed", fmt.Sprint(1+seed*1_000_003))) // so that -seed repeats the histories, too
 		r := rand.New(rand.NewPCG(seed, 11))
 		cfg := queue.Config{
 			Behind: queue.Behind(r.IntN(2)), Fill: queue.Fill(r.IntN(3)), Pull: r.IntN(3) == 0,

@@ -89,7 +89,8 @@ func newLab(t *testing.T, seed uint64) *lab {
 		l.c.AddAgent(name, msg.AgentInfo{Resources: resource.MustParse("cpus:6;mem:8192")}, executors)
 	}
 	for _, user := range []string{"ann", "bob"} {
-		info := msg.FrameworkInfo{Name: user, User: user, Roles: []role.Name{role.Name(user)}, Checkpoint: true, FailoverTimeout: 24 * time.Hour}
+		info := msg.FrameworkInfo{Name: user, User: user, Roles: []role.Name{role.Name(user)}, Checkpoint: true,
+			FailoverTimeout: 24 * time.Hour}
 		l.c.AddScheduler(info, &launcher{lab: l})
 	}
 	return l

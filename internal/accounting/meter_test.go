@@ -49,7 +49,8 @@ func (s store) report(t *testing.T, now offer.Time, by string) Report {
 func start(m *Meter, now offer.Time, principal, user string, r role.Name) *master.TaskReport {
 	id := offer.FrameworkID(principal + user)
 	m.Note(now, master.FrameworkAdded{Framework: master.FrameworkReport{Info: msg.FrameworkInfo{ID: id, Principal: principal, User: user}}})
-	t := &master.TaskReport{Framework: id, Agent: "a", ID: msg.TaskID(r), Role: r, Resources: oneOfEach, State: msg.TaskRunning, Launched: now}
+	t := &master.TaskReport{Framework: id, Agent: "a", ID: msg.TaskID(r), Role: r, Resources: oneOfEach, State: msg.TaskRunning,
+		Launched: now}
 	m.Note(now, master.TaskAdded{Task: t})
 	return t
 }
@@ -76,7 +77,8 @@ func TestReports(t *testing.T) {
 		return r.Rows
 	}
 	require.Equal(t, []Row{{User: "ann", Amounts: hours(16)}, {User: "bob", Amounts: hours(3)}}, rows("2026-01-31", ByUser, everybody))
-	require.Equal(t, []Row{{Day: "2026-01-31", Amounts: hours(15)}, {Day: "2026-02-01", Amounts: hours(4)}}, rows("2026-01-01", ByDay, everybody))
+	require.Equal(t, []Row{{Day: "2026-01-31", Amounts: hours(15)}, {Day: "2026-02-01", Amounts: hours(4)}}, rows("2026-01-01",
+		ByDay, everybody))
 	require.Equal(t, []Row{{Role: "web", Day: "2026-02-01", Amounts: hours(4)}}, rows("2026-02-01", ByTeamDay, everybody))
 	require.Equal(t, hours(17), *m.Roles(noon + 16*hour)["web"])
 
@@ -151,12 +153,14 @@ func TestNoTimeCountsTwice(t *testing.T) {
 
 func TestPeak(t *testing.T) {
 	var p Peak
-	for _, u := range []builtin.Used{{Took: time.Hour, CPU: time.Minute, PeakMem: 3100 << 20}, {Took: 10 * time.Second, CPU: 9 * time.Second}} {
+	for _, u := range []builtin.Used{{Took: time.Hour, CPU: time.Minute, PeakMem: 3100 << 20}, {Took: 10 * time.Second,
+		CPU: 9 * time.Second}} {
 		read, known := builtin.UsedBy(msg.TaskStatus{Labels: []resource.Label{u.Label()}})
 		require.True(t, known)
 		p = p.With(read)
 	}
-	require.Equal(t, "took at most 1h0m0s; needed at most 3.1 GiB of 16 GiB, and 0.9 of 8 cpus", p.Sentence(map[string]float64{"mem": 16384, "cpus": 8}))
+	require.Equal(t, "took at most 1h0m0s; needed at most 3.1 GiB of 16 GiB, and 0.9 of 8 cpus",
+		p.Sentence(map[string]float64{"mem": 16384, "cpus": 8}))
 	for _, text := range []string{"", "ms=1", "ms=-1 cpu_ms=0 peak_kib=0", "ms=1 cpu_ms=9223372036854775807 peak_kib=0"} {
 		_, known := builtin.UsedBy(msg.TaskStatus{Labels: []resource.Label{{Key: builtin.UsedLabel, Value: &text}}})
 		require.False(t, known, text)
@@ -170,7 +174,8 @@ func TestBooksBeginWithTheTask(t *testing.T) {
 	info := msg.AgentInfo{ID: "a"}
 	m.Note(noon+3*hour, master.AgentsInherited{Recovered: []master.RecoveredRow{{Info: info}}})
 	m.Note(noon+3*hour, master.AgentAdded{Agent: master.AgentReport{Info: info}})
-	m.Note(noon+3*hour, master.TaskAdded{Task: &master.TaskReport{Agent: "a", ID: "t", Role: "web", Resources: oneOfEach, Launched: noon + hour}})
+	m.Note(noon+3*hour, master.TaskAdded{Task: &master.TaskReport{Agent: "a", ID: "t", Role: "web", Resources: oneOfEach,
+		Launched: noon + hour}})
 	require.NoError(t, m.Store(noon+4*hour, s.commit))
 	require.Equal(t, hours(3), s.report(t, noon+4*hour, ByRole).Total())
 }

@@ -82,7 +82,8 @@ func TestKilledRunKeepsItsResources(t *testing.T) {
 		"kill --now": func(c *oneGPU) { c.do("kill --now hog") },
 		"drain": func(c *oneGPU) {
 			c.do("drain --max-grace 1ms " + c.id)
-			require.Eventually(c.t, func() bool { status, _, _ := c.try("undrain " + c.id); return status == 0 }, time.Minute, 50*time.Millisecond)
+			require.Eventually(c.t, func() bool { status, _, _ := c.try("undrain " + c.id); return status == 0 }, time.Minute,
+				50*time.Millisecond)
 		},
 		"failover": func(c *oneGPU) {
 			long.Only(c.t, "waits until an agent finds a new master")

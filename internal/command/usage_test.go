@@ -57,7 +57,8 @@ func TestUseIsCounted(t *testing.T) {
 	local = startLocal(t, "--work-dir", dir)
 	s.flags[1] = local.master
 	require.Equal(t, []string{why, byRole}, []string{s.do("why r1"), s.do("usage --by role --json")})
-	require.Regexp(t, `^USER +CPU_HOURS +PART .*\n\S+ +0\.\d\d +100% .*\nFrom .* of the cluster's cpus, \d+% of its memory\.$`, s.do("usage"))
+	require.Regexp(t, `^USER +CPU_HOURS +PART .*\n\S+ +0\.\d\d +100% .*\nFrom .* of the cluster's cpus, \d+% of its memory\.$`,
+		s.do("usage"))
 	require.Regexp(t, `^day,cpu_hours,gpu_hours,mem_gib_hours\n\d{4}-\d\d-\d\d,0\.\d+,0,`, s.do("usage --csv --by day"))
 	require.Equal(t, "[]", s.do("usage --json --since 2020-01-01 --until 2020-12-31"))
 	s.fails("usage --by team", 2, "want user, role or day")
@@ -69,7 +70,8 @@ func TestUseIsCounted(t *testing.T) {
 func TestUsageDays(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 3, 1, 1, 0, 0, 0, time.FixedZone("east", 2*60*60))
-	for text, want := range map[string]string{"0d": "2026-02-28", "28d": "2026-01-31", "23h": "2026-02-28", "24h": "2026-02-27", "2025-12-24": "2025-12-24"} {
+	for text, want := range map[string]string{"0d": "2026-02-28", "28d": "2026-01-31", "23h": "2026-02-28", "24h": "2026-02-27",
+		"2025-12-24": "2025-12-24"} {
 		got, err := dayFlag("since", text, now)
 		require.NoError(t, err)
 		require.Equal(t, want, got, text)

@@ -198,7 +198,8 @@ func (m *Machine) readLeftovers(r *agentReport, b msg.ReregisterAgent) error {
 	if !m.cfg.AwaitProcesses || len(b.LeftTasks)+len(b.LeftExecutors) == 0 {
 		return nil
 	}
-	left, err := m.readHolders(msg.ReregisterAgent{Info: b.Info, Frameworks: b.LeftFrameworks, Executors: b.LeftExecutors, Tasks: b.LeftTasks})
+	left, err := m.readHolders(msg.ReregisterAgent{Info: b.Info, Frameworks: b.LeftFrameworks, Executors: b.LeftExecutors,
+		Tasks: b.LeftTasks})
 	if err != nil {
 		return fmt.Errorf("leftovers: %w", err)
 	}

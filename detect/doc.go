@@ -1,5 +1,5 @@
-// Package detect determines the resources and attributes of an agent, from the operator's texts and from measurements
-// of the machine.
+// Package detect finds the resources and attributes of a machine, for programs that run an agent. It uses the operator's texts and
+// measurements.
 //
 // Stated resources are used as they are. If cpus, mem, disk or ports are not stated, they are detected and reduced by a headroom for the
 // system ([docs/resources.md §6]). If a probe fails, a constant is used, and [Result.Failed] names the probe.

@@ -1,4 +1,5 @@
-// Package resource parses resources from text and JSON into immutable collections, and computes with them.
+// Package resource describes what your machines have and your jobs need. It parses resources from text and JSON into immutable
+// collections, and computes with them.
 //
 // Start from [Parse] or [MustParse], which read a text such as "cpus:4;mem:1024" into [Resources]. [FromAmounts] makes them from
 // numbers. [ParseAttributes] reads the [Attributes] of a machine. [Quantities] and [Limits] are plain amounts by name, as in a quota.

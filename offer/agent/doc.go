@@ -1,6 +1,6 @@
-// Package agent is the state machine of an agent. Its inputs are messages of the
-// master and of executors, link events, results of effects, and the time. Its outputs are messages, dials, volume work, and starts
-// and stops of executors, all as plain values. Equal inputs give equal outputs.
+// Package agent is the state machine of an agent; most programs get it through package daemon. Its inputs are messages of the master and
+// of executors, link events, results of effects, and the time. Its outputs are messages, dials, volume work, and starts and stops of
+// executors, all as plain values. Equal inputs give equal outputs.
 //
 // To run an agent, use package [github.com/proffer-go/proffer/transport/daemon]. This package is for programs that host a [Machine]
 // themselves.

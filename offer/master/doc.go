@@ -1,5 +1,5 @@
-// Package master is the state machine of the leading master. Its inputs are messages, operators' calls and the time. Its outputs
-// are offers, launches, updates and answers.
+// Package master is the state machine of the leading master; most programs get it through package daemon. Its inputs are messages,
+// operators' calls and the time. Its outputs are offers, launches, updates and answers.
 //
 // To run a master, use package [github.com/proffer-go/proffer/transport/daemon]; in a test, use package
 // [github.com/proffer-go/proffer/offer/offertest]. This package is for programs that host a [Machine] themselves.

@@ -1,5 +1,5 @@
-// Package msg has the values that masters, agents, schedulers and executors exchange. Their machines take messages and inputs as
-// plain data, and return messages and effects.
+// Package msg has the offers, tasks and updates that the author of a framework handles. It has all other values that masters, agents,
+// schedulers and executors exchange, too. Their machines take messages and inputs as plain data, and return messages and effects.
 //
 // A framework mostly meets four types: [FrameworkInfo] describes it, an [Offer] brings resources, a [TaskInfo] launches a task, and a
 // [TaskStatus] reports its state ([docs/frameworks.md]).

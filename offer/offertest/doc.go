@@ -1,6 +1,6 @@
-// Package offertest tests schedulers and allocation policies. For a scheduler it runs a cluster in the test's process: a master, agents and
-// tasks. Methods cause faults, and only the test moves the time. Equal seeds and equal calls give equal runs. For an allocation policy it
-// checks each [Property] ([docs/policies.md §1]) with random and fixed sequences of calls.
+// Package offertest tests your scheduler on a simulated cluster, or your policy for the allocator. For a scheduler it runs a cluster in
+// the test's process: a master, agents and tasks. Methods cause faults, and only the test moves the time. Equal seeds and equal calls
+// give equal runs. For an allocation policy it checks each [Property] ([docs/policies.md §1]) with random and fixed sequences of calls.
 //
 // # Test your scheduler
 //

@@ -1,5 +1,5 @@
-// Package replay records the configuration and all inputs of a machine on a tape. From the tape it can repeat the run exactly, and show the
-// machine's state at any step ([docs/design.md §7]).
+// Package replay records a master, an agent or a scheduler, for those who debug one. A tape has the configuration and all inputs of its
+// machine. Playing it repeats the run exactly, and shows the machine's state at any step ([docs/design.md §7]).
 //
 // To record, call a [Writer] whenever the machine is stepped: [Writer.Step] before, [Writer.Outcome] and [Writer.Effects] after. A host
 // does that for its node (see [github.com/proffer-go/proffer/transport/host.Recording]). To replay, use a [Player]. It reads a tape and

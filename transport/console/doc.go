@@ -1,5 +1,5 @@
-// Package console is a web page that shows a cluster: its free and used resources, its tasks, and why frameworks wait for offers. [New]
-// makes it, and the master serves it at /, together with the HTTP API:
+// Package console is the master's web page; most programs get it through package daemon. It shows a cluster: its free and used resources,
+// its tasks, and why frameworks wait for offers. [New] makes it, and the master serves it at /, together with the HTTP API:
 //
 //	page := console.New(node, api, console.Options{})
 //	defer page.Close()

@@ -1,6 +1,6 @@
-// Package host runs the machines of masters, agents, schedulers and executors over a transport. It passes them link events,
-// messages, calls and the time as inputs. It carries out their effects: it sends, dials, works on volumes, starts executors and
-// makes callbacks.
+// Package host runs your scheduler or executor against a real cluster. It runs the machines of masters and agents over a transport, too.
+// It passes them link events, messages, calls and the time as inputs. It carries out their effects: it sends, dials, works on volumes,
+// starts executors and makes callbacks.
 //
 // A framework needs only [RunScheduler] or [RunExecutor] ([docs/frameworks.md]). For a master or an agent, package
 // [github.com/proffer-go/proffer/transport/daemon] is simpler.

@@ -1,6 +1,6 @@
-// Package inproc is the reference transport, within one process. A network is either moved by hand under virtual time, or live with one
-// goroutine per port. Latency is drawn from a seed, and tests can inject faults. [Cluster] puts a master, agents and schedulers on such a
-// network in a few lines, with time moved by hand.
+// Package inproc is the transport within one process; most tests get it through package offertest. It is the reference for other
+// transports. A network is either moved by hand under virtual time, or live with one goroutine per port. Latency is drawn from a seed,
+// and tests can inject faults. [Cluster] puts a master, agents and schedulers on such a network in a few lines, with time moved by hand.
 //
 // By hand, equal calls give equal deliveries, to the byte: events are delivered in order of time, then of sending, and only within
 // [Network.Poll].

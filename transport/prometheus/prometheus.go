@@ -1,5 +1,5 @@
-// Package prometheus writes the metrics of masters and allocators in the text format of Prometheus. Call [WriteMaster] or [WriteAllocator]
-// in your own handler. A master serves its metrics at /metrics by itself.
+// Package prometheus writes metrics in the text format of Prometheus, for programs that embed an allocator or a master. Call
+// [WriteMaster] or [WriteAllocator] in your own handler. A master serves its metrics at /metrics by itself.
 //
 // All names begin with proffer_. Labels are role, framework (its id), name (the framework's), resource and gate. Resources are in whole
 // units, such as cpus, but mem and disk are in bytes, and the names of their metrics end in _bytes. A role's metrics include the roles

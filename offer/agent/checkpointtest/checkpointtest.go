@@ -1,4 +1,4 @@
-// Package checkpointtest tests implementations of [agent.Store]. Call [Run] in the tests of your own Store:
+// Package checkpointtest tests your own store for an agent's checkpoint, if you write one. Call [Run] in the tests of your [agent.Store]:
 //
 //	func TestPromises(t *testing.T) {
 //		checkpointtest.Run(t, checkpointtest.Harness{Open: func(t checkpointtest.TB) agent.Store { return mine.New() }})

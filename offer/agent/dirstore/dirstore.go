@@ -1,5 +1,5 @@
-// Package dirstore keeps an agent's checkpoint in a directory. Once [Store.Save] has succeeded, its records survive any crash. It
-// implements [agent.Store] ([docs/failures.md §6]). Start from [Open].
+// Package dirstore keeps an agent's checkpoint in a directory; most programs get it through package daemon. Once [Store.Save] has
+// succeeded, its records survive any crash. It implements [agent.Store] ([docs/failures.md §6]). Start from [Open].
 //
 // The directory has the three files of package [filestore], which does the work: a log that is appended and fsynced, a snapshot that
 // replaces it when it has grown, and a lock. A record that was not written as a whole was never answered; if it is the last one, it is cut

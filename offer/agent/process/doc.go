@@ -1,6 +1,7 @@
-// Package process runs the commands of tasks as processes of this host: command tasks, and the tasks of groups on the default executor
-// ([docs/frameworks.md §4]). It runs frameworks' own executors as well, if [Options.ExecutorEnv] tells them how to reach their agent. Give
-// an agent its [Launcher] by [host.WithLauncher]. With a [LastingLauncher] tasks outlive this program.
+// Package process runs an agent's tasks as processes; most programs get it through package daemon. It runs command tasks, and the tasks
+// of groups on the default executor ([docs/frameworks.md §4]). It runs frameworks' own executors as well, if [Options.ExecutorEnv] tells
+// them how to reach their agent. Give an agent its [Launcher] by [host.WithLauncher]. With a [LastingLauncher] tasks outlive this
+// program.
 //
 // # Commands
 //

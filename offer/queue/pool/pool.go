@@ -1,5 +1,5 @@
-// Package pool is a fair semaphore over machines. Make one with [New], and add machines with [Pool.AddAgent]. Package
-// [queue] decides which job is next, and where it runs; see [The job queue].
+// Package pool shares machines fairly among the goroutines of your program, like a semaphore with teams. Make one with [New], and add
+// machines with [Pool.AddAgent]. Package [queue] decides which job is next, and where it runs; see [The job queue].
 //
 // If each job has a goroutine, call [Pool.Do]. It waits for the job's turn, runs your function, and frees the resources.
 //

@@ -1,4 +1,4 @@
-// Package workload replays recorded jobs of real machines on a [queue.Queue], and shows how long they would have waited.
+// Package workload replays the recorded jobs of your site on a job queue, and shows how long they would have waited.
 //
 // [Read] reads a [Trace]: the output of Slurm's sacct, CSV, or the Standard Workload Format of the Parallel Workloads Archive.
 // [Replay] runs it on the machines of [Options], which [ReadMachines] can read from CSV. The command proffer jobs does the same;

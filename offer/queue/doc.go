@@ -1,5 +1,5 @@
 // Package queue decides which job starts next, and on which machines. Use it in a batch system, a pool of CI runners, or a
-// service that trains models. Start from [New], and give the [Queue] jobs, agents and the time. [Queue.Poll] returns
+// platform that trains models. Start from [New], and give the [Queue] jobs, agents and the time. [Queue.Poll] returns
 // the jobs to start, and their agents. [The manual] begins with the loop, and [a page of recipes] maps the needs of
 // schedulers to calls. [github.com/proffer-go/proffer/offer/queue/queuetest] checks whether your settings can starve a role.
 //

@@ -61,14 +61,14 @@ func TestOwnOrderHolds(t *testing.T) {
 	})
 }
 
-// Jobs that exclude each other take turns, and their users get about equal parts of the time.
+// Jobs that exclude each other take turns, and each user gets a good part of the time. The rest is lost between the turns.
 func TestJobsThatExcludeEachOtherTakeTurns(t *testing.T) {
 	seeds(t, func(seed uint64) {
 		l := newLab(t, seed, 1, 8)
 		small, large := l.jobs(endless, 1+int(seed%8), time.Hour), l.jobs(endless, 8, time.Hour)
 		l.join("ann", "a", large)
 		l.join("bob", "b", small)
-		means := l.meanOf(100*time.Hour, small, large)
+		means := l.meanOf(300*time.Hour, small, large)
 		require.Greater(t, means[0]*float64(1+seed%8), 2., "seed %d", seed)
 		require.Greater(t, means[1]*8, 2., "seed %d", seed)
 	})
@@ -99,6 +99,25 @@ func TestNewFrameworksGainNoKeptRoom(t *testing.T) {
 		small := l.jobs(endless, 1, time.Hour)
 		l.join("bob", "lab", small)
 		require.Greater(t, l.meanOf(100*time.Hour, small)[0], map[int]float64{1: 1.2, 3: 3.5}[agents], "limit %q", limit)
+	}
+}
+
+// Every few hours a new user has a short job that needs the whole cluster. Each would empty it, but over time little room is idle. The
+// large jobs start all the same: when the cluster is empty, all that wait have their turn.
+func TestLargeJobsDoNotKeepEmptyingTheCluster(t *testing.T) {
+	l := newLab(t, 1, 1, 8)
+	small := l.jobs(endless, 1, time.Hour)
+	l.join("ann", "a", small)
+	var large []*kind
+	for i := range 60 {
+		large = append(large, l.jobs(1, 8, time.Minute))
+		l.after(time.Duration(3*i)*time.Hour, func() { l.join(fmt.Sprint("user", i), role.Name(fmt.Sprint("r", i)), large[i]) })
+	}
+	require.Greater(t, l.meanOf(180*time.Hour, small)[0], .92*8)
+	l.run(40 * time.Hour)
+	for i, k := range large {
+		require.Len(t, k.starts, 1)
+		require.Less(t, time.Duration(k.starts[0])-time.Duration(3*i)*time.Hour, 40*time.Hour)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 //	keep_services.go  which tasks will not end
 //	keep_claims.go    on which agents room is kept for the lacking tasks
 //	keep_limits.go    the same for room below a limit
+//	keep_budget.go    how much room may be idle
 //	keep_vain.go      room that was kept in vain
 //	keep_gate.go      what kept room does to offers
 //	keep_report.go    what people are told
@@ -32,7 +33,8 @@ type keeping struct {
 	kept    amount.Set // agents with a claim
 	claims  []claim    // by agent
 	waiting float64    // the share of the cluster that claims keep until tasks end
-	wants   []want     // shapes with a target, in the order in which they get room
+	budget  budget
+	wants   []want // shapes with a target, in the order in which they get room
 	limits  []limitClaim
 
 	stale   bool // the targets may be outdated
@@ -198,6 +200,7 @@ func (a *Allocator) reviewClaims() {
 	defer func() { clear(ks.freed) }() // this run visits them
 	a.noteUnused()
 	if ks.hinted.Len() == 0 {
+		a.chargeIdle()
 		return
 	}
 	renewed := a.nextTargets() <= a.now
@@ -214,6 +217,7 @@ func (a *Allocator) reviewClaims() {
 	a.keepOn(a.agentsToReview(renewed || a.sched.all))
 	if renewed {
 		a.endStalled()
+		a.chargeIdle()
 	}
 }
 

@@ -13,9 +13,6 @@ import (
 // A claim is ready for the tasks that fit into the free room now. That room is then offered to its keeper, also if others come first in
 // the order. A claim can also wait for one more task, until other tasks have ended. Only agents with some free room get a claim.
 
-// mostWaiting is the share of the cluster that claims may keep until tasks end. Beyond it, a shape still keeps room for one job.
-const mostWaiting = .2
-
 // claim is room on one agent for tasks of one shape.
 type claim struct {
 	want
@@ -137,11 +134,11 @@ func (a *Allocator) keepWaiting(w want, agents []*agent) {
 		return
 	}
 	below := math.Inf(1) // only lower costs are of use
-	if !a.mayWaitForMore(s) {
+	if !a.mayWaitForMore(c, s) {
 		_, below = a.worstClaim(s)
 	}
 	for _, p := range a.placesFor(c, s, agents, below) {
-		if a.mayWaitForMore(s) {
+		if a.mayWaitForMore(c, s) {
 			a.claim(w, p.agent, p.fit+1)
 			continue
 		}
@@ -182,7 +179,7 @@ func (a *Allocator) placesFor(c *client, s *shape, agents []*agent, below float6
 }
 
 // mayWaitForMore reports whether s may keep room for one more task that does not fit yet.
-func (a *Allocator) mayWaitForMore(s *shape) bool {
+func (a *Allocator) mayWaitForMore(c *client, s *shape) bool {
 	switch {
 	case s.members >= s.lack:
 		return false
@@ -191,7 +188,7 @@ func (a *Allocator) mayWaitForMore(s *shape) bool {
 	case !s.mayClaim, a.bounds.KeptWhole > 0 && a.waitingJobs() >= a.bounds.KeptWhole:
 		return false
 	}
-	return s.members < s.Members || a.keeping.waiting+s.size <= mostWaiting+tiny
+	return a.mayAfford(c, s)
 }
 
 // waitingJobs counts the jobs whose room is kept, and is not ready.

@@ -75,6 +75,8 @@ func (a *Allocator) whyNotKept(c *client) string {
 		return "it would not fit even if nothing else ran"
 	case a.pauseOf(c, s) > 0:
 		return fmt.Sprintf("room was kept for its user in vain, so others have their turn for %v", a.pauseOf(c, s).Round(time.Second))
+	case s.lack > 0 && s.mayClaim && !a.mayAfford(c, s):
+		return fmt.Sprintf("much room has been idle for large jobs of late, so small ones have their turn for %v", a.overdraft().Round(time.Second))
 	case s.lack > 0 && s.mayClaim:
 		return "that begins when a task ends on an agent that suits it"
 	case s.lack > 0:
@@ -102,7 +104,11 @@ func (a *Allocator) shareReason(c *client) string {
 		}
 		return q.String()
 	}
-	text := fmt.Sprintf("Its user is due %s, and holds %s. ", orNothing(x.Due), orNothing(x.Holds))
+	who := "It"
+	if a.hasUser(c) {
+		who = "Its user"
+	}
+	text := fmt.Sprintf("%s is due %s, and holds %s. ", who, orNothing(x.Due), orNothing(x.Holds))
 	switch {
 	case claims > 1:
 		return text + fmt.Sprintf("Room is kept for it on agent %q and %d more", first, claims-1)

@@ -91,6 +91,7 @@ type explainer struct {
 	agents    []candidate
 	kept      []keptRoom
 	allHere   bool // no agent is recovered or unreachable
+	byUser    bool // see offer.Rules.ByPrincipal
 	questions int  // for each row
 
 	roles map[role.Name]offer.RoleReport // nil until the first row
@@ -119,6 +120,7 @@ func (e *explainer) capture(m *Machine, v *viewer, later bool) {
 	if c := m.cfg.Allocator; later && c.Policy == nil && c.Share == nil && c.NewOrderer == nil {
 		e.alloc = m.alloc.Fork()
 	}
+	e.byUser = m.cfg.Allocator.Rules.ByPrincipal
 	for _, k := range m.alloc.KeptRoom() {
 		e.kept = append(e.kept, keptRoom{KeptRoom: k})
 		if f := m.frameworks[k.Framework]; f != nil && !k.Unit.IsEmpty() && (v == nil || v.seesFramework(f.info)) {
@@ -247,7 +249,11 @@ func (e *explainer) keptFor(w WaitingRow) string {
 		return ""
 	}
 	k := e.kept[at].KeptRoom
-	return fmt.Sprintf(". Its user is due %s, and holds %s", orNothing(k.Due), orNothing(k.Holds)) + e.whereKept(k, w)
+	who := "It"
+	if e.byUser {
+		who = "Its user"
+	}
+	return fmt.Sprintf(". %s is due %s, and holds %s", who, orNothing(k.Due), orNothing(k.Holds)) + e.whereKept(k, w)
 }
 
 func orNothing(q resource.Quantities) string {

@@ -116,9 +116,9 @@ func TestASmallTaskIsToldThatRoomIsKept(t *testing.T) {
 	require.Empty(t, r.offers(small))
 	rows := read[master.WaitingResult](r, msg.GetWaiting{Framework: small}).Frameworks
 	require.Equal(t, "a.example has room, but it is kept for a larger task that waits, too: cpus:3 of framework \"test\" in role \"ann\". "+
-		"Its user is due cpus:1, and holds cpus:2. No room is kept for it: it would then have more than its share", rows[0].Reason)
+		"It is due cpus:1, and holds cpus:2. No room is kept for it: it would then have more than its share", rows[0].Reason)
 	rows = read[master.WaitingResult](r, msg.GetWaiting{Framework: large}).Frameworks
-	require.Contains(t, rows[0].Reason, "only cpus:2 free. Its user is due cpus:3, and holds nothing. Room is kept for it on a.example")
+	require.Contains(t, rows[0].Reason, "only cpus:2 free. It is due cpus:3, and holds nothing. Room is kept for it on a.example")
 }
 
 func TestAFrameworkWithoutRolesIsToldSo(t *testing.T) {

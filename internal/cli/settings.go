@@ -44,10 +44,10 @@ func (f *Flags) readSettings(c *Call) error {
 		}
 	}
 	for _, entry := range os.Environ() {
-		name, _, _ := strings.Cut(entry, "=")
+		name, value, _ := strings.Cut(entry, "=")
 		meant, ours := strings.CutPrefix(name, variablePrefix)
 		meant = strings.ToLower(strings.ReplaceAll(meant, "_", "-"))
-		if ours && !slices.Contains(known, meant) && !strings.HasPrefix(meant, "test") { // variables for the tests
+		if ours && value != "" && !slices.Contains(known, meant) && !strings.HasPrefix(meant, "test") { // variables for the tests
 			c.Tell(name + " in the environment sets no flag" + suggest(meant, known, Variable))
 		}
 	}

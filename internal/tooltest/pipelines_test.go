@@ -46,7 +46,8 @@ rule part:
 func TestSnakemake(t *testing.T) {
 	debian(t, "snakemake")
 	l, blocks := startLab(t), recipe(t, "tools.md", "Snakemake")
-	require.Len(t, blocks, 3)
+	require.Len(t, blocks, 4)
+	snakemake := blocks[3] // for version 7, which Debian has; blocks[2] needs version 8 and a plugin
 	l.addAgent("agent")
 	t.Log("Snakemake", l.sh("snakemake --version"))
 	l.write("proffer-status", blocks[0])
@@ -54,12 +55,12 @@ func TestSnakemake(t *testing.T) {
 	l.env = append(l.env, "OWN=mine")
 
 	l.write("Snakefile", snakefile)
-	l.sh(blocks[2])
+	l.sh(snakemake)
 	require.Equal(t, "a mine task\nb mine task", l.sh("cat all.txt"))
 	t.Log("three rules have succeeded")
 
 	l.write("Snakefile", "rule broken:\n    output: 'never'\n    shell: 'exit 3'\n")
-	status, _, told := l.try(blocks[2])
+	status, _, told := l.try(snakemake)
 	require.Equal(t, 1, status, told)
 	require.Contains(t, told, "Error in rule broken")
 	t.Log("a failing rule has failed the workflow")
@@ -77,7 +78,7 @@ rule slow:
     threads: 4
     shell: "echo $$ >slow.pid; sleep 600"
 `)
-	c := l.command("exec 2>log; exec " + blocks[2])
+	c := l.command("exec 2>log; exec " + snakemake)
 	require.NoError(t, c.Start())
 	l.await(`test -s slow.pid && test $(grep -c "external jobid" log) = 3`)
 	require.NoError(t, syscall.Kill(-c.Process.Pid, syscall.SIGINT))

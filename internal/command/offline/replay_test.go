@@ -113,6 +113,6 @@ func TestReplayOfAnOlderRelease(t *testing.T) {
 		status, stdout, stderr := replayed(args...)
 		require.Equal(t, cli.ExitFail, status, stderr)
 		require.Contains(t, stdout, want)
-		require.Regexp(t, "step 24 .* older release", stderr)
+		require.Regexp(t, "step 20 .* older release", stderr)
 	}
 }

@@ -258,9 +258,12 @@ func TestAnInterruptedWriteLosesNoAttempt(t *testing.T) {
 	s := job("a", 1, 1)
 	s.Nodes = 2
 	w.submit("ann", s, Options{Retries: 1})
-	w.Advance(5 * time.Second)
+	w.submit("ann", job("huge", 1, 99)) // so that offers go on without a Revive, which would wait for the write
+	w.Advance(time.Minute)
 	w.service.journal.writing = true // so that all changes meet in one write
-	w.Tasks()[0].Fail("no")
+	for _, task := range w.Tasks() { // a Kill would wait, too
+		task.Fail("no")
+	}
 	w.Advance(5 * time.Second)
 	w.service.journal.writing = false
 	commits, _ := w.service.Write()

@@ -50,7 +50,7 @@ func addAt[K comparable](m map[K]*Amounts, k K, b Amounts) {
 // Beyond the limits of a day, further roles and then further users are folded into these. No role can have a space.
 const (
 	OtherRoles role.Name = "other roles"
-	OtherUsers           = "other users"
+	OtherUsers string    = "other users"
 )
 
 // The limits of a day. The bytes are those of the stored record, so all days fit into one commit.

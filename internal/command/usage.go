@@ -21,7 +21,7 @@ PART is a row's part of all rows. The master counts whole days in UTC, and keeps
 
 A user is the principal of a framework, or else its Unix user. A role does not include the roles below it.`,
 	flags: func(f *cli.Flags) func(*operator) error {
-		since := f.String("since", "30d", "the first `DAY`: a date such as 2026-01-31, or the day of so long ago, such as 7d or 12h")
+		since := f.String("since", "30d", "the first `DAY`: a date such as 2026-01-31, or a time before now, such as 7d or 12h")
 		until := f.String("until", "0d", "the last `DAY`, written like --since")
 		by := f.String("by", accounting.ByUser, "one row for each `KIND`: user, role or day")
 		asCSV := f.Bool("csv", false, "print CSV, for spreadsheets")

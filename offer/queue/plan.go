@@ -10,7 +10,7 @@ import (
 // plan says for which running jobs a waiting job waits.
 //
 // A timed plan waits for the jobs that are expected to end first. Other jobs may use the room if they end before that.
-// If estimates do not help, the plan waits for the youngest jobs, because old jobs are more likely to be services.
+// If estimates do not help, the plan waits for the youngest jobs, because old jobs are more likely to last.
 type plan struct {
 	at     offer.Time // when the job fits, if the plan is timed
 	until  offer.Time // when the plan must be made anew

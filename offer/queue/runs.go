@@ -253,7 +253,7 @@ func (q *Queue) lastsFrom(r *run) offer.Time {
 	return max(r.since.Add(q.lasts), r.since.Add(takes).Add(takes))
 }
 
-// staysFrom returns the time from which targets count r as a service. They guess that sooner than lastsFrom, because
+// staysFrom returns the time from which targets count r as a lasting job. They guess that sooner than lastsFrom, because
 // a wrong guess only leaves a role to the ordinary claims.
 func (q *Queue) staysFrom(r *run) offer.Time {
 	if q.longest == 0 {

@@ -7,7 +7,7 @@ import (
 
 // This file computes targets. The target of a role is what it would hold if the empty cluster were given away now, job by
 // job. A second queue does that, so targets follow the same rules as real starts: weights, sub-roles, past use, quota,
-// reservations, constraints and devices. Jobs that seem to be services stay where they are.
+// reservations, constraints and devices. Jobs that seem to last stay where they are.
 
 // model is a queue with the roles and the empty agents of another one.
 type model struct {

@@ -22,7 +22,8 @@ func (n *MasterNode) PastUse(ctx context.Context) ([]offer.PastUse, error) {
 	return <-read, nil
 }
 
-// RestorePastUse gives a master the past use that a former leader has had so long ago. Call it once, soon after it has begun to lead.
+// RestorePastUse gives a master the past use that a former leader has stored; age is the time since then. Call it once, soon after
+// the master has begun to lead.
 func (n *MasterNode) RestorePastUse(use []offer.PastUse, age time.Duration) {
 	n.push(item{in: msg.RestorePastUse{Use: use, Age: age}})
 }

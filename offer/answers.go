@@ -452,7 +452,9 @@ func (a *Allocator) refuse(c *client, g *agent, b *amount.Bundle, f Filter) {
 		return
 	}
 	c.noteDecline(b)
-	c.due.declined = a.now
+	if c.due != nil {
+		c.due.declined = a.now
+	}
 	a.refusals.HadTurn(g.index, c.index, g.free)
 	a.filter(c, g, b, a.refusals.BackOff(a.since(), g.index, c.index, b, f.time(), !a.hasRival(c.framework)))
 }

@@ -94,6 +94,9 @@ func (f forker) records() {
 		if old.figures.whyNot != nil {
 			c.figures.whyNot = new(*old.figures.whyNot)
 		}
+		if old.due != nil {
+			c.due = new(*old.due)
+		}
 		c.shapes = slices.Clone(old.shapes)
 		for i := range c.shapes {
 			s := &c.shapes[i]

@@ -39,11 +39,11 @@ type client struct {
 	constraints *constraints           // nil: none
 
 	hint      *Hint
-	shapes    []shape  // of the hint
-	offering  offering // what the hint does to its offers
-	keepsRoom bool     // see Offer.KeepsRoom
-	gangs     bool     // the hint has gangs, and each is offered room for all its members at once
-	due       due
+	shapes    []shape   // of the hint
+	offering  offering  // what the hint does to its offers
+	keepsRoom bool      // see Offer.KeepsRoom
+	gangs     bool      // the hint has gangs, and each is offered room for all its members at once
+	due       *due      // nil without Rules.KeepWhole
 	keptOffer keptOffer // valid while it is in keeping.offered
 
 	task   *amount.Bundle // one of its tasks that ended together; nil: none did (see deal)
@@ -103,6 +103,9 @@ func (a *Allocator) ensureClient(f *framework, n role.Name) *client {
 		return f.clients[at]
 	}
 	c := &client{index: a.clients.next(), framework: f, role: a.track(n)}
+	if a.rules.KeepWhole > 0 {
+		c.due = new(due)
+	}
 	a.clients.put(struct{}{}, c)
 	c.role.clients = append(c.role.clients, c)
 	f.clients = slices.Insert(f.clients, at, c)

@@ -173,6 +173,9 @@ func (c *client) firstWaiting() *shape {
 
 // noteLaunch records that c has accepted b, for a gang or for single tasks. The first shape that fits into b is taken to have started.
 func (a *Allocator) noteLaunch(c *client, b *amount.Bundle, forGang bool) {
+	if a.rules.KeepWhole <= 0 {
+		return
+	}
 	c.due.launched = a.now
 	a.touch(c)
 	if !a.keeping.hinted.Has(c.index) {

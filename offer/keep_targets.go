@@ -348,6 +348,9 @@ func (a *Allocator) pastUntilNow(c *client) float64 {
 
 // noteLeaving is called before c is forgotten. Its user keeps its past share.
 func (a *Allocator) noteLeaving(c *client) {
+	if a.rules.KeepWhole <= 0 {
+		return
+	}
 	a.endKeptOffer(c)
 	a.keeping.ForgetClient(c.index)
 	if past := a.pastUntilNow(c); past > 0 && a.hasUser(c) {

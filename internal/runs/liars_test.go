@@ -87,15 +87,16 @@ func TestSharesWithALiarWhoHidesTasks(t *testing.T) {
 		l.answer = func(d framework.Driver, o msg.Offer) {
 			var reply framework.Reply
 			if l.started++; o.Resources.Unallocate().Contains(cpusOf(size)) {
-				reply.Tasks = []msg.TaskInfo{{ID: msg.TaskID(fmt.Sprint(l.started)), Name: "forever", Resources: cpusOf(size), Command: &msg.CommandInfo{Value: "work"}}}
+				reply.Tasks = []msg.TaskInfo{{ID: msg.TaskID(fmt.Sprint(l.started)), Name: "hidden", Resources: cpusOf(size), Command: &msg.CommandInfo{Value: "work"}}}
 			}
 			_ = framework.Answer(d, reply, o)
 		}
 		m.together = false
 		m.begin("bob", job("honest", endless, 1))
 		l.join()
-		m.Advance(15 * commandLength)
-		require.LessOrEqual(m.t, m.book("forever").most, m.total()/2+size, "%v: the liar is above its share", m)
-		require.GreaterOrEqual(m.t, m.book("forever").most, m.total()/2-size, "%v: it is below its share", m)
+		m.Advance(5 * commandLength)
+		mean := m.measure(10 * commandLength)
+		m.t.Log(m.total(), size, mean)
+		require.InDelta(m.t, m.total()/2, mean["hidden"], float64(size), "%v: the liar does not hold its share", m)
 	})
 }

@@ -99,6 +99,7 @@ func TestServices(t *testing.T) {
 			running = append(running, task.Info.Name)
 		}
 		if !slices.Contains(running, "db.1") { // the web server may have taken its port during a pause
+			require.NotEmpty(t, running, "seed %d: the database is lost", seed)
 			require.Equal(t, home, w.Tasks()[0].Agent, "seed %d: the database is lost", seed)
 			w.kill("ann", ids[1])
 			w.Advance(time.Minute)

@@ -77,7 +77,7 @@ func TestSharesWithALiarWhoNeverLaunches(t *testing.T) {
 	})
 }
 
-// A framework says that all its tasks are of a later shape, so that they do not count. It gains at most one job above its share.
+// A framework says that all its tasks are of a later shape, so that they do not count. It still holds its share, to one job.
 func TestSharesWithALiarWhoHidesTasks(t *testing.T) {
 	trials(t, 2, 0, func(m *market) {
 		size := m.cpus / 2
@@ -96,7 +96,6 @@ func TestSharesWithALiarWhoHidesTasks(t *testing.T) {
 		l.join()
 		m.Advance(5 * commandLength)
 		mean := m.measure(10 * commandLength)
-		m.t.Log(m.total(), size, mean)
 		require.InDelta(m.t, m.total()/2, mean["hidden"], float64(size), "%v: the liar does not hold its share", m)
 	})
 }

@@ -30,12 +30,13 @@ func certificateOf(host string) *x509.Certificate {
 }
 
 func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Host == "frozen" { // nobody waits for this call, so it must not read w
+		<-r.Context().Done()
+		return nil, r.Context().Err()
+	}
 	answer, checker := httptest.NewRecorder(), w.agents[r.URL.Host]
 	user, _, _ := r.BasicAuth()
 	switch {
-	case r.URL.Host == "frozen":
-		<-r.Context().Done()
-		return nil, r.Context().Err()
 	case r.URL.Host == "master" && w.masterDown:
 		return nil, io.ErrUnexpectedEOF
 	case r.URL.Host == "master" && w.key == nil:

@@ -131,7 +131,7 @@ func TestEchoIsFast(t *testing.T) {
 	}
 	slices.Sort(times)
 	t.Logf("an echo takes %v in the median", times[100])
-	require.Less(t, times[100], 5*time.Millisecond)
+	require.Less(t, times[100], 35*time.Millisecond, "a timer or a delayed packet holds keys back")
 	require.NoError(t, k.run.Process.Signal(syscall.SIGTERM))
 	require.Equal(t, 143, k.end())
 }

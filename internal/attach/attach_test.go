@@ -12,6 +12,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"os/signal"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -32,6 +33,9 @@ type rig struct {
 }
 
 func newRig(t *testing.T) *rig {
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP) // under nohup, the commands would else ignore it
+	t.Cleanup(func() { signal.Stop(hangups) })
 	r := &rig{t: t}
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		user, _, _ := q.BasicAuth()

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"sync"
@@ -45,7 +46,8 @@ func TestManySubscriptions(t *testing.T) {
 	work := t.TempDir()
 	for i := range agents {
 		running.Go(func() {
-			cfg := agent.Config{WorkDir: work, Info: msg.AgentInfo{Hostname: fmt.Sprint("host-", i), IP: "127.0.0.1", Port: 5051, Resources: resource.MustParse("cpus:1;mem:1024")}}
+			dir := filepath.Join(work, fmt.Sprint(i)) // in a common one, each agent would sweep the sandboxes of all
+			cfg := agent.Config{WorkDir: dir, Info: msg.AgentInfo{Hostname: fmt.Sprint("host-", i), IP: "127.0.0.1", Port: 5051, Resources: resource.MustParse("cpus:1;mem:1024")}}
 			_ = host.RunAgent(ctx, network, cfg, host.Executors{"true": func(host.StartInfo) framework.Executor { return &runner{ends: msg.TaskFinished} }})
 		})
 	}

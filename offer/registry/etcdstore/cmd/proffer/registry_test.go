@@ -32,6 +32,7 @@ func TestRunningEtcd(t *testing.T) {
 	cfg := embed.NewConfig()
 	cfg.Dir, cfg.LogLevel, cfg.UnsafeNoFsync, cfg.ClientTLSInfo = filepath.Join(dir, "etcd"), "fatal", true, info
 	cfg.ListenClientUrls, cfg.ListenPeerUrls = []url.URL{{Scheme: "https", Host: "127.0.0.1:0"}}, []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
+	cfg.BcryptCost = 4 // the least. With the race detector on a busy machine, the default makes a login outlast its timeout
 	etcd, err := embed.StartEtcd(cfg)
 	require.NoError(t, err)
 	defer etcd.Close()

@@ -63,7 +63,7 @@ func (n candidate) Lost(cause error) {
 
 // begin reads the registry of an elected master. For a live node it does so on another goroutine, so that the node can notice the
 // loss of its lead meanwhile.
-func (k *keeper) begin() {
+func (k *committer) begin() {
 	read := func() msg.Loaded {
 		ctx, cancel := context.WithTimeout(k.ctx, loadTimeout)
 		defer cancel()

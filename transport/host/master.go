@@ -23,7 +23,7 @@ type MasterNode struct {
 	machine *master.Machine
 	watch   stopwatch // measures the machine of a live node
 	rd      master.Ready
-	store   *keeper
+	store   *committer
 
 	mu    sync.Mutex
 	calls map[uint64]func(master.Answer)
@@ -60,7 +60,7 @@ func OpenMaster(ctx context.Context, tr transport.Transport, cfg master.Config, 
 	if o.contender != nil {
 		n.pauses.least = minElectedPause
 	}
-	n.store = newKeeper(n, m.StoreTimeout())
+	n.store = newCommitter(n, m.StoreTimeout())
 	n.drain, n.alarm, n.ring = n.carryOut, n.store.answers.alarm, n.store.ring
 	n.heard = func(msg.Input) { n.leads.Store(m.Leading()) }
 	n.onEnd = func() { n.store.cancel(); n.release() }

@@ -13,8 +13,8 @@ import (
 // loadTimeout limits the time to read a registry (docs/design.md §4).
 const loadTimeout = 60 * time.Second
 
-// keeper carries out a master's commits.
-type keeper struct {
+// committer carries out a master's commits.
+type committer struct {
 	n       *MasterNode
 	store   registry.Store
 	timeout time.Duration
@@ -24,8 +24,8 @@ type keeper struct {
 	answers answers[msg.Committed]
 }
 
-func newKeeper(n *MasterNode, timeout time.Duration) *keeper {
-	k := &keeper{n: n, store: n.opts.store, timeout: timeout, inline: n.opts.hand, answers: answers[msg.Committed]{faults: n.opts.faults}}
+func newCommitter(n *MasterNode, timeout time.Duration) *committer {
+	k := &committer{n: n, store: n.opts.store, timeout: timeout, inline: n.opts.hand, answers: answers[msg.Committed]{faults: n.opts.faults}}
 	if k.store == nil {
 		k.store, k.inline = registry.NewMemory(), true
 	}
@@ -34,7 +34,7 @@ func newKeeper(n *MasterNode, timeout time.Duration) *keeper {
 }
 
 // load reads the registry. It is the machine's first input, so load queues it before the port is open.
-func (k *keeper) load(ctx context.Context) error {
+func (k *committer) load(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
 	defer cancel()
 	in := registry.Load(ctx, k.store)
@@ -46,7 +46,7 @@ func (k *keeper) load(ctx context.Context) error {
 }
 
 // commit makes one commit and steps its answer in.
-func (k *keeper) commit(c registry.Commit) {
+func (k *committer) commit(c registry.Commit) {
 	fault := k.answers.fault()
 	if !k.inline && fault == (StoreFault{}) {
 		k.n.inBackground(func() { k.n.push(item{in: k.ask(c)}) })
@@ -59,20 +59,20 @@ func (k *keeper) commit(c registry.Commit) {
 }
 
 // ask calls the store, and waits as long as the machine does.
-func (k *keeper) ask(c registry.Commit) msg.Committed {
+func (k *committer) ask(c registry.Commit) msg.Committed {
 	ctx, cancel := context.WithTimeout(k.ctx, k.timeout)
 	defer cancel()
 	return c.Answer(k.store.Commit(ctx, c.At, c.Ops))
 }
 
 // ring handles the late commits that are due, and reports whether there were any.
-func (k *keeper) ring(now offer.Time) (any bool) {
+func (k *committer) ring(now offer.Time) (handled bool) {
 	for {
 		answer, due := k.answers.due(now)
 		if !due {
-			return any
+			return handled
 		}
 		k.n.step(now, answer)
-		any = true
+		handled = true
 	}
 }

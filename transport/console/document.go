@@ -28,6 +28,7 @@ type head struct {
 	Resources  []fill         `json:"resources"`
 	Agents     int            `json:"agents"`
 	Away       int            `json:"away"`
+	Sick       int            `json:"sick"` // agents that fail their health check
 	Frameworks int            `json:"frameworks"`
 	Offers     int            `json:"offers"`
 	Tasks      map[string]int `json:"tasks"` // by group of states
@@ -78,7 +79,7 @@ func (c *Console) withoutCommands(ctx context.Context, f *feed, q query) (d docu
 		return document{Problem: err.Error()}, f.version, true
 	}
 	d = document{View: asked, Head: &head{Principal: f.principal, Whole: f.whole, Resources: b.fills(), Agents: len(b.agents), Away: len(b.away),
-		Frameworks: len(b.frameworks), Offers: len(b.offers), Tasks: b.countTasks()}}
+		Frameworks: len(b.frameworks), Offers: len(b.offers), Tasks: b.countTasks(), Sick: b.countSick()}}
 	switch q.view {
 	case "", "overview", "whatif":
 		d.View = f.overview(c.history.latest())
@@ -207,6 +208,15 @@ func groupOf(t *master.TaskReport) string {
 		return taskAway
 	}
 	return taskFailed
+}
+
+func (b *books) countSick() (n int) {
+	for _, a := range b.agents { // any order: it is a sum
+		if a.Health.Sick != "" {
+			n++
+		}
+	}
+	return n
 }
 
 func (b *books) countTasks() map[string]int {

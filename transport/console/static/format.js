@@ -49,11 +49,11 @@ export function age(since, now) {
 /** words writes the name of a state or a reason as people do: TASK_RUNNING is running. */
 export const words = (name) => name.replace(/^TASK_/, "").toLowerCase().replaceAll("_", " ");
 
-/** short removes the prefix that all ids of a master share. The commands accept the rest. */
-export const short = (id) => id.replace(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-/, "");
+/** short removes the parts of an id that stand for its master and its owner. The commands accept the rest. */
+export const short = (id) => id.replace(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-(u[0-9a-f]{8}-)?/, "");
 
-/** sentence writes a reason of the master with names in place of ids, and begins it with a capital letter. */
-export function sentence(reason, names = new Map()) {
-  const text = reason.replace(/"([^"]*)"/g, (_, id) => names.get(id) ?? short(id));
-  return text.charAt(0).toUpperCase() + text.slice(1);
-}
+/** frameworkTag tells frameworks of one name apart. The framework of a user's submitted runs needs none. */
+export const frameworkTag = (id) => (/^runs-[0-9a-f]{12}$/.test(id) ? "" : ` ${short(id)}`);
+
+/** sentence begins a reason of the master with a capital letter, unless it begins with a host or an amount. */
+export const sentence = (reason) => (/^\S+( has room| is large enough|:\d)/.test(reason) ? reason : reason.charAt(0).toUpperCase() + reason.slice(1));

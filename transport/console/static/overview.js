@@ -1,6 +1,6 @@
 // The first view: how full the cluster is, who holds what, and what went wrong.
 import { h } from "./dom.js";
-import { age, amount, amounts, count, noun, percent, resourceName, short } from "./format.js";
+import { age, amount, amounts, count, frameworkTag, noun, percent, resourceName } from "./format.js";
 import { chart } from "./chart.js";
 import { reason } from "./frameworks.js";
 import { bar, fill, legend, link, table } from "./parts.js";
@@ -35,6 +35,7 @@ function counts(head) {
   const tasks = (group, text) => head.tasks[group] > 0 && h("li", { class: group }, h("a", { href: link("tasks", { state: group }) }, h("b", {}, count(head.tasks[group])), ` ${noun(head.tasks[group], "task")} ${text}`));
   return h("ul", { class: "counts" },
     h("li", {}, h("a", { href: "#agents" }, h("b", {}, count(head.agents)), head.agents === 1 ? " agent" : " agents")),
+    head.sick > 0 && h("li", { class: "failed" }, h("a", { href: "#agents" }, h("b", {}, count(head.sick)), ` ${noun(head.sick, "agent")} sick`)),
     head.away > 0 && h("li", { class: "failed" }, h("a", { href: "#agents" }, h("b", {}, count(head.away)), head.away === 1 ? " agent away" : " agents away")),
     h("li", {}, h("a", { href: "#frameworks" }, h("b", {}, count(head.frameworks)), head.frameworks === 1 ? " framework" : " frameworks")),
     tasks("running", "running"), tasks("waiting", "starting"), tasks("failed", "failed"), tasks("unreachable", "out of contact"),
@@ -65,7 +66,7 @@ function clients({ frameworks, declining, waiting }, now, backlogs) {
   return [
     waiting.rows.map((c, i) => h("div", { "data-key": c.framework },
       h("a", { href: link("why", { framework: c.framework, role: c.role }) }, c.name || c.framework),
-      h("span", { class: "note", title: c.framework }, !backlogs[c.framework] && ` ${short(c.framework)}`, c.since > 0 && `, for ${age(c.since, now)}`),
+      h("span", { class: "note", title: c.framework }, frameworkTag(c.framework), c.since > 0 && `, for ${age(c.since, now)}`),
       backlogs[c.framework] && waitingRuns(backlogs[c.framework]),
       (c.tasks > 1 || backlogs[c.framework] || !c.reason || c.reason !== waiting.rows[i + 1]?.reason) && reason(c, backlogs[c.framework]))), // a shared reason follows the last one
     rest > 0 && h("a", { href: "#frameworks" }, `and ${count(rest)} more`),

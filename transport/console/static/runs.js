@@ -52,7 +52,8 @@ export const runs = (page, hash, now, data) => [
     key: r.id,
     cells: [
       [r.name, h("span", { class: "note" }, ` ${r.id}`), r.command && h("div", { class: "note command", title: r.command }, r.command),
-        settings(r) && h("div", { class: "note", title: r.last_cause ?? "" }, settings(r))],
+        settings(r) && h("div", { class: "note" }, settings(r)),
+        r.last_cause && h("div", { class: "note command", title: r.last_cause }, `last cause: ${r.last_cause}`)],
       state(r.state === "succeeded" ? "finished" : r.state, r.state),
       ...["waiting", "running", "succeeded", "failed"].map((name) => count(r.commands[name])),
       r.user, r.role, amounts(r.needs), age(Date.parse(r.submitted), now),

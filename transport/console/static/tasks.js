@@ -1,6 +1,6 @@
 // Tasks, the latest change first, and one task with its output.
 import { h } from "./dom.js";
-import { age, amounts, count, short, words } from "./format.js";
+import { age, amounts, count, frameworkTag, short, words } from "./format.js";
 import { filter, link, more, state, table } from "./parts.js";
 
 const groups = ["", "running", "waiting", "failed", "unreachable", "killed", "finished"];
@@ -25,7 +25,8 @@ export function tasks(page, hash, now) {
 /** chosen describes the other filters of the list. */
 function chosen(hash) {
   const by = ["framework", "agent", "role"].filter((name) => hash.query[name]);
-  return by.length > 0 && h("p", {}, `Only those of ${by.map((name) => `${name} ${short(hash.query[name])}`).join(", ")}. `,
+  const title = (name, id) => (name === "framework" && !frameworkTag(id) ? "one user's submitted runs" : `${name} ${short(id)}`);
+  return by.length > 0 && h("p", {}, `Only those of ${by.map((name) => title(name, hash.query[name])).join(", ")}. `,
     h("a", { href: link("tasks", { q: hash.query.q, state: hash.query.state }) }, "Show all"));
 }
 
@@ -36,7 +37,7 @@ export const taskTable = (rows, now) => table("Tasks", [["Task", "name"], ["Stat
       [h("a", { href: link("task", { framework: t.framework, agent: t.agent, task: t.id }) }, t.name || t.id), t.name && t.name !== t.id && h("div", { class: "note" }, t.id),
         t.command && t.command !== t.name && h("div", { class: "note command", title: t.command }, t.command)],
       [state(t.group, words(t.state)), why(t)],
-      t.user, [t.by, h("span", { class: "note", title: t.framework }, ` ${short(t.framework)}`)],
+      t.user, [t.by, h("span", { class: "note", title: t.framework }, frameworkTag(t.framework))],
       t.role, `${t.host} ${short(t.agent)}`, amounts(t.resources, t.sets), age(t.changed, now),
     ],
   })), "There is no such task.");

@@ -9,7 +9,6 @@ export function why({ view }, hash, now) {
   const title = h("h2", {}, "Why does a framework get no offer?");
   if (!view.chosen) return [title, h("p", { class: "empty" }, "No framework has subscribed.")];
   const c = view.chosen;
-  const names = new Map(view.clients.rows.map((x) => [x.framework, x.name || short(x.framework)]));
   const name = (x) => `${x.name || short(x.framework)} in ${x.role}`;
   return [
     title,
@@ -23,7 +22,7 @@ export function why({ view }, hash, now) {
     table("Agents and what stands in between", [["Agent", "name"], ["Answer", "answer"]], view.verdicts.rows.map((v) => ({
       key: v.agent,
       cells: [[v.host || short(v.agent), v.host && h("span", { class: "note", title: v.agent }, ` ${short(v.agent)}`)],
-        v.free ? state("finished", `Nothing: the next run may offer it ${amounts(v.offer)}`) : sentence(v.reason, names)],
+        v.free ? state("finished", `Nothing prevents an offer of ${amounts(v.offer)}`) : sentence(v.reason)],
     })), "There is no such agent."),
     view.verdicts.total > view.verdicts.rows.length && h("p", { class: "more" }, `${count(view.verdicts.rows.length)} of ${count(view.verdicts.total)} agents are shown. Filter to see others.`),
   ].filter(Boolean);

@@ -241,19 +241,19 @@ func (a *Allocator) hintReason(c *client, g *agent) string {
 	first := slices.IndexFunc(wait[:], func(n int) bool { return n > 0 })
 	switch {
 	case all == 0:
-		return fmt.Sprintf("%s hinted that no task waits in role %q", who, c.role.name)
+		return fmt.Sprintf("%s says that no task waits in role %q", who, c.role.name)
 	case first < 0:
-		return fmt.Sprintf("%s is already offered room for the %d tasks that it hinted for role %q", who, all, c.role.name)
+		return fmt.Sprintf("%s is already offered room for the %d tasks that wait in role %q", who, all, c.role.name)
 	}
 	switch s := &c.shapes[first]; {
 	case !s.allows(g):
-		return fmt.Sprintf("%s hinted tasks of %s, which cannot use agent %q", who, s.Unit, g.id)
+		return fmt.Sprintf("%s waits with tasks of %s, which cannot use agent %q", who, s.Unit, g.id)
 	case !a.fits(c, g, s.Unit, g.free):
-		return fmt.Sprintf("%s hinted tasks of %s, which do not fit into what is free on agent %q", who, s.Unit, g.id)
+		return fmt.Sprintf("%s waits with tasks of %s, which do not fit into what is free on agent %q", who, s.Unit, g.id)
 	case s.Members > 1:
-		return fmt.Sprintf("%s hinted %d tasks of %s that start together, so it is offered room for all of them or nothing", who, s.Members, s.Unit)
+		return fmt.Sprintf("%s waits with %d tasks of %s that start together, so it is offered room for all of them or nothing", who, s.Members, s.Unit)
 	default:
-		return fmt.Sprintf("%s hinted tasks of %s; what they need of agent %q, within quota, is below the minimum", who, s.Unit, g.id)
+		return fmt.Sprintf("%s waits with tasks of %s; what they need of agent %q, within quota, is below the minimum", who, s.Unit, g.id)
 	}
 }
 

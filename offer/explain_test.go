@@ -1,15 +1,27 @@
 package offer_test
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role/quota"
 )
+
+// requireFitForUsers checks that the master and the page can remove all ids from a reason, and that it does not speak of hints.
+func requireFitForUsers(t testing.TB, v offer.Verdict, f offer.FrameworkID, g offer.AgentID) {
+	t.Helper()
+	text := builtin.ReasonForUsers(v.Reason, f, g, func(offer.FrameworkID) msg.FrameworkInfo { return msg.FrameworkInfo{} })
+	for _, word := range []string{"hint", `framework "`, `agent "`, strconv.Quote(string(g))} {
+		require.NotContains(t, text, word)
+	}
+}
 
 // While the allocator offers nothing to anybody, Explain says so, and Metrics counts the runs that did not take place.
 //
@@ -24,7 +36,7 @@ func TestExplainTellsTheAllocatorsOwnState(t *testing.T) {
 		s.a.Pause(s.now)
 		ready(s)
 		v := s.a.Explain("F", "r", "A")
-		require.Equal(t, offer.GatePaused, v.Gate)
+		s.gate(offer.GatePaused, "F", "r", "A")
 		require.Equal(t, "the allocator is paused: nothing is offered until it is resumed", v.Reason)
 		require.True(t, v.Offer.IsEmpty())
 		s.expect()
@@ -41,7 +53,7 @@ func TestExplainTellsTheAllocatorsOwnState(t *testing.T) {
 		ready(s)
 		s.after(time.Minute)
 		v := s.a.Explain("F", "r", "A")
-		require.Equal(t, offer.GateHeld, v.Gate)
+		s.gate(offer.GateHeld, "F", "r", "A")
 		require.Equal(t, `nothing is offered yet: after a failover 3 more agents are awaited, for 9m0s at most, because of the quota of "q"`, v.Reason)
 		require.NotZero(t, s.a.Metrics().Withheld[0])
 	})
@@ -53,7 +65,7 @@ func TestExplainTellsTheAllocatorsOwnState(t *testing.T) {
 		s = ready(strict(t, noTimer))
 		s.expect("A -> F/r: cpus:4")
 		s.decline("F", "A", 0)
-		require.Equal(t, offer.GateNoRun, s.a.Explain("F", "r", "A").Gate)
+		s.gate(offer.GateNoRun, "F", "r", "A")
 		s.expect()
 	})
 }
@@ -103,12 +115,12 @@ func TestExplainNamesThePartOfAHint(t *testing.T) {
 	why := func(g offer.AgentID) string { return s.a.Explain("F", "r", g).Reason }
 	hint("cpus:2", 0)
 	s.agent("A", "cpus:1")
-	require.Equal(t, `framework "F" hinted that no task waits in role "r"`, why("A"))
+	require.Equal(t, `framework "F" says that no task waits in role "r"`, why("A"))
 	hint("cpus:2", 1)
-	require.Equal(t, `framework "F" hinted tasks of cpus:2, which do not fit into what is free on agent "A"`, why("A"))
+	require.Equal(t, `framework "F" waits with tasks of cpus:2, which do not fit into what is free on agent "A"`, why("A"))
 	s.agent("B", "cpus:4")
 	s.expect("B -> F/r: cpus:2")
-	require.Equal(t, `framework "F" is already offered room for the 1 tasks that it hinted for role "r"`, why("B"))
+	require.Equal(t, `framework "F" is already offered room for the 1 tasks that wait in role "r"`, why("B"))
 }
 
 // Who removes an agent can learn what ran there.

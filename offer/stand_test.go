@@ -237,6 +237,7 @@ func (s *stand) gate(want offer.Gate, f offer.FrameworkID, r role.Name, g offer.
 	s.t.Helper()
 	v := s.a.Explain(f, r, g)
 	require.Equal(s.t, want, v.Gate, v.Reason)
+	requireFitForUsers(s.t, v, f, g)
 }
 
 // of returns the report of a role.

@@ -100,7 +100,7 @@ func (o *operator) awaitTask(id offer.FrameworkID) (rows []taskRow, err error) {
 // copyOutput copies the two files of a task. Without follow, it stops at their current ends.
 func (o *operator) copyOutput(t taskRow, follow bool) error {
 	if t.agent == nil {
-		return fmt.Errorf("the output of %s is on agent %s, which is not registered now", t.ID, t.Agent)
+		return fmt.Errorf("the output of %s is on agent %s, which is not registered now", t.ID, shortID(t.Agent))
 	}
 	agent, err := o.remote.agentClient(t.agent.Hostname, t.agent.IP, t.agent.Port, t.agent.TLS)
 	if err != nil {

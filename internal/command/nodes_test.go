@@ -51,7 +51,7 @@ func TestNodes(t *testing.T) {
 	s.fails("logs --rank 2 "+id, 1, "no member with the rank 2")
 	require.Regexp(t, `runs on (a, b|b, a)$`, s.do("why "+id))
 	require.Regexp(t, `(?m)^r1 +sh +running +0 +1 +0 +0 .* 2xcpus:1`, s.do("ps"))
-	s.await("why "+s.do("submit --nodes 2 --cpus 2", "true"), "0 of the 2 that it can use have room now")
+	s.await("why "+s.do("submit --nodes 2 --cpus 2", "true"), "0 of the 2 that it can use have room now. Its user is due ")
 	s.do("kill " + id)
 	s.fails("wait "+id, 143, "TASK_KILLED")
 	require.NoError(t, os.WriteFile(dir+"/again", nil, 0o600))

@@ -22,7 +22,7 @@ import (
 )
 
 // Label marks the frameworks of proffer run. Its value is the name of the run.
-const Label = "proffer/run"
+const Label = builtin.RunLabel
 
 // failoverTimeout is how long the master keeps the tasks of a run without a connection, and how long a run looks for a master.
 const failoverTimeout = time.Minute

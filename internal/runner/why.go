@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -110,7 +111,12 @@ func WhyWaiting(ask Ask, id offer.FrameworkID, spec *Spec, queued string) (reaso
 	if choosy || unhinted {
 		if all, ok := askAgents(ask); ok {
 			reason, never = spec.whyNoAgent(all, byMaster.Never)
-			byMaster.Reason = spec.withoutOtherAgents(byMaster, all)
+			share := shareInReason.FindString(byMaster.Reason)
+			byMaster.Reason = strings.TrimSuffix(byMaster.Reason, share)
+			byMaster.Reason = spec.withoutOtherAgents(byMaster, all) + share
+			if reason != "" && !never && spec.hasEnoughWorkingAgents(all) {
+				reason += share
+			}
 			if over := spec.whyOverLimit(ask, all); over != "" && !never && !byMaster.Never {
 				reason, never = over, true
 			}
@@ -127,6 +133,15 @@ func WhyWaiting(ask Ask, id offer.FrameworkID, spec *Spec, queued string) (reaso
 		return fmt.Sprintf("no offer for role %q has had %v so far. The master does not tell you why", spec.Role, unit), false
 	}
 	return "", false
+}
+
+// shareInReason matches the end of the master's reason: what the user is due and holds, and where room is kept.
+var shareInReason = regexp.MustCompile(`\. (It|Its user) is due .*`)
+
+// hasEnoughWorkingAgents reports whether the command could start if other tasks ended.
+func (s *Spec) hasEnoughWorkingAgents(all master.AgentsResult) bool {
+	working := slices.DeleteFunc(slices.Clone(all.Agents), func(a master.AgentRow) bool { return !takesTasks(a) })
+	return len(s.suitableAgents(master.AgentsResult{Agents: working})) >= max(s.Nodes, 1)
 }
 
 // WhyNever returns a reason if the commands could not start even in an idle cluster. It needs no framework.
@@ -293,7 +308,8 @@ func whyBusy(agents []master.AgentRow, suitable []offer.AgentID, spec *Spec) str
 	case sick != "" && busy == "":
 		return sick
 	case spec.Nodes > 1:
-		return fmt.Sprintf("it needs %d agents with %v, and %d of the %d that it can use have room now", spec.Nodes, amounts, free, len(suitable))
+		const text = "it needs %d agents with %v, and %d of the %d that it can use have room now; %s"
+		return strings.TrimSuffix(fmt.Sprintf(text, spec.Nodes, amounts, free, len(suitable), sick), "; ")
 	case busy == "":
 		return "the agents that it can use are not connected"
 	case len(suitable) == 1:

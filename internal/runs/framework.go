@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/internal/runner"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
@@ -18,7 +19,7 @@ import (
 )
 
 // Label marks the frameworks of submitted runs.
-const Label = "proffer/submitted"
+const Label = builtin.SubmittedLabel
 
 // A framework must outlast every outage, and a rollback to a release without runs: agents forget the tasks of a removed framework,
 // also those whose end was not acknowledged.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
@@ -25,9 +26,8 @@ func (m *Machine) readWaiting(c msg.GetWaiting, v *viewer, later bool) (Result, 
 		}
 		for _, r := range f.info.Roles {
 			h := *cmp.Or(f.hints[r], &offer.Hint{})
-			shapes := slices.Concat(h.Shapes, h.More)
-			if at := slices.IndexFunc(shapes, func(s offer.Shape) bool { return s.Count > 0 }); at >= 0 {
-				h.Unit, h.Count = shapes[at].Unit, shapes[at].Count
+			if s := firstWaitingShape(&h); s.Count > 0 {
+				h.Unit, h.Count = s.Unit, s.Count
 			}
 			if client, _ := m.alloc.ClientMetrics(f.info.ID, r); client.Suppressed { // then its last hint is out of date
 				h.Count = 0
@@ -39,10 +39,13 @@ func (m *Machine) readWaiting(c msg.GetWaiting, v *viewer, later bool) (Result, 
 	}
 	e := &explainer{questions: max(maxQuestions/max(len(rows), 1), 10)}
 	rows = filtered(rows, func(w WaitingRow) bool { return v == nil || v.seesFramework(m.frameworks[w.Framework].info) })
-	constraints := make([][]offer.ConstraintGroup, len(rows))
+	constraints, shapes := make([][]offer.ConstraintGroup, len(rows)), make([]offer.Shape, len(rows))
 	for i, w := range rows {
 		f := m.frameworks[w.Framework]
 		constraints[i] = f.info.Constraints[w.Role]
+		if h := f.hints[w.Role]; h != nil && c.Unit == nil {
+			shapes[i] = firstWaitingShape(h)
+		}
 		if w.Reason == "" {
 			rows[i].Reason = m.ownReason(f, w)
 		}
@@ -53,7 +56,7 @@ func (m *Machine) readWaiting(c msg.GetWaiting, v *viewer, later bool) (Result, 
 	finish := func() Result {
 		for i, w := range rows {
 			if w.Reason == "" {
-				rows[i].Reason, rows[i].Never = e.explain(w, constraints[i])
+				rows[i].Reason, rows[i].Never = e.explain(w, constraints[i], shapes[i])
 			}
 		}
 		return WaitingResult{rows}
@@ -62,6 +65,16 @@ func (m *Machine) readWaiting(c msg.GetWaiting, v *viewer, later bool) (Result, 
 		return finish(), nil
 	}
 	return &Draft{finish: finish}, nil
+}
+
+// firstWaitingShape returns the zero value if no shape has waiting tasks.
+func firstWaitingShape(h *offer.Hint) offer.Shape {
+	for _, s := range slices.Concat(h.Shapes, h.More) {
+		if s.Count > 0 {
+			return s
+		}
+	}
+	return offer.Shape{}
 }
 
 // ownReason returns the reason for a row if it does not depend on single agents, and else "".
@@ -111,6 +124,7 @@ type candidate struct {
 	whole    resources
 	offered  bool
 	whyNot   string // see whyNotOffered
+	spec     offer.AgentSpec
 }
 
 // capture takes what e needs of m. For later use it copies the allocator, unless that would call functions of the user, which only
@@ -124,12 +138,13 @@ func (e *explainer) capture(m *Machine, v *viewer, later bool) {
 	for _, k := range m.alloc.KeptRoom() {
 		e.kept = append(e.kept, keptRoom{KeptRoom: k})
 		if f := m.frameworks[k.Framework]; f != nil && !k.Unit.IsEmpty() && (v == nil || v.seesFramework(f.info)) {
-			e.kept[len(e.kept)-1].owner = fmt.Sprintf("framework %q in role %q", cmp.Or(f.info.Name, string(k.Framework)), k.Role)
+			e.kept[len(e.kept)-1].owner = fmt.Sprintf("%s in role %q", builtin.NameForUsers(f.info), k.Role)
 		}
 	}
 	e.agents = make([]candidate, 0, len(m.agents))
 	for _, a := range m.agents { // any order: they are sorted outside the master's loop
-		e.agents = append(e.agents, candidate{a.info.ID, a.info.Hostname, a.total, m.isOffered(a), m.whyAgentIsNotOffered(a)})
+		spec := agentSpec(a.info, a.total)
+		e.agents = append(e.agents, candidate{a.info.ID, a.info.Hostname, a.total, m.isOffered(a), m.whyAgentIsNotOffered(a), spec})
 	}
 }
 
@@ -160,7 +175,7 @@ func (e *explainer) roomsOf(r role.Name) []room {
 }
 
 // explain returns the reason for one row. Lasting reasons come before passing ones.
-func (e *explainer) explain(w WaitingRow, constraints []offer.ConstraintGroup) (reason string, never bool) {
+func (e *explainer) explain(w WaitingRow, constraints []offer.ConstraintGroup, shape offer.Shape) (reason string, never bool) {
 	if e.roles == nil {
 		e.prepare()
 	}
@@ -172,6 +187,11 @@ func (e *explainer) explain(w WaitingRow, constraints []offer.ConstraintGroup) (
 	limit, never := e.atLimit(large, w)
 	if never {
 		return limit, true
+	}
+	if allowed := allowedBy(shape, large); len(allowed) > 0 {
+		large = allowed
+	} else if len(constraints) == 0 { // else the gates tell whether the whole framework can never start
+		return noAgentMatches, false
 	}
 	// Agents with room come first: their reasons matter most, and not all may be asked about.
 	slices.SortStableFunc(large, func(a, b room) int { return countIf(b.unused.Contains(w.Unit)) - countIf(a.unused.Contains(w.Unit)) })
@@ -186,7 +206,7 @@ func (e *explainer) explain(w WaitingRow, constraints []offer.ConstraintGroup) (
 		case !r.offered:
 			away = cmp.Or(away, fmt.Sprintf("%s is large enough, but %s", r.hostname, r.whyNot))
 		case v.Gate == offer.GateConstraints:
-			unfit = cmp.Or(unfit, "no agent that is large enough meets its constraints")
+			unfit = cmp.Or(unfit, noAgentMatches)
 		case v.Gate == offer.GateScarce || v.Gate == offer.GateRegion:
 			unfit = forUsers(v, w, r)
 		case !r.unused.Contains(w.Unit):
@@ -202,6 +222,21 @@ func (e *explainer) explain(w WaitingRow, constraints []offer.ConstraintGroup) (
 	}
 	byAmount := slices.ContainsFunc(constraints, func(g offer.ConstraintGroup) bool { return !g.AtLeast.IsEmpty() || g.ReservedOnly })
 	return cmp.Or(away, unfit), away == "" && e.allHere && !byAmount && len(large) <= e.questions
+}
+
+const noAgentMatches = "no agent that is large enough meets its constraints"
+
+// allowedBy leaves out the agents that the constraints or hosts of a shape exclude.
+func allowedBy(s offer.Shape, rooms []room) []room {
+	if len(s.Constraints)+len(s.Hosts) == 0 {
+		return rooms
+	}
+	match, _ := offer.NewMatch(s.Constraints) // the allocator has accepted them
+	hosts := slices.Sorted(slices.Values(s.Hosts))
+	return filtered(rooms, func(r room) bool {
+		_, listed := slices.BinarySearch(hosts, r.id)
+		return (len(hosts) == 0 || listed) && (len(s.Constraints) == 0 || match.Allows(r.spec))
+	})
 }
 
 // withheld says why the framework does not get an agent that has room for it.
@@ -223,8 +258,8 @@ func forUsers(v offer.Verdict, w WaitingRow, r room) string {
 	if v.Gate == offer.GateHint {
 		return r.hostname + " has room, but it waits for other agents, or its other tasks come first"
 	}
-	plain := strings.NewReplacer(fmt.Sprintf("framework %q", w.Framework), "its scheduler", fmt.Sprintf("agent %q", r.id), "this agent")
-	return fmt.Sprintf("on %s: %s", r.hostname, plain.Replace(v.Reason))
+	hidden := func(offer.FrameworkID) msg.FrameworkInfo { return msg.FrameworkInfo{} }
+	return fmt.Sprintf("on %s: %s", r.hostname, builtin.ReasonForUsers(v.Reason, w.Framework, r.id, hidden))
 }
 
 // keptFrom explains why w cannot have the free room of an agent: it names the task that the room is kept for.
@@ -280,7 +315,7 @@ func (e *explainer) whereKept(k offer.KeptRoom, w WaitingRow) string {
 		where += fmt.Sprintf(" and %d more", len(k.Agents)-len(places))
 	}
 	if !k.Unit.Equal(w.Unit) {
-		return fmt.Sprintf(". Room is kept %s for another task of its framework, of %s", where, k.Unit)
+		return fmt.Sprintf(". Room is kept %s for another task of its user, of %s", where, k.Unit)
 	}
 	return ". Room is kept for it " + where
 }

@@ -121,6 +121,29 @@ func TestASmallTaskIsToldThatRoomIsKept(t *testing.T) {
 	require.Contains(t, rows[0].Reason, "only cpus:2 free. It is due cpus:3, and holds nothing. Room is kept for it on a.example")
 }
 
+func TestTheReasonIsAboutAnAgentThatTheTaskCanUse(t *testing.T) {
+	r := newRig(t)
+	r.agent("a", "cpus:4;mem:1024")
+	b := r.agent("b", "cpus:4;mem:1024")
+	require.NoError(t, r.operate(msg.DeactivateAgent{Agent: b}))
+	f := r.scheduler("s", info("ann"))
+	for host, want := range map[agentID]string{b: "b.example is large enough, but was deactivated", "gone": "meets its constraints"} {
+		r.say("s", msg.SetHint{Role: "ann", Hint: &offer.Hint{Shapes: []offer.Shape{{Unit: cpus(1), Count: 1, Hosts: []agentID{host}}}}})
+		for _, o := range r.offers(f) {
+			r.say("s", msg.Decline{Offers: []msg.OfferID{o.ID}})
+		}
+		require.Contains(t, read[master.WaitingResult](r, msg.GetWaiting{}).Frameworks[0].Reason, want)
+	}
+}
+
+func TestTheReasonHasNoIDOfAnotherFramework(t *testing.T) {
+	r := newRig(t)
+	r.agent("a", "cpus:4;mem:1024")
+	require.Len(t, r.offers(r.scheduler("first", info("bob"))), 1)
+	rows := read[master.WaitingResult](r, msg.GetWaiting{Framework: r.scheduler("s", info("ann"))}).Frameworks
+	require.Contains(t, rows[0].Reason, "offered to another scheduler")
+}
+
 func TestAFrameworkWithoutRolesIsToldSo(t *testing.T) {
 	r := newRig(t)
 	rows := read[master.WaitingResult](r, msg.GetWaiting{Framework: r.scheduler("s", info())}).Frameworks

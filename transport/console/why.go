@@ -5,8 +5,10 @@ import (
 	"context"
 	"slices"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/role"
 )
 
@@ -74,7 +76,23 @@ func (f *feed) whyNot(ctx context.Context, q query) (any, error) {
 			row.Reason, row.Offer, row.Free = v.Reason, scalarsOf(v.Offer), v.Gate == 0
 		}
 	})
-	return d, err
+	if err != nil {
+		return d, err
+	}
+	for i, id := range agents {
+		row := &d.Verdicts.Rows[i]
+		row.Reason = builtin.ReasonForUsers(row.Reason, offer.FrameworkID(d.Chosen.Framework), id, f.frameworkInfo)
+	}
+	return d, nil
+}
+
+func (f *feed) frameworkInfo(id offer.FrameworkID) msg.FrameworkInfo {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.books == nil {
+		return msg.FrameworkInfo{}
+	}
+	return f.books.frameworks[id].Info
 }
 
 // compareClients sorts waiting clients first, the longest wait first.

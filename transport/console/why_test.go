@@ -1,0 +1,55 @@
+package console
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/transport/host"
+)
+
+// The master's reason, which the commands print, and the page's reason for an agent both say for whom room is kept.
+func TestKeptRoomNamesItsOwnerForUsers(t *testing.T) {
+	for want, large := range map[string]msg.FrameworkInfo{
+		`user "bob"`:                  {Name: "proffer submit by bob", User: "bob", Labels: []resource.Label{{Key: builtin.SubmittedLabel}}},
+		`the run "fit" of user "bob"`: {Name: "proffer run fit", User: "bob", Labels: []resource.Label{{Key: builtin.RunLabel, Value: new("fit")}}},
+		`framework "Spark"`:           {Name: "Spark", User: "bob"},
+		`user "kim"`:                  {User: "kim"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			rules := offer.DefaultRules(offer.V1)
+			rules.KeepWhole = time.Hour
+			l := startLab(t, master.Config{Allocator: offer.Config{Rules: rules}}, Options{}, "cpus:4;mem:1024")
+			l.submit("first", "cpus:2;mem:32", true, msg.CommandInfo{Value: "work"})
+			large.Roles = []role.Name{"lab"}
+			job := &oneJob{hinted: true, task: msg.TaskInfo{Resources: resource.MustParse("cpus:3;mem:32")}}
+			l.nodes.Go(func() { _ = host.RunScheduler(l.ctx, l.network, large, job) })
+			time.Sleep(10 * time.Second)
+			l.submit("small", "cpus:2;mem:32", true, msg.CommandInfo{Value: "work"})
+
+			f, err := l.watch("")
+			require.NoError(t, err)
+			defer l.leave(f)
+			clients := viewOf[whyDoc](l, "", "why").Clients.Rows
+			require.Len(t, clients, 3)
+			for _, c := range clients {
+				d, err := f.whyNot(t.Context(), query{framework: c.Framework})
+				require.NoError(t, err)
+				for _, reason := range []string{c.Reason, d.(whyDoc).Verdicts.Rows[0].Reason} {
+					require.NotRegexp(t, `hint|proffer |[0-9a-f]{12}`, reason)
+					if c.Name == "small" {
+						require.Contains(t, reason, want+` in role "lab"`)
+					}
+				}
+			}
+		})
+	}
+}

@@ -20,7 +20,7 @@ type claim struct {
 	force       force
 	freshness   freshness
 	rival       int        // the highest priority that has come to its role, until handOver has looked at it
-	displacedAt offer.Time // when a stop has last taken its room
+	displacedAt offer.Time // when another job has last taken its room
 
 	plan
 	agents []*agent
@@ -78,8 +78,8 @@ type standing struct {
 type setbacks struct {
 	passed    uint8 // jobs that have started before it, out of turn; up to patience
 	missed    uint8 // how often its expected start has moved to a later time
-	displaced uint8 // how often its kept room went to a job that stopped others
-	overtaken uint8 // how often a job within its guarantee has taken its kept room, since the last look
+	displaced uint8 // how often its kept room went to another job; up to maxDisplaced
+	overtaken uint8 // how often a job within its guarantee has taken that room although it insists, since the last look
 	late      bool  // it is in keeper.late
 }
 

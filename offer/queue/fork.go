@@ -171,7 +171,7 @@ func (c *copier) jobs() {
 // copyRun copies a run or promise for the job k. The rooms of the agents have it already.
 func (c *copier) copyRun(r *run, k *job) *run {
 	s := newRun(k)
-	s.seq, s.since, s.wasLate = r.seq, r.since, r.wasLate
+	s.seq, s.since, s.insists = r.seq, r.since, r.insists
 	s.finish(r.finished.list()...)
 	c.to.stops.copyState(s, r)
 	for _, p := range r.places {

@@ -172,6 +172,9 @@ func (t *trial) findOpening(o *opening) (found bool) {
 	if slices.ContainsFunc(o.runs, func(r *run) bool { return !r.isOverTarget() && q.sizeOfJob(r.job) >= q.sizeOfJob(j) }) {
 		o.cost[0] += 2 // its role would then lack as much
 	}
+	if q.guarantees > 0 && slices.ContainsFunc(o.runs, func(r *run) bool { return r.job.leaf != j.leaf && r.isGuaranteed() }) {
+		o.cost[0] += 4 // the next job of its role may take that room again
+	}
 	if j.leaf.keptOn.Has(g.index) { // a move would waste the wait so far
 		o.cost[1] /= 2
 	}

@@ -275,6 +275,9 @@ func (k *keeper) tend(c *claim) {
 	}
 	if c.freshness == planStale || c.freshness == planEased && k.isTight(c) {
 		was := c.isBinding()
+		if was && (k.known || c.isForTarget()) { // with targets, the old plan may have held up a claim that was tended before c
+			k.again = true
+		}
 		if k.renew(c) && c.isBinding() && !was { // from now on, no search finds its job
 			k.again = true
 		}

@@ -125,32 +125,6 @@ func (k *keeper) giveUp(j *job) {
 	}
 }
 
-// maxOvertaken is how often guaranteed jobs take the room of a job, before the keeper asks whether that room is kept in vain.
-const maxOvertaken = 16
-
-// pauseBesideGuarantees gives up j for a while if it cannot fit beside the jobs that run within guarantees, and reports
-// whether it did. Such jobs take kept room again and again, so the rest of that room would stay idle for ever.
-func (k *keeper) pauseBesideGuarantees(j *job) bool {
-	q := k.q
-	j.overtaken = 0
-	t := q.newTrial(j, func(g *agent) bool { return !g.isDown(q.now, q.now, j.demand().takes()) }, true)
-	for r := q.youngest; r != nil && !t.done(); r = r.prev {
-		if r.job.leaf == j.leaf || !r.isGuaranteed() {
-			t.lift(r)
-		}
-	}
-	fits := t.done()
-	t.putBack(0)
-	if fits {
-		return false
-	}
-	k.giveUp(j)
-	if k.pauseEnds == 0 {
-		k.pauseEnds = q.starts + turnovers*int64(max(q.running, maxOvertaken))
-	}
-	return true
-}
-
 // reconsider is called after agents, quota or expectations have changed.
 func (k *keeper) reconsider() {
 	k.calm = 0

@@ -41,5 +41,6 @@ var finders = map[string]string{
 	"targets-without-weights.txt": "TestPropertyMixedRolesGetWhatTheyAreDue",
 	"targets-without-tree.txt":    "TestPropertyMixedRolesGetWhatTheyAreDue",
 	"one-job-at-a-time.txt":       "TestLargeJobsReachTheirShareSoon",
+	"no-move-beside-stops.txt":    "TestPropertyNoPreferredAgentIsLeftFree",
 	"asks-kept.txt":               "TestPropertyRandomHistories",
 }

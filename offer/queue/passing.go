@@ -37,21 +37,12 @@ func (k *keeper) dequeued(j *job) {
 	}
 }
 
-// resetPassing forgets what has happened to j while it waited, except that this many jobs have passed it.
-func (k *keeper) resetPassing(j *job, passed uint8) { j.passed, j.missed, j.displaced = passed, 0, 0 }
+// resetPassing forgets what has happened to j while it waited.
+func (k *keeper) resetPassing(j *job) { j.passed, j.missed, j.displaced = 0, 0, 0 }
 
 // inherit gives j what old has earned by waiting, after an update.
-func (k *keeper) inherit(j, old *job) { j.passed, j.seniority = old.passed, old.seniority }
-
-// displace is called when the room on g goes to j, for which others are stopped.
-func (k *keeper) displace(g *agent, j *job) {
-	if c := g.claim; c != nil && c.job != j {
-		k.doubt(c)
-		c.force = min(c.force, binds) // if its job starts later now, the estimates are not to blame
-		if c.displacedAt != k.q.now+1 && c.job.displaced < maxDisplaced {
-			c.displacedAt, c.job.displaced = k.q.now+1, c.job.displaced+1
-		}
-	}
+func (k *keeper) inherit(j, old *job) {
+	j.passed, j.displaced, j.seniority = old.passed, old.displaced, old.seniority
 }
 
 // ended is called after the room of r has become free.
@@ -96,7 +87,7 @@ func (k *keeper) started(a *query, r *run) {
 		case !a.obeysOnAgents(c):
 			k.doubt(c)
 			if a.passes == passesUnguaranteed {
-				c.job.overtaken = min(c.job.overtaken+1, maxOvertaken)
+				k.overtake(c)
 			}
 		case !c.isOverAfter(k.q.now, a.demand):
 			g.later.give(p.parts, -1)

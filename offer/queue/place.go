@@ -21,6 +21,7 @@ type query struct {
 	class  *class
 	demand demand
 	passes passing
+	polite bool           // whatever passes says, it takes no room on which another job insists
 	view   view           // emptyAgents asks whether it would fit if no job ran
 	crews  bool           // an agent takes only as many members as it is expected to ask for
 	only   *match         // if not nil: only on the agents that it allows
@@ -70,7 +71,8 @@ func (a *query) obeys(c *claim) bool {
 
 // obeysOnAgents is obeys for the agents of c. Those of a claim for a target are also safe from older claims.
 func (a *query) obeysOnAgents(c *claim) bool {
-	return a.obeys(c) || c.isForTarget() && a.passes == obeysAll && c.job != a.job
+	return a.obeys(c) || c.isForTarget() && a.passes == obeysAll && c.job != a.job ||
+		a.polite && c.isBinding() && c.insistsAgainst(a.job)
 }
 
 // sharesGuarantee reports whether c keeps room for the target of a role that the job's guarantee is meant for, too. Then

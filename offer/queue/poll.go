@@ -70,7 +70,7 @@ func (q *Queue) report(out *Batch) {
 		q.ids = r.agents(q.ids)
 		out.Start = append(out.Start, Start{Job: j.id, On: q.ids[from:len(q.ids):len(q.ids)], Attempt: j.attempt, Devices: r.devices(), Data: j.programData()})
 	}
-	q.begun, q.tookBack = q.begun[:0], false
+	q.begun = q.begun[:0]
 	out.Stop = q.stops.report(out.Stop)
 }
 
@@ -116,19 +116,24 @@ func (q *Queue) startNext() bool {
 }
 
 // startGuaranteed starts a job that is within its role's guarantee, in room that is kept for a job that is not.
-func (q *Queue) startGuaranteed() bool {
+func (q *Queue) startGuaranteed() (found bool) {
 	if q.root.needy == 0 || !q.kept.keepsUnguaranteed() {
 		return false
 	}
-	var j *job
+	var a query
 	q.eachLeaf(true, func(t *team) bool {
-		j = q.firstGuaranteed(t)
-		return j == nil
+		if j := q.firstGuaranteed(t); j != nil {
+			a = q.queryFor(j, passesUnguaranteed)
+			a.polite = true
+			a.polite = q.fits(&a)
+			found = a.polite || !q.hasOtherRoom(j)
+		}
+		return !found
 	})
-	if j != nil {
-		q.start(q.queryFor(j, passesUnguaranteed))
+	if found {
+		q.start(a)
 	}
-	return j != nil
+	return found
 }
 
 // start starts a job that fits.
@@ -143,7 +148,8 @@ func (q *Queue) start(a query) {
 func (q *Queue) launch(a *query, slots []slot) {
 	j := a.job
 	r := newRun(j)
-	r.wasLate, r.before = j.late, waited{j.front, j.passed}
+	r.grew = q.grew
+	r.insists, r.before = j.late || j.insists(), waited{j.front, j.claim.isBinding(), j.passed, j.displaced}
 	for _, s := range slots {
 		q.occupy(r, s.agent, s.count, nil, nil)
 	}
@@ -169,9 +175,8 @@ func (q *Queue) unstart(r *run) {
 	j := r.job
 	q.end(r)
 	j.attempt--
-	q.tookBack = true
 	j.front = r.before.front
-	q.kept.resetPassing(j, r.before.passed)
+	q.kept.takenBack(j, r.before)
 	q.useAsks(r, -1)
 	q.lobby.enter(j)
 }

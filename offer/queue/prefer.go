@@ -2,25 +2,22 @@ package queue
 
 import "slices"
 
-// A start that is taken back can leave room on an agent that an earlier start of the same Poll prefers. This file moves
-// such jobs, before the program sees them.
+// Room can come free during a Poll: a start is taken back, or a promise or a claim ends. An earlier start of that Poll may
+// prefer this room. This file moves such jobs, before the program sees them.
 
-// moveToPreferred moves one start of this Poll to better agents, and reports whether it found one. It moves none if jobs
-// are being stopped, because the room that it leaves could make their stops needless.
-func (q *Queue) moveToPreferred() bool {
-	if !q.tookBack || len(q.stops.named) > 0 {
-		return false
-	}
+// moveToPreferred moves starts of this Poll to better agents, and reports whether it found one.
+func (q *Queue) moveToPreferred() (found bool) {
 	for _, r := range q.begun {
-		if j := r.job; j.run != r || j.prefer == nil || r.state != running {
+		if j := r.job; j.prefer == nil || j.run != r || r.state != running || r.grew == q.grew {
 			continue
 		}
 		if slots := q.betterSlots(r); slots != nil {
 			q.move(r, slots)
-			return true
+			found = true
 		}
+		r.grew = q.grew
 	}
-	return false
+	return found
 }
 
 // betterSlots returns agents that the job of r prefers to its own, and where it may start instead, or nil.
@@ -69,7 +66,7 @@ func (j *job) tierOf(g *agent) int {
 // move gives a start of this Poll other agents.
 func (q *Queue) move(r *run, slots []slot) {
 	q.unlist(r)
-	q.stops.ended(r)
+	q.stops.vacated(r)
 	q.useAsks(r, -1)
 	r.places = r.onePlace[:0]
 	for _, s := range slots {

@@ -116,6 +116,7 @@ func (s *stopper) redeem(p *run) bool {
 	own := q.fits(&a)
 	slots := slices.Clone(q.search.slots)
 	a.among, a.most = nil, nil
+	a.polite = !slices.ContainsFunc(p.places, func(p place) bool { return p.agent.claim.insistsAgainst(j) })
 	ok := own
 	if (!own || j.prefer != nil) && q.fits(&a) {
 		ok, slots = true, q.search.slots

@@ -137,9 +137,9 @@ func (h *stopSearch) may(v victim, lacked *resourceSet) (allowed bool) {
 	k := v.run.job
 	switch h.rule {
 	case ForGuarantees:
-		allowed = (h.cross || v.owner == v.mine && v.keepsGuarantees()) && h.isBorrower(v, lacked)
+		allowed = (h.cross || v.owner == v.mine && v.keepsGuarantees()) && h.isBorrower(v, lacked) && !h.spares(v.run.insists)
 	case ForShares:
-		allowed = !v.run.wasLate && !isLess(h.q.shareWith(v.side, k.demand(), -1), v.share) && v.keepsGuarantees() && !h.displacers[k.id]
+		allowed = !v.run.insists && !isLess(h.q.shareWith(v.side, k.demand(), -1), v.share) && v.keepsGuarantees() && !h.displacers[k.id]
 	default:
 		allowed = !h.displacers[k.id]
 	}

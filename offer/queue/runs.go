@@ -14,7 +14,6 @@ type runs struct {
 	running          int
 	starts           int64 // counts runs and promises
 	begun            []*run
-	tookBack         bool // a start of this Poll was taken back
 	lost             []JobID
 	ends             jobTree // the jobs with an estimate, by their expected end
 	updates          int     // how many of them updateEnds may move
@@ -42,9 +41,10 @@ type run struct {
 	at         int      // index in line.runs
 	finished   *members // see FinishMember
 
-	fresh   bool // it began in this Poll, so the program does not know of it yet
+	grew    uint64 // of a fresh run: cluster.grew when its agents were last chosen
+	fresh   bool   // it began in this Poll, so the program does not know of it yet
 	before  waited
-	wasLate bool // it is not stopped for shares, or it would never get to its end
+	insists bool // its job was late, or has insisted on its room; see insist.go
 	lifted  bool // a trial has taken it off the books
 	runStop
 
@@ -54,8 +54,8 @@ type run struct {
 
 // waited is what a job had earned by waiting, in case its start is taken back.
 type waited struct {
-	front  bool
-	passed uint8
+	front, hadClaim   bool
+	passed, displaced uint8
 }
 
 // place has some members of a job on one agent.
@@ -125,7 +125,7 @@ func (q *Queue) begin(r *run, since offer.Time) {
 	j := r.job
 	r.since = since
 	j.front = false
-	q.kept.resetPassing(j, 0)
+	q.kept.resetPassing(j)
 	q.list(r)
 	q.serve(j.leaf)
 	q.link(r, q.expectedEnd(r))

@@ -27,6 +27,12 @@ func (s *stopper) spareOne() bool {
 	return spare != nil
 }
 
+// vacated is called when a start of this Poll leaves its agents for better ones. Its room may make stops needless.
+func (s *stopper) vacated(r *run) {
+	s.ended(r)
+	s.moved, s.maySpare = true, len(s.named) > 0
+}
+
 // isEnoughForOthers reports whether the leftovers of r make a stop of this Poll on one of its agents needless. That stop
 // is taken back at once, before a job that could not have caused it gets the room.
 func (s *stopper) isEnoughForOthers(r *run) bool {
@@ -45,10 +51,10 @@ func (s *stopper) isNeedless(v *run) bool {
 	return v.sparedIn != s.reports && !slices.ContainsFunc(v.places, needsIt) && s.hasQuotaWith(v)
 }
 
-// takerCanMove reports whether the only job that waits for v has preferences, and fits into what other stops leave. It
-// might go there when its promise is ready, and v would have stopped in vain.
+// takerCanMove reports whether the only job that waits for v fits into what other stops and moves leave. Then v would
+// stop in vain. Without a move, it regards only a job with preferences: that one might go there when its promise is ready.
 func (s *stopper) takerCanMove(v *run) bool {
-	if len(v.links.others) != 1 || v.links.others[0].job.prefer == nil || v.sparedIn == s.reports || !s.hasQuotaWith(v) {
+	if len(v.links.others) != 1 || v.links.others[0].job.prefer == nil && !s.moved || v.sparedIn == s.reports || !s.hasQuotaWith(v) {
 		return false
 	}
 	q, p := s.q, v.links.others[0]

@@ -25,7 +25,7 @@ const (
 	// ForShares lets a job stop jobs of a role with a larger share. That role must then still have its guarantee, and
 	// at least the share of the waiting job's role. Past use does not count here. A job that was stopped before is safe
 	// from this rule for twice the time that its stopped attempts have run: if they ran for an hour, the next one is
-	// safe for two.
+	// safe for two. A job that others have held up for very long is safe from it during its next attempt.
 	ForShares
 	// ForPriority lets a job stop jobs of its own role that have a lower priority.
 	ForPriority
@@ -53,7 +53,8 @@ type stopper struct {
 	reports   uint64 // counts the Polls, from 1
 	ahead     bool   // see lookAhead
 	mayStart  bool   // a new promise waits for no stop
-	maySpare  bool   // a new stop has made an earlier one needless
+	maySpare  bool   // a new stop or a move may have made a stop needless
+	moved     bool   // a start of this Poll has moved to other agents
 	yields    yields
 
 	young     jobTree // running jobs before the end of MinRun, by that time
@@ -179,7 +180,7 @@ func (s *stopper) report(list []Stop) []Stop {
 	for _, r := range s.named {
 		list = append(list, Stop{Job: r.job.id, For: r.stopFor, Attempt: r.job.attempt})
 	}
-	s.named, s.reports = nil, s.reports+1
+	s.named, s.moved, s.reports = nil, false, s.reports+1
 	return list
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
@@ -125,5 +126,24 @@ func TestStopsDoNotPassAJobUnderALimit(t *testing.T) {
 			large = f.add(1, "a", 12, time.Hour)
 		}
 		f.pass(time.Minute)
+	}
+}
+
+// A job insists on its room. A guarantee that can use no other agent still takes that room at once.
+func TestAGuaranteeWithoutOtherRoomDoesNotWait(t *testing.T) {
+	for _, reclaim := range []queue.Reclaim{0, queue.ForGuarantees} {
+		f := newFloor(t, queue.Config{Reclaim: reclaim, Quota: []quota.Config{quotaOf("sure", "cpus:1", "")}}, "cpus:4", "cpus:1")
+		onLarge := func(j *queue.Job) { j.Hosts = []offer.AgentID{"n1"} }
+		f.add(1, "a", 2, time.Hour, takes(time.Hour))
+		f.settle()
+		f.add(1, "a", 4, time.Hour, takes(time.Hour))
+		f.add(1, "a", 1, time.Minute, takes(time.Minute), onLarge)
+		f.settle()
+		for range 12 {
+			f.pass(minutes(2))
+			id := f.add(1, "sure", 1, time.Minute, onLarge)
+			f.settle()
+			require.Contains(t, f.running, id, f.Explain(id))
+		}
 	}
 }

@@ -19,6 +19,7 @@ type stopSearch struct {
 	displacers map[JobID]bool // see yields
 	taken      map[JobID]int  // how often the waiting job has taken the room of others
 	cross      bool           // a job may be stopped although one of its roles then holds less than its guarantee
+	lastResort bool           // it may take room on which a job insists
 	postponed  []victim       // jobs that are old enough for MinRun, but safe for some more time
 
 	// The jobs are tried agent by agent. Those of an agent count only when together they make room for a member.
@@ -30,6 +31,7 @@ type stopSearch struct {
 	chosen           []*run // the result, with the jobs that are leaving already
 	slots            []slot
 	found            bool // the rule allows to stop some job
+	spared           bool // it has left room alone on which a job insists
 	liftedFresh      bool // it has lifted a start of this Poll before its turn
 	metFresh         bool // it has tried a start of this Poll that MinRun will protect
 	sparedFresh      bool // it has left out a start of this Poll that the next Poll could stop
@@ -55,9 +57,6 @@ const (
 	noNeed           // the job does not wait for running jobs
 )
 
-// maxDisplaced is how often stops may take room that is kept for another job. Then they leave its agents alone.
-const maxDisplaced = 10
-
 // run does the search for j.
 func (h *stopSearch) run(q *Queue, j *job) outcome {
 	h.findSources(q, j)
@@ -66,7 +65,12 @@ func (h *stopSearch) run(q *Queue, j *job) outcome {
 	}
 	h.displacers, h.taken = q.stops.yields.displacers(j.id), q.stops.yields.from[j.id]
 	h.steps += len(h.displacers)
-	result := h.search(q, j, func(c *claim) bool { return c.job.displaced < maxDisplaced || c.job == j || h.rule == ForGuarantees })
+	passes := func(c *claim) bool { return !h.spares(c.insistsAgainst(j)) }
+	result := h.search(q, j, passes)
+	if result == noRoom && h.rule == ForGuarantees && h.spared {
+		h.lastResort, h.chosen = true, nil
+		result = h.search(q, j, passes)
+	}
 	if result != noNeed || h.rule != ForGuarantees {
 		return result
 	}
@@ -83,6 +87,12 @@ func (h *stopSearch) run(q *Queue, j *job) outcome {
 		return h.place(nil)
 	}
 	return noNeed
+}
+
+// spares reports whether the search leaves the room of a job alone, and records that.
+func (h *stopSearch) spares(insists bool) bool {
+	h.spared = h.spared || insists
+	return insists && !h.lastResort
 }
 
 // search is run for the agents without a claim, and those whose claim passes.

@@ -25,7 +25,7 @@ var (
 	firstSeed = flag.Int("seed", 1, "the seed of the first check")
 )
 
-// A search can find one of the queue's rare starvations (docs/policies.md), so tests without their own seed get a fixed one.
+// Tests without their own seed get a fixed one, so that every run plays the same histories.
 func TestMain(m *testing.M) {
 	if os.Getenv("RAPID_SEED") == "" {
 		_ = flag.Set("rapid.seed", "1") // rapid has this flag

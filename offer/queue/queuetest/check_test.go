@@ -22,7 +22,7 @@ import (
 )
 
 func TestOurPolicy(t *testing.T) {
-	cfg := queue.Config{Weights: []role.Weight{{Role: "research", Weight: 2}}}
+	cfg := queue.Config{Weights: []role.Weight{{Role: "research", Weight: 2}}, Reclaim: queue.ForShares}
 	queuetest.Check(t, cfg, queuetest.Machines(4, "cpus:32;mem:262144;gpus:8"))
 }
 

@@ -93,7 +93,8 @@ func (m *Machine) tellReleased() {
 	r := &m.master.releases
 	var free []msg.Holder
 	for _, h := range r.maybe {
-		if r.awaited[h] && m.executorOf(h) == nil && !m.survives(h) {
+		e := m.executorOf(h) // in a framework that goes on, it has only taken the leftover's id
+		if r.awaited[h] && (e == nil || !e.framework.ending) && !m.survives(h) {
 			delete(r.awaited, h)
 			free = append(free, h)
 		}
@@ -123,7 +124,12 @@ func (m *Machine) addLeftovers(r *msg.ReregisterAgent) {
 			}
 		}
 	}
+	listed := map[msg.Holder]bool{} // a master refuses a report that has a name twice
 	for _, s := range m.survivors {
+		if listed[holderOf(s)] {
+			continue
+		}
+		listed[holderOf(s)] = true
 		if !slices.ContainsFunc(r.LeftFrameworks, func(f msg.FrameworkInfo) bool { return f.ID == s.Framework.ID }) {
 			r.LeftFrameworks = append(r.LeftFrameworks, s.Framework)
 		}

@@ -79,3 +79,19 @@ func TestSurvivorsAreReleasedLast(t *testing.T) {
 	require.ElementsMatch(t, []msg.Holder{t1, e1}, released(r))
 	require.True(t, r.sent(msg.Pong{}))
 }
+
+// Three executors have the same id. The first two leave a process each, and the third runs on.
+//
+// docs/failures.md §8
+func TestSurvivorsWithTheSameID(t *testing.T) {
+	r := running(t)
+	r.step(msg.Exited{Container: r.starts["e1"].Container, Survivors: "12"})
+	r.master(msg.AwaitRelease{Holders: []msg.Holder{e1}})
+	r.master(run(true, "t2"))
+	r.step(msg.Exited{Container: r.starts["e1"].Container, Survivors: "13"})
+	r.step(msg.SurvivorsGone{Processes: "13"})
+	require.Empty(t, released(r))
+	r.master(run(true, "t3"))
+	r.step(msg.SurvivorsGone{Processes: "12"})
+	require.Equal(t, []msg.Holder{e1}, released(r))
+}

@@ -149,7 +149,10 @@ func (m *Machine) register() {
 	m.master.asked, m.master.exits = true, nil
 	m.master.told, m.master.opsAsked = m.total, m.opsIn
 	if m.id == "" {
-		m.send(m.master.link, msg.RegisterAgent{Info: m.Info(), Total: m.total, Capabilities: capabilities(), Health: m.health()})
+		var left msg.ReregisterAgent
+		m.addLeftovers(&left)
+		m.send(m.master.link, msg.RegisterAgent{Info: m.Info(), Total: m.total, Capabilities: capabilities(), Health: m.health(),
+			LeftFrameworks: left.LeftFrameworks, LeftExecutors: left.LeftExecutors, LeftTasks: left.LeftTasks})
 		return
 	}
 	report := msg.ReregisterAgent{

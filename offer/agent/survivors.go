@@ -58,10 +58,12 @@ func (m *Machine) executorSurvives(e *executor, processes string) {
 	}
 }
 
-// addSurvivor adds a survivor, and moves the devices to it. It replaces an earlier one of the same name, and keeps that one's devices.
+// addSurvivor adds a survivor, and moves the devices to it. A repeated report replaces the first, and keeps its devices. Several
+// survivors have the same name if a framework has used an id again.
 func (m *Machine) addSurvivor(s msg.Survivor, devices *[]string) {
 	s.Devices, *devices = *devices, nil
-	if at := slices.IndexFunc(m.survivors, func(old msg.Survivor) bool { return holderOf(old) == holderOf(s) }); at >= 0 {
+	same := func(old msg.Survivor) bool { return holderOf(old) == holderOf(s) && old.Processes == s.Processes }
+	if at := slices.IndexFunc(m.survivors, same); at >= 0 {
 		s.Devices = slices.Concat(m.survivors[at].Devices, s.Devices)
 		m.survivors = slices.Delete(m.survivors, at, at+1)
 	}
@@ -104,8 +106,10 @@ func (m *Machine) survivorsGone(in msg.SurvivorsGone) {
 	}
 }
 
+// survivorsChanged tells the host at once, without waiting for records. The host must store a survivor before the end of its task, or a
+// crash between the two would free its resources.
 func (m *Machine) survivorsChanged() {
-	m.event(Event{Kind: EventSurvivors, Text: m.trouble()})
+	m.free.Events = append(m.free.Events, Event{Time: m.now, Kind: EventSurvivors, Text: m.trouble()})
 	m.tellHealth()
 }
 

@@ -54,6 +54,12 @@ func (m *Machine) admit(l *link, b msg.RegisterAgent) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
+	var left agentReport
+	err = m.readLeftovers(&left, msg.ReregisterAgent{Info: b.Info, LeftFrameworks: b.LeftFrameworks, LeftExecutors: b.LeftExecutors,
+		LeftTasks: b.LeftTasks})
+	if err != nil {
+		return err
+	}
 	m.arrive(l, id, ops, func() {
 		if m.alloc.AddAgent(m.now, spec) != nil { // another agent took the room meanwhile
 			m.durably([]registry.Op{registry.Delete(registry.AgentKey(id))}, nil)
@@ -62,6 +68,7 @@ func (m *Machine) admit(l *link, b msg.RegisterAgent) error {
 		a := &agent{info: b.Info, total: b.Total, capabilities: b.Capabilities, health: cutHealth(b.Health)}
 		m.addAgent(l, a)
 		m.toAgent(a, msg.AgentRegistered{Agent: id, PingTimeout: m.pingPatience()})
+		m.adoptLeftovers(a, &left)
 		m.startPings(a)
 	})
 	return nil

@@ -243,7 +243,7 @@ func (a *agent) holds(h msg.Holder) bool {
 	return t != nil && t.holds() || a.executors[executorKey{h.Framework, h.Executor}] != nil
 }
 
-// adoptLeftovers adds the leftovers of a returning agent, and asks it about all that the books have. A holder that is still live in the
+// adoptLeftovers adds the leftovers in an agent's report, and asks it about all that the books have. A holder that is still live in the
 // books becomes a leftover when the agent reports its end.
 func (m *Machine) adoptLeftovers(a *agent, r *agentReport) {
 	for _, l := range r.leftovers {

@@ -18,6 +18,10 @@ type (
 		Total        resource.Resources
 		Capabilities AgentCapabilities
 		Health       AgentHealth
+		// The survivors of a former agent on this machine, as in ReregisterAgent.
+		LeftFrameworks []FrameworkInfo  `digest:"-"`
+		LeftExecutors  []ExecutorReport `digest:"-"`
+		LeftTasks      []TaskReport     `digest:"-"`
 	}
 	// ReregisterAgent reports an agent that has an id, with all its tasks and executors, and its operations with an id that are
 	// pending or not acknowledged (docs/failures.md §3). If the report is too long for one message, it comes in several; More is

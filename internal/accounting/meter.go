@@ -56,6 +56,16 @@ type gap struct {
 	began, back offer.Time
 }
 
+// use is what an account has held for some time.
+type use struct {
+	key      key
+	size     size
+	from, to offer.Time
+}
+
+// maxEarly limits the uses that wait for Load. Only Load tells whether the former leader has stored their time, too.
+const maxEarly = 100_000
+
 // longestGuess limits a gap if the age of the task is unknown.
 const longestGuess = time.Hour
 
@@ -71,9 +81,10 @@ type Meter struct {
 	capacity account
 
 	awaited  map[offer.AgentID]bool // agents of the registry that have not returned
-	returned offer.AgentID          // the awaited agent that has returned in the present step
+	returned offer.AgentID          // the awaited agent whose report causes the present events
 	step     offer.Time             // the time of the latest event
 	gaps     []gap                  // that wait for Load
+	early    []use                  // the same
 
 	days    map[day]*dayRecord
 	expired []day   // to be deleted from the store
@@ -210,6 +221,7 @@ func (m *Meter) release(h holder) {
 		return
 	}
 	delete(m.holders, h)
+	m.returned = "" // the report is over; if h becomes a leftover now, its gap must not count again
 	m.change(held.account, held.size, -1)
 	if held.account.holders == 0 {
 		delete(m.accounts, held.account.key)
@@ -235,11 +247,15 @@ func (m *Meter) change(a *account, s size, sign int) {
 
 // settle adds the use of an account until now to the days.
 func (m *Meter) settle(a *account) {
-	from := a.since
-	if m.before != nil { // the former leader's clock may be ahead
-		from = max(from, m.before.Until)
+	switch {
+	case a.holds == size{} || a.since == m.now:
+	case m.before != nil: // the former leader may have written late, or its clock may be ahead
+		m.count(a.key, a.holds, max(a.since, m.before.Until), m.now)
+	case len(m.early) < maxEarly:
+		m.early = append(m.early, use{a.key, a.holds, a.since, m.now})
+	default:
+		m.count(a.key, a.holds, a.since, m.now)
 	}
-	m.count(a.key, a.holds, from, m.now)
 	a.since = m.now
 }
 

@@ -151,6 +151,19 @@ func TestNoTimeCountsTwice(t *testing.T) {
 	require.Equal(t, hours(3), s.report(t, noon+3*hour, ByUser).Total())
 }
 
+// The former leader writes once more, while the new one counts already but has not read the store.
+func TestLateWriteOfFormerLeader(t *testing.T) {
+	s, former, next := store{}, &Meter{}, &Meter{}
+	former.Load(noon, s)
+	start(former, noon, "", "ann", "web")
+	task := start(next, noon+hour, "", "ann", "web")
+	require.NoError(t, former.Store(noon+2*hour, s.commit))
+	next.Note(noon+3*hour, master.TaskRemoved{Task: task})
+	next.Load(noon+4*hour, s)
+	require.NoError(t, next.Store(noon+4*hour, s.commit))
+	require.Equal(t, hours(3), s.report(t, noon+4*hour, ByUser).Total())
+}
+
 func TestPeak(t *testing.T) {
 	var p Peak
 	for _, u := range []builtin.Used{{Took: time.Hour, CPU: time.Minute, PeakMem: 3100 << 20}, {Took: 10 * time.Second,
@@ -167,15 +180,19 @@ func TestPeak(t *testing.T) {
 	}
 }
 
-// A task has begun after the last write of the former leader, so only its own time counts.
+// A task has begun after the last write of the former leader, so only its own time counts. It counts once, although it
+// becomes a leftover at the moment of its agent's return.
 func TestBooksBeginWithTheTask(t *testing.T) {
 	m, s := &Meter{}, store{cursorKey: encode(cursor{Until: noon})}
 	m.Load(noon+3*hour, s)
 	info := msg.AgentInfo{ID: "a"}
 	m.Note(noon+3*hour, master.AgentsInherited{Recovered: []master.RecoveredRow{{Info: info}}})
 	m.Note(noon+3*hour, master.AgentAdded{Agent: master.AgentReport{Info: info}})
-	m.Note(noon+3*hour, master.TaskAdded{Task: &master.TaskReport{Agent: "a", ID: "t", Role: "web", Resources: oneOfEach,
-		Launched: noon + hour}})
+	task := master.TaskReport{Agent: "a", ID: "t", Role: "web", Resources: oneOfEach, Launched: noon + hour}
+	m.Note(noon+3*hour, master.TaskAdded{Task: &task})
+	m.Note(noon+3*hour, master.TaskRemoved{Task: &task})
+	task.Leftover = true
+	m.Note(noon+3*hour, master.LeftoverChanged{Task: &task, Framework: &msg.FrameworkInfo{}})
 	require.NoError(t, m.Store(noon+4*hour, s.commit))
 	require.Equal(t, hours(3), s.report(t, noon+4*hour, ByRole).Total())
 }

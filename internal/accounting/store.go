@@ -80,7 +80,10 @@ func (m *Meter) Load(now offer.Time, data map[string][]byte) (damaged []string) 
 	for _, g := range m.gaps {
 		m.fill(g)
 	}
-	m.gaps = nil
+	for _, u := range m.early {
+		m.count(u.key, u.size, max(u.from, m.before.Until), u.to)
+	}
+	m.gaps, m.early = nil, nil
 	slices.Sort(damaged)
 	return damaged
 }

@@ -83,7 +83,7 @@ var table = map[string]rule{
 	"transport":                   {own: upToMsg, why: "the contract carries messages and knows no machine"},
 	"transport/host":              {own: slices.Concat(upToMsg, machines, []string{"internal/builtin", "internal/awake", "internal/sandbox", "offer/registry", "offer/replay", "transport", "internal/durations"}), why: "goroutines under the machines"},
 	"transport/inproc":            {own: upToHost, why: "the reference transport also runs hosts by hand"},
-	"transport/inproc/simulate":   {own: slices.Concat(upToHost, []string{"transport/inproc", "internal/shrink"}), why: "runs whole clusters from a seed; a command and tests call it, so no test libraries"},
+	"transport/inproc/simulate":   {own: slices.Concat(upToHost, []string{"transport/inproc", "internal/shrink", "internal/accounting", "internal/builtin"}), why: "runs whole clusters from a seed; a command and tests call it, so no test libraries"},
 	"transport/mesosv1":           {own: append(slices.Clone(upToHost), "offer/master/acl", "internal/output", "internal/sandbox", "transport/prometheus", "internal/httpclient", "transport/mesosv1/internal/wire"), why: "the HTTP API of Mesos over any transport"},
 	"transport/console":           {own: append(slices.Clone(upToHost), "transport/mesosv1", "internal/builtin"), why: "the page of a cluster; its master serves it beside the HTTP API, which tells who asks"},
 	"transport/httplink":          {own: append(slices.Clone(upToMsg), "transport", "internal/httpclient", "internal/readonly"), why: "links between machines; it carries messages and knows no machine"},

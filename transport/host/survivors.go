@@ -19,6 +19,14 @@ type SurvivorWatcher interface {
 	Survives(processes string) bool
 }
 
+// simulatedMachine is the Launcher of a simulation, which has no files and no real time.
+type simulatedMachine interface {
+	// SurvivorsFile returns the contents of survivorsFile, to read and to replace.
+	SurvivorsFile() *[]byte
+	// WhenGone calls f when these processes have ended.
+	WhenGone(processes string, f func())
+}
+
 const (
 	// survivorsFile is in the agent's directory while there are survivors. It is not in the checkpoint, which older releases must read.
 	survivorsFile = "survivors.json"
@@ -37,6 +45,9 @@ func (n *AgentNode) survivorsPath() string {
 func (n *AgentNode) loadSurvivors() error {
 	path := n.survivorsPath()
 	text, err := os.ReadFile(path)
+	if s, ok := n.launcher.(simulatedMachine); ok {
+		path, text, err = survivorsFile, *s.SurvivorsFile(), nil
+	}
 	if path == "" || errors.Is(err, fs.ErrNotExist) || err == nil && len(text) == 0 { // a power failure may leave it empty
 		return nil
 	}
@@ -62,11 +73,19 @@ func (n *AgentNode) watchSurvivors() {
 			continue
 		}
 		n.watched[s.Processes] = true
-		n.inBackground(func() { n.awaitGone(s.Processes) })
+		if m, ok := n.launcher.(simulatedMachine); ok {
+			m.WhenGone(s.Processes, func() { n.reportGone(s.Processes) })
+		} else {
+			n.inBackground(func() { n.awaitGone(s.Processes) })
+		}
 	}
 }
 
-func (n *AgentNode) saveSurvivors(all msg.RestoreSurvivors) error {
+func (n *AgentNode) saveSurvivors(all msg.RestoreSurvivors) (err error) {
+	if s, ok := n.launcher.(simulatedMachine); ok {
+		*s.SurvivorsFile(), err = msg.MarshalInput(all)
+		return err
+	}
 	path := n.survivorsPath()
 	if path == "" {
 		return nil
@@ -93,6 +112,10 @@ func (n *AgentNode) awaitGone(processes string) {
 		case <-time.After(survivorsPoll):
 		}
 	}
+	n.reportGone(processes)
+}
+
+func (n *AgentNode) reportGone(processes string) {
 	n.push(item{do: func() {
 		delete(n.watched, processes)
 		n.step(n.now, msg.SurvivorsGone{Processes: processes})

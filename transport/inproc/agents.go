@@ -17,6 +17,11 @@ type agentMachine struct {
 	boots    int
 }
 
+// launcherWrapper is the store of an agent in package simulate, which also simulates the processes of the agent's machine.
+type launcherWrapper interface {
+	WrapLauncher(host.AdoptingLauncher) host.AdoptingLauncher
+}
+
 // AddAgent adds an agent and the executors that it can run. Its host name is its node name unless info has one. Without WorkDir,
 // the volumes and sandboxes of its executors are only names. The agent gets a new checkpoint in memory; an earlier agent of the
 // same name is forgotten. AddAgent returns nil if it fails; see Err.
@@ -55,7 +60,11 @@ func (c *Cluster) RestartAgent(name msg.Node, adjust ...func(*agent.Config)) *ho
 }
 
 func (c *Cluster) openAgent(what string, name msg.Node, m *agentMachine) *host.AgentNode {
-	opts := append(c.options(), host.WithLauncher(m.launcher), host.WithRecordFaults(func(save int) host.StoreFault {
+	launcher := host.AdoptingLauncher(m.launcher)
+	if w, ok := m.store.(launcherWrapper); ok {
+		launcher = w.WrapLauncher(launcher)
+	}
+	opts := append(c.options(), host.WithLauncher(launcher), host.WithRecordFaults(func(save int) host.StoreFault {
 		if c.records == nil {
 			return host.StoreFault{}
 		}

@@ -136,6 +136,8 @@ func (p *Player) hit(l *lasting) bool {
 		}
 		p.c.Kill(all[l.Number%len(all)])
 		return true
+	case Unkillable:
+		return p.c.machines[l.A] != nil
 	case Clock:
 		return p.leap(l.Fault)
 	case Depose, Isolate, Blind:

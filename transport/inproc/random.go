@@ -75,7 +75,7 @@ func (g *generator) fault() Fault {
 		if slices.Contains(g.Masters, f.A) {
 			f.For = g.within(3 * time.Minute)
 		}
-	case Destroy, KillExecutor, Reboot:
+	case Destroy, KillExecutor, Reboot, Unkillable:
 		f.A = pick(g, g.Agents)
 	case Clock:
 		f.A, f.By = g.mortal(), g.within(4*time.Minute)

@@ -82,9 +82,12 @@ const (
 	Rescind Kind = "rescind"
 	// FailTask makes one task fail; Number selects it. A Player only reports this fault: tasks belong to the caller's executors.
 	FailTask Kind = "fail-task"
+	// Unkillable makes the processes on agent A survive SIGKILL, like a driver that hangs. A Player only reports this fault; package
+	// simulate carries it out.
+	Unkillable Kind = "unkillable"
 )
 
-var moreKinds = []Kind{FailTask, Pause, Reboot, Rescind}
+var moreKinds = []Kind{FailTask, Pause, Reboot, Rescind, Unkillable}
 
 // otherWords has more words for some kinds. They are the names of the methods of offertest.Cluster, whose reports print them.
 var otherWords = map[string]Kind{
@@ -145,9 +148,10 @@ var uses = map[Kind]use{
 	Reboot:        {nodes: 1, lasts: true},
 	Rescind:       {number: true, lasts: true},
 	FailTask:      {number: true},
+	Unkillable:    {nodes: 1, lasts: true},
 }
 
-// Kinds lists the kinds that RandomSchedule draws by default, sorted: all except FailTask, Pause, Reboot and Rescind.
+// Kinds lists the kinds that RandomSchedule draws by default, sorted: all except FailTask, Pause, Reboot, Rescind and Unkillable.
 func Kinds() []Kind {
 	list := make([]Kind, 0, len(uses))
 	for k := range uses {

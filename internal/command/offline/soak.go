@@ -108,7 +108,7 @@ func soakKinds(text string) (kinds []inproc.Kind, err error) {
 	if text == "" {
 		return nil, nil
 	}
-	known := append(inproc.Kinds(), inproc.Pause, inproc.Reboot)
+	known := append(inproc.Kinds(), inproc.Pause, inproc.Reboot, inproc.Unkillable)
 	for _, word := range strings.Split(text, ",") {
 		k := inproc.Kind(word)
 		if !slices.Contains(known, k) {

@@ -19,7 +19,13 @@ type bounded struct {
 }
 
 func newBounded(w *world) *bounded {
-	return &bounded{w: w, links: map[msg.Node]map[msg.Node]int{}, count: func() census { return countAll(w.c, w.store.Memory) }}
+	return &bounded{w: w, links: map[msg.Node]map[msg.Node]int{}, count: func() census {
+		roots := []any{w.c, w.store.Memory}
+		for _, m := range w.machines { // any order: the census only adds
+			roots = append(roots, m.Store)
+		}
+		return countAll(roots...)
+	}}
 }
 
 func (*bounded) name() string { return "something piles up" }

@@ -274,7 +274,7 @@ func TestSpaceCountsSharedOnce(t *testing.T) {
 	for _, shared := range []bool{true, false} {
 		volume, err := asVolume(disk, "v", shared)
 		require.NoError(t, err)
-		s := newSpace(nil)
+		s := newSpace(nil, nil)
 		s.uses["a"] = []spaceUse{{r: volume.Add(resource.MustParse("cpus:1"))}, {r: volume.Add(resource.MustParse("cpus:2"))}}
 		require.Equal(t, shared, volume.Add(resource.MustParse("cpus:3")).Contains(s.used("a")), "shared %t", shared)
 	}

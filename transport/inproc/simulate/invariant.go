@@ -73,11 +73,14 @@ func (nothing) over() error                                 { return nil }
 
 // invariants returns the invariants of a run.
 func invariants(w *world) []invariant {
-	space := newSpace(w)
+	usage := newUsage(w)
+	space := newSpace(w, usage)
+	w.survivors = newSurvivors(w, space)
 	return []invariant{
 		&books{w: w, check: func() error { return w.c.CheckStepped() }}, newOnce(w), space, newUpdates(w), &durable{w: w},
 		newLimits(w), &reserved{w: w}, newBounded(w), &agreement{w: w},
 		&hungry{w: w}, newOrders(w), newIdle(w), newFeedback(w), newHoldings(w), newPauses(w), &leftovers{w: w, space: space},
+		w.survivors, usage,
 	}
 }
 

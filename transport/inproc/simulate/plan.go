@@ -27,7 +27,7 @@ type Config struct {
 	// means none. A fifth of the faults come in bunches: a change of leader, a failing registry, a failing disk and a leaping clock
 	// at the same time.
 	Work, Faults int
-	// Kinds limits the kinds of faults. Empty means inproc.Kinds.
+	// Kinds limits the kinds of faults. Empty means inproc.Kinds, and for every ten of these faults an additional inproc.Unkillable.
 	Kinds []inproc.Kind
 	// Pauses is the number of pauses of masters, agents and schedulers (inproc.Pause). They are added to the seed's other faults.
 	// The default is none.
@@ -118,7 +118,22 @@ func NewPlan(cfg Config) Plan {
 	}
 	sortWork(p.Work)
 	p.Faults = d.faults(&p, cfg)
+	if len(cfg.Kinds) == 0 || slices.Contains(cfg.Kinds, inproc.Unkillable) {
+		p.addGPUs()
+	}
 	return p
+}
+
+// addGPUs gives gpus to all agents, and to half of the launches whose tasks end by themselves.
+func (p *Plan) addGPUs() {
+	for i := range p.Agents {
+		p.Agents[i].Resources += ";gpus:4"
+	}
+	for i, w := range p.Work {
+		if (w.Do == Launch || w.Do == Use) && w.For > 0 && i%2 == 0 {
+			p.Work[i].Size += ";gpus:1"
+		}
+	}
 }
 
 // storms are the kinds of faults in a bunch. A bunch has one fault of each.
@@ -151,6 +166,10 @@ func (d drawer) faults(p *Plan, cfg Config) inproc.Schedule {
 		}
 	}
 	s = append(s, d.pauses(t, cfg.Pauses)...)
+	if len(cfg.Kinds) == 0 {
+		t.Kinds = []inproc.Kind{inproc.Unkillable}
+		s = append(s, inproc.RandomSchedule(^cfg.Seed, cfg.Faults/10, t)...)
+	}
 	slices.SortStableFunc(s, func(a, b inproc.Fault) int { return cmp.Compare(a.At, b.At) })
 	return s
 }

@@ -6,9 +6,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/transport/host"
 )
 
@@ -30,11 +33,13 @@ type player struct {
 	node    msg.Node
 	d       framework.ExecutorDriver
 	running map[msg.TaskID]msg.TaskInfo
+	starter *agent.Machine // the run of its agent that started it
+	slow    bool           // see delayShutdown
 }
 
 func newPlayer(w *world, i host.StartInfo) *player {
 	p := &player{w: w, info: i, node: executorNode(i.Agent, i.Container), running: map[msg.TaskID]msg.TaskInfo{}}
-	w.players[p.node] = p
+	p.starter, w.players[p.node] = w.c.Agent(i.Agent), p
 	return p
 }
 
@@ -99,6 +104,7 @@ func (w *world) delayShutdown(o host.Observation) {
 		if p := w.players[n]; p.info.Agent == o.Node && p.info.Framework.ID == b.Framework {
 			delays := [...]time.Duration{0, 3 * time.Second, shutdownGrace / 2, 2 * shutdownGrace}
 			w.c.Network().Slow(o.Node, n, delays[int(n[len(n)-1])%len(delays)])
+			p.slow = true
 		}
 	}
 }
@@ -110,8 +116,15 @@ func (p *player) end(id msg.TaskID, s msg.TaskState) {
 		return
 	}
 	delete(p.running, id)
+	status := msg.TaskStatus{Task: id, State: s}
+	if t.Command != nil { // as the executor of real commands does
+		defer p.d.Stop()
+		if left := p.w.survivors.kill(p.node); left != nil {
+			status.Labels = []resource.Label{{Key: builtin.SurvivorsLabel, Value: new(left.id)}}
+		}
+	}
 	for _, x := range p.w.watchers {
 		x.ended(p, t)
 	}
-	_ = p.d.SendStatus(msg.TaskStatus{Task: id, State: s}) // fails if the executor has ended; then its agent reports the task
+	_ = p.d.SendStatus(status) // fails if the executor has ended; then its agent reports the task
 }

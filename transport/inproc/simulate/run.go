@@ -58,6 +58,7 @@ func (w *world) until(ctx context.Context, at time.Duration) bool {
 			return false
 		}
 		w.c.Advance(min(at-now, slice))
+		w.judge(w.survivors, w.survivors.look())
 	}
 	return ctx.Err() == nil && w.c.Err() == nil
 }

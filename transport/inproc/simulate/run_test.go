@@ -101,10 +101,36 @@ func TestPauses(t *testing.T) {
 	}
 }
 
+// Processes survive SIGKILL while agents restart and leaders change.
+//
+// docs/failures.md §8
+func TestSurvivors(t *testing.T) {
+	long.Only(t, "runs whole plans")
+	kinds := []inproc.Kind{inproc.Unkillable, inproc.Unkillable, inproc.KillExecutor, inproc.Kill, inproc.Reboot, inproc.Depose,
+		inproc.RecordUnsure}
+	survived := 0
+	count := func(line string) { survived += strings.Count(line, "survives SIGKILL") }
+	for seed := range uint64(20) {
+		p := simulate.NewPlan(simulate.Config{Seed: seed, Duration: 6 * time.Minute, Faults: 20, Kinds: kinds})
+		require.Nil(t, p.Run(t.Context(), simulate.Options{CheckEvery: 100, Trace: count}).Violation, "seed %d", seed)
+	}
+	require.NotZero(t, survived)
+}
+
+// Without faults, the stored use is what tasks have held.
+func TestUseWithoutFaults(t *testing.T) {
+	long.Only(t, "runs whole plans")
+	for seed := range uint64(10) {
+		p := simulate.NewPlan(simulate.Config{Seed: seed, Faults: -1})
+		require.Nil(t, p.Run(t.Context(), simulate.Options{CheckEvery: 100}).Violation, "seed %d", seed)
+	}
+}
+
 // Pauses that overlap something else: the end of a blindness, and an operator's call.
 func TestOverlappingPauses(t *testing.T) {
 	long.Only(t, "runs two whole plans")
 	for _, cfg := range []simulate.Config{{Seed: 101783, Pauses: 10}, {Seed: 200016, Masters: 1, Faults: -1, Pauses: 8}} {
+		cfg.Kinds = inproc.Kinds()
 		require.Nil(t, simulate.NewPlan(cfg).Run(context.Background(), simulate.Options{CheckEvery: 100}).Violation)
 	}
 }
@@ -112,7 +138,8 @@ func TestOverlappingPauses(t *testing.T) {
 // An executor whose only task was lost on the way keeps running, and so keeps its resources.
 func TestExecutorWithoutTask(t *testing.T) {
 	long.Only(t, "runs a whole plan")
-	require.Nil(t, simulate.NewPlan(simulate.Config{Seed: 8102355}).Run(context.Background(), simulate.Options{CheckEvery: 100}).Violation)
+	p := simulate.NewPlan(simulate.Config{Seed: 8102355, Kinds: inproc.Kinds()})
+	require.Nil(t, p.Run(context.Background(), simulate.Options{CheckEvery: 100}).Violation)
 }
 
 // A run can be recorded.

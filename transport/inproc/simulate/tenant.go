@@ -54,6 +54,9 @@ type want struct {
 // patience is the number of offers without a volume that a task declines if it wants one.
 const patience = 5
 
+// ackDelay is the longest time that a tenant takes for an explicit acknowledgement.
+const ackDelay = 5 * time.Second
+
 // hold is a reservation to be made.
 type hold struct {
 	size   resource.Resources
@@ -81,8 +84,9 @@ func (t *tenant) subscribe() {
 // info returns the framework's description.
 func (t *tenant) info(failover time.Duration) msg.FrameworkInfo {
 	return msg.FrameworkInfo{
-		ID: t.id, Name: t.spec.Name, Roles: t.spec.Roles, FailoverTimeout: failover, Checkpoint: t.spec.Checkpoint,
-		Capabilities: msg.Capabilities{PartitionAware: t.spec.PartitionAware, ReservationRefinement: true, SharedResources: t.spec.Shares},
+		ID: t.id, Name: t.spec.Name, User: t.spec.Name, Roles: t.spec.Roles, FailoverTimeout: failover, Checkpoint: t.spec.Checkpoint,
+		Capabilities: msg.Capabilities{PartitionAware: t.spec.PartitionAware, ReservationRefinement: true, SharedResources: t.spec.Shares,
+			GPUResources: true},
 	}
 }
 
@@ -161,7 +165,7 @@ func (t *tenant) OperationUpdate(d framework.Driver, s msg.OperationStatus) {
 	if s.UUID.IsZero() || !t.spec.Explicit || t.spec.Forgetful && !t.w.resting && t.rng.IntN(3) == 0 {
 		return
 	}
-	t.w.c.After(t.within(5*time.Second), func() { _ = d.AcknowledgeOperation(s) })
+	t.w.c.After(t.within(ackDelay), func() { _ = d.AcknowledgeOperation(s) })
 }
 
 // InverseOffers answers them as the framework's Leave says.
@@ -197,7 +201,7 @@ func (t *tenant) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
 		t.tasks[s.Task] = s // a task of a lost agent may come back
 	}
 	if !s.UUID.IsZero() && t.spec.Explicit {
-		t.w.c.After(t.within(5*time.Second), func() { _ = d.Acknowledge(s) })
+		t.w.c.After(t.within(ackDelay), func() { _ = d.Acknowledge(s) })
 	}
 }
 
@@ -348,6 +352,9 @@ func (t *tenant) launch(o msg.Offer, free resource.Resources) (tasks []msg.TaskI
 		t.last++
 		task := msg.TaskInfo{ID: msg.TaskID(fmt.Sprintf("%s-%d", t.spec.Name, t.last)), Agent: o.Agent, Resources: part,
 			Executor: executor, Data: []byte(t.wants[0].run.String())}
+		if part.Quantity("gpus") > 0 && t.last%4 > 0 { // most of them are commands
+			task.Executor, task.Command = nil, &msg.CommandInfo{Value: "work"}
+		}
 		t.tasks[task.ID] = msg.TaskStatus{Task: task.ID, State: msg.TaskStaging, Agent: o.Agent}
 		t.w.report.Launched++
 		t.wants = t.wants[1:]

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -40,7 +41,9 @@ type world struct {
 	check       int                        // steps between two checks
 	lasting     map[string]bool            // hosts and agents whose maintenance or drain is permanent
 	orders      *orders
-	asks        int // number of operators' calls
+	survivors   *survivors
+	machines    map[msg.Node]*machine // of the agents
+	asks        int                   // number of operators' calls
 	report      Report
 	resting     bool // faults are healed, no new work begins
 	still       bool // no task ends by itself
@@ -53,6 +56,7 @@ func newWorld(p Plan, o Options) *world {
 	w := &world{plan: p, masters: p.masters(), lasting: map[string]bool{}, out: o.Trace, check: max(o.CheckEvery, 1), players: map[msg.Node]*player{}, hands: map[msg.Node]resource.Resources{},
 		checkpoints: map[offer.FrameworkID]bool{}, away: map[msg.Node]offer.Time{}, shaky: map[msg.Node]offer.Time{}, untold: map[msg.Node]bool{}}
 	w.report.Seed, w.report.Faults = p.Seed, map[inproc.Kind]int{}
+	w.machines = map[msg.Node]*machine{}
 	w.store = newMemory(func(ops []registry.Op) { w.orders.forgetRemoved(ops) })
 	w.c = inproc.NewClusterOn(inproc.Config{Seed: p.Seed, Latency: time.Millisecond, Jitter: 3 * time.Millisecond})
 	w.c.SetStore(w.store)
@@ -99,7 +103,13 @@ func (w *world) newAgent(n msg.Node) {
 		x.wiped(n)
 	}
 	executors := host.Executors{"": func(i host.StartInfo) framework.Executor { return newPlayer(w, i) }}
-	w.c.AddAgent(n, msg.AgentInfo{Resources: w.hands[n]}, executors)
+	w.machines[n] = &machine{Store: agent.NewMemory(), node: n, survivors: w.survivors}
+	w.c.AddAgentOn(w.machines[n], n, msg.AgentInfo{Resources: w.hands[n]}, executors, func(cfg *agent.Config) {
+		cfg.BootID = "boot-0"
+		for i := range int(w.hands[n].Quantity("gpus").Float()) {
+			cfg.GPUs = append(cfg.GPUs, fmt.Sprint("GPU-", i))
+		}
+	})
 }
 
 // restart starts the node that a fault has killed.

@@ -53,6 +53,11 @@ func (m *Machine) readWaiting(c msg.GetWaiting, v *viewer, later bool) (Result, 
 			e.capture(m, v, later)
 		}
 	}
+	if slices.ContainsFunc(shapes, func(s offer.Shape) bool { return len(s.Constraints) > 0 }) {
+		for i, a := range e.agents {
+			e.agents[i].spec = new(agentSpec(m.agents[a.id].info, a.whole))
+		}
+	}
 	finish := func() Result {
 		for i, w := range rows {
 			if w.Reason == "" {
@@ -123,8 +128,8 @@ type candidate struct {
 	hostname string
 	whole    resources
 	offered  bool
-	whyNot   string // see whyNotOffered
-	spec     offer.AgentSpec
+	whyNot   string           // see whyNotOffered
+	spec     *offer.AgentSpec // nil unless a waiting shape has constraints
 }
 
 // capture takes what e needs of m. For later use it copies the allocator, unless that would call functions of the user, which only
@@ -143,8 +148,7 @@ func (e *explainer) capture(m *Machine, v *viewer, later bool) {
 	}
 	e.agents = make([]candidate, 0, len(m.agents))
 	for _, a := range m.agents { // any order: they are sorted outside the master's loop
-		spec := agentSpec(a.info, a.total)
-		e.agents = append(e.agents, candidate{a.info.ID, a.info.Hostname, a.total, m.isOffered(a), m.whyAgentIsNotOffered(a), spec})
+		e.agents = append(e.agents, candidate{a.info.ID, a.info.Hostname, a.total, m.isOffered(a), m.whyAgentIsNotOffered(a), nil})
 	}
 }
 
@@ -235,7 +239,7 @@ func allowedBy(s offer.Shape, rooms []room) []room {
 	hosts := slices.Sorted(slices.Values(s.Hosts))
 	return filtered(rooms, func(r room) bool {
 		_, listed := slices.BinarySearch(hosts, r.id)
-		return (len(hosts) == 0 || listed) && (len(s.Constraints) == 0 || match.Allows(r.spec))
+		return (len(hosts) == 0 || listed) && (len(s.Constraints) == 0 || match.Allows(*r.spec))
 	})
 }
 

@@ -40,9 +40,13 @@ func (k *keeper) overtake(c *claim) {
 	k.loseRoom(c)
 }
 
-// takenBack is called when the start of j is taken back. If that room was kept for j, it has lost it once more.
+// takenBack is called when the start of j is taken back. It keeps what it has earned by waiting. If that room was kept for
+// j, it has lost it once more.
 func (k *keeper) takenBack(j *job, before waited) {
 	j.passed, j.displaced = before.passed, before.displaced
+	if before.head && j.lane != nil { // or it would never be late
+		j.leaf.head = j
+	}
 	if before.hadClaim && !j.insists() {
 		j.displaced++
 	}

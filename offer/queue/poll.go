@@ -149,7 +149,7 @@ func (q *Queue) launch(a *query, slots []slot) {
 	j := a.job
 	r := newRun(j)
 	r.grew = q.grew
-	r.insists, r.before = j.late || j.insists(), waited{j.front, j.claim.isBinding(), j.passed, j.displaced}
+	r.insists, r.before = j.late || j.insists(), waited{j.front, j.leaf.head == j, j.claim.isBinding(), j.passed, j.displaced}
 	for _, s := range slots {
 		q.occupy(r, s.agent, s.count, nil, nil)
 	}
@@ -176,7 +176,7 @@ func (q *Queue) unstart(r *run) {
 	q.end(r)
 	j.attempt--
 	j.front = r.before.front
-	q.kept.takenBack(j, r.before)
 	q.useAsks(r, -1)
 	q.lobby.enter(j)
+	q.kept.takenBack(j, r.before)
 }

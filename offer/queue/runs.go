@@ -54,8 +54,8 @@ type run struct {
 
 // waited is what a job had earned by waiting, in case its start is taken back.
 type waited struct {
-	front, hadClaim   bool
-	passed, displaced uint8
+	front, head, hadClaim bool
+	passed, displaced     uint8
 }
 
 // place has some members of a job on one agent.

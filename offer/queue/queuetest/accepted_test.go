@@ -101,6 +101,8 @@ func TestSoundSettingsPass(t *testing.T) {
 		{"gpus of a sub-role", queue.Config{Quota: quotas("eng", "gpus:8", "", "eng/ml", "gpus:8", "")}, nil},
 		{"lending", queue.Config{Quota: research, Reclaim: queue.ForGuarantees}, nil},
 		{"stops for shares", queue.Config{Reclaim: queue.ForShares}, nil},
+		{"example of the README", queue.Config{Weights: twice, Reclaim: queue.ForShares}, nil},
+		{"example of the package", queue.Config{Weights: twice, Quota: research, Reclaim: queue.ForShares}, nil},
 		{"stops for priority", queue.Config{Reclaim: queue.ForPriority}, nil},
 		{"all stops", queue.Config{Weights: twice, Quota: research, Reclaim: allRules, MinRun: 10 * time.Minute}, nil},
 		{"past use", queue.Config{Weights: twice, HalfLife: 24 * time.Hour}, nil},

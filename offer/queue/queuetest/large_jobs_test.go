@@ -48,3 +48,16 @@ func TestANewPlanLetsAnotherLargeJobStart(t *testing.T) {
 	}
 	queuetest.Check(t, queue.Config{Quota: research}, gpuMachines, queuetest.Replay(history...))
 }
+
+// A job of a rich team often fits, but a poorer team takes each of its starts back. Its wait still counts, so it starts at last.
+func TestAWaitCountsAlthoughStartsAreTakenBack(t *testing.T) {
+	const small = "cpus:1;gpus:1;mem:16384"
+	history := []queuetest.Stream{
+		endless("other2", small), endless("research", "cpus:2;gpus:1;mem:16384"), endless("other1", "cpus:4;mem:65536"), endless("other1", small),
+	}
+	for i := range history {
+		history[i].Job.Takes = time.Hour / 2
+	}
+	history[3].Job.Priority = 1
+	queuetest.Check(t, queue.Config{Weights: twice, Reclaim: queue.ForShares}, gpuMachines, queuetest.Replay(history...))
+}

@@ -452,9 +452,7 @@ func (a *Allocator) refuse(c *client, g *agent, b *amount.Bundle, f Filter) {
 		return
 	}
 	c.noteDecline(b)
-	if c.due != nil {
-		c.due.declined = a.now
-	}
+	a.noteDeclined(c, g, b)
 	a.refusals.HadTurn(g.index, c.index, g.free)
 	a.filter(c, g, b, a.refusals.BackOff(a.since(), g.index, c.index, b, f.time(), !a.hasRival(c.framework)))
 }
@@ -472,7 +470,7 @@ func (a *Allocator) filter(c *client, g *agent, b *amount.Bundle, d time.Duratio
 		until++ // set after that run was: it holds for it
 	}
 	a.refusals.Refuse(g.index, c.index, g.free, b, time.Duration(until))
-	if a.keeping.hinted.Has(c.index) && a.claimOn(g) != nil { // it may have refused the room of its claim
+	if a.keeping.shaped.Has(c.index) && a.claimOn(g) != nil { // it may have refused the room of its claim
 		a.changed(g)
 	}
 }

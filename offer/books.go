@@ -204,7 +204,7 @@ func (r *run) give(c *client, g *agent, v *verdict, p purpose) {
 	} else {
 		a.issue(c, g, b).gang = p.isForGang()
 	}
-	if a.keeping.hinted.Has(c.index) {
+	if a.keeping.shaped.Has(c.index) {
 		a.noteGrant(c, g, b, p)
 	}
 	if c.isCut() && c.waits() <= 0 { // if it waits again, it may get the rest of g

@@ -2,7 +2,6 @@ package offer_test
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -208,10 +207,9 @@ func TestOnlyWholeJobsAreGuaranteed(t *testing.T) {
 	require.InDeltaSlice(t, []float64{1, 1}, l.meanOf(10*time.Hour, a, b), .01)
 }
 
-// Most tasks take an hour, and some take two days. A guaranteed gang of 5 agents mostly does not wait for these, although
-// about half of the agents have one.
+// Most tasks take an hour, and some take two days. A guaranteed gang of 5 agents does not wait for these, although about
+// half of the agents have one.
 func TestAGuaranteedGangAmongTasksOfMixedAges(t *testing.T) {
-	var waits []time.Duration
 	for seed := range uint64(long.Or(t, 9, 1)) {
 		l := newLab(t, seed, 20, 8)
 		l.guarantee("b", 40)
@@ -226,15 +224,29 @@ func TestAGuaranteedGangAmongTasksOfMixedAges(t *testing.T) {
 		l.join("ann", "a", mixed)
 		l.run(time.Duration(long.Or(t, 60, 30)) * time.Hour)
 		l.join("bob", "b", gang)
-		begin := l.now
-		for len(gang.starts) == 0 && l.now.Sub(begin) < 3*day {
+		for hours := 0; len(gang.starts) == 0; hours++ {
+			require.Less(t, hours, 12, "seed %d", seed)
 			l.run(time.Hour)
 		}
-		waits = append(waits, l.now.Sub(begin))
+		require.Greater(t, l.meanOf(time.Minute, mixed)[0], 119., "the spare agents are in use again")
 	}
-	slices.Sort(waits)
-	require.LessOrEqual(t, waits[len(waits)/2], 12*time.Hour, "the median of %v", waits)
-	require.Less(t, slices.Max(waits), 2*day, "no gang waits for a whole long task")
+}
+
+// One job has its room on the only agent, and another one has the room that a guarantee leaves. They do not wait for each other.
+func TestRoomOnAnAgentAndBelowALimitHaveOneOrder(t *testing.T) {
+	seeds(t, func(seed uint64) {
+		l := newLab(t, seed, 1, 8)
+		l.guarantee("c", 5)
+		large, teammate, other := l.jobs(endless, 4, time.Hour), l.jobs(endless, 2, 2*time.Hour), l.jobs(endless, 2, 2*time.Hour)
+		l.join("ann", "c", teammate)
+		l.run(time.Minute)
+		l.join("bob", "b", other)
+		l.join("eve", "c", large)
+		for range 10 {
+			means := l.meanOf(6*time.Hour, large, teammate, other)
+			require.Greater(t, 4*means[0]+2*means[1]+2*means[2], 5., "seed %d: %v", seed, means)
+		}
+	})
 }
 
 // A user gives up kept room again and again, each time with a new framework and sub-role. The pauses double. They do not apply to

@@ -39,7 +39,7 @@ type client struct {
 	constraints *constraints           // nil: none
 
 	hint      *Hint
-	shapes    []shape   // of the hint
+	shapes    []shape   // of the hint, or else of its guess
 	offering  offering  // what the hint does to its offers
 	keepsRoom bool      // see Offer.KeepsRoom
 	gangs     bool      // the hint has gangs, and each is offered room for all its members at once
@@ -104,7 +104,7 @@ func (a *Allocator) ensureClient(f *framework, n role.Name) *client {
 	}
 	c := &client{index: a.clients.next(), framework: f, role: a.track(n)}
 	if a.rules.KeepWhole > 0 {
-		c.due = new(due)
+		c.due = &due{joined: a.now}
 	}
 	a.clients.put(struct{}{}, c)
 	c.role.clients = append(c.role.clients, c)
@@ -466,6 +466,7 @@ func (a *Allocator) Revive(now Time, f FrameworkID, roles ...role.Name) error {
 		a.quota.Alive(c.role.index, a.since())
 		c.suppressed = false
 		a.relist(c)
+		a.noteRevived(c)
 	}
 	a.eachPair(nil, a.frameworks.get(f), a.unfilter)
 	a.requestFor(clients...)

@@ -150,7 +150,7 @@ func compileShape(s *Shape, old []shape, reused *[mostShapes]bool) (made shape, 
 	s.Hosts, s.Avoid, s.Volumes, s.Ports, s.Members = sorted(s.Hosts), sorted(s.Avoid), sorted(s.Volumes), sorted(s.Ports), max(s.Members, 1)
 	was := -1
 	for i := range old {
-		if !reused[i] && s.isLike(&old[i]) {
+		if !reused[i] && !old[i].guessed && s.isLike(&old[i]) {
 			was, reused[i] = i, true
 			break
 		}

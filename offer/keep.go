@@ -12,6 +12,7 @@ import (
 //
 //	keep_targets.go   how many tasks each shape is due: its target
 //	keep_demand.go    what each client wants, and how many tasks each shape lacks of its target
+//	keep_guess.go     what a client without a hint seems to want
 //	keep_services.go  which tasks will not end
 //	keep_claims.go    on which agents room is kept for the lacking tasks
 //	keep_limits.go    the same for room below a limit
@@ -24,6 +25,7 @@ import (
 type keeping struct {
 	keep.Book
 	hinted  amount.Set // clients with a hint
+	shaped  amount.Set // clients with a hint or a guess
 	dirty   amount.Set // those whose lack the next run measures again
 	offered amount.Set // those that were offered kept room, and have not used it yet
 	roomy   amount.Set // agents whose free part passes the minimum
@@ -65,7 +67,7 @@ const (
 func (ks *keeping) clone() keeping {
 	c := *ks
 	c.Book, c.claims, c.wants, c.limits = ks.Clone(), slices.Clone(ks.claims), slices.Clone(ks.wants), slices.Clone(ks.limits)
-	for _, set := range []*amount.Set{&c.hinted, &c.dirty, &c.offered, &c.roomy, &c.freed, &c.kept} {
+	for _, set := range []*amount.Set{&c.hinted, &c.shaped, &c.dirty, &c.offered, &c.roomy, &c.freed, &c.kept} {
 		*set = slices.Clone(*set)
 	}
 	return c
@@ -87,6 +89,10 @@ func (a *Allocator) rehinted(c *client, old []shape) {
 	ks.hinted.Drop(c.index)
 	if c.hint != nil {
 		ks.hinted.Add(c.index)
+	}
+	ks.shaped.Drop(c.index)
+	if len(c.shapes) > 0 {
+		ks.shaped.Add(c.index)
 	}
 	a.review(c)
 }
@@ -137,7 +143,7 @@ func (a *Allocator) review(c *client) {
 // touch records that the demand or the resources of c have changed.
 func (a *Allocator) touch(c *client) {
 	a.keeping.stale = true
-	if a.keeping.hinted.Has(c.index) {
+	if a.keeping.shaped.Has(c.index) {
 		a.keeping.dirty.Add(c.index)
 	}
 }
@@ -175,7 +181,7 @@ func (a *Allocator) nextTargets() Time {
 
 // nextReview returns when a run must be requested to compute the targets.
 func (a *Allocator) nextReview() (Time, bool) {
-	if a.sched.wanted || a.sched.paused || a.keeping.hinted.Len() == 0 {
+	if a.sched.wanted || a.sched.paused || a.keeping.shaped.Len() == 0 {
 		return 0, false
 	}
 	at := a.nextTargets()
@@ -200,6 +206,9 @@ func (a *Allocator) reviewClaims() {
 	defer func() { clear(ks.freed) }() // this run visits them
 	a.noteUnused()
 	if ks.hinted.Len() == 0 {
+		for i := range ks.shaped.All() {
+			a.dropGuess(a.clients.list[i])
+		}
 		a.chargeIdle()
 		return
 	}
@@ -208,7 +217,7 @@ func (a *Allocator) reviewClaims() {
 		a.renewTargets()
 	}
 	for i := range ks.dirty.All() {
-		if ks.hinted.Has(i) {
+		if ks.shaped.Has(i) {
 			a.fitClaims(a.clients.list[i])
 		}
 	}

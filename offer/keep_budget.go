@@ -66,13 +66,28 @@ func (a *Allocator) mayAfford(c *client, s *shape) bool {
 	case s.members >= s.Members:
 		return false
 	}
-	return a.overdraft() == 0 || a.lacksGuarantee(c)
+	return a.overdraft() == 0 || a.fitsGuarantee(c, s) // that much room is idle anyway
 }
 
-// lacksGuarantee reports whether the role of c, or one above it, is below its guarantee. That much room is idle anyway.
-func (a *Allocator) lacksGuarantee(c *client) bool {
+// spareFor returns for how many tasks s may keep room beyond those that it lacks. Nobody knows on which agents the long tasks are, and a
+// gang waits for the slowest of its agents. So a guaranteed job that is late waits in twice as many places, and takes the first ones.
+func (a *Allocator) spareFor(c *client, s *shape) int {
+	if s.guessed || !s.mayClaim || a.waited(s) < a.keeping.Late() || !a.fitsGuarantee(c, s) {
+		return 0
+	}
+	return s.Members
+}
+
+// fitsGuarantee reports whether a job of s fits whole into the unmet guarantee of the role of c, or of one above it.
+func (a *Allocator) fitsGuarantee(c *client, s *shape) bool {
 	for n := c.role; n != nil && a.quota.Count > 0; n = n.parent {
-		if a.quota.IsUnmet(n.index) {
+		named, fits := false, true
+		for i := range s.unit.Len() {
+			if q, job := a.quota.Account(n.index, i), s.unit.Get(i)*int64(s.Members); q.Guarantee > 0 && job > 0 {
+				named, fits = true, fits && q.Consumed+job <= q.Guarantee
+			}
+		}
+		if named && fits {
 			return true
 		}
 	}

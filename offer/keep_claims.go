@@ -32,7 +32,21 @@ type shapeClaims struct {
 	claims         []int32 // their agents
 	members, ready int
 	progress       Time       // the latest progress of any of them, or the start of a job
+	spare          int        // more tasks than it lacks, for which it may wait; see spareFor
 	tried          amount.Set // agents on which a claim has lingered since a job last started
+}
+
+// mostKept returns for how many tasks s may keep room.
+func (s *shape) mostKept() int {
+	if s.ready >= s.lack {
+		return s.lack
+	}
+	return s.lack + s.spare
+}
+
+// seeksOtherAgents reports whether s has waited too long on its agents, and only other ones can help it.
+func (s *shape) seeksOtherAgents() bool {
+	return (s.spare > 0 || s.tried != nil) && (s.members >= s.lack || s.short == 1)
 }
 
 // cost says how bad agent g is for a claim of s with this gap; 0 means ready. The agent that lacks least often lacks it for the longest
@@ -53,7 +67,8 @@ func (a *Allocator) claimOn(g *agent) *claim {
 }
 
 // keepOn renews the claims on these agents, and gives their free room to the shapes that lack tasks. Shapes that have nothing come
-// first. Then come shapes that fit into the room now. Last come shapes that must wait for more tasks to end.
+// first, and those whose claims are stuck. Then come shapes that fit into the room now: they would take all of it, because each task that
+// ends leaves room for its successor. Last come shapes that must wait for more tasks to end.
 func (a *Allocator) keepOn(agents []*agent) {
 	for _, g := range agents {
 		if k := a.claimOn(g); k != nil {
@@ -83,6 +98,7 @@ func (a *Allocator) keepOn(agents []*agent) {
 	}
 	always := func(*shape) bool { return true }
 	offer(a.keepFirstJob, func(s *shape) bool { return s.short == 1 && s.members < s.Members })
+	offer(a.keepWaiting, (*shape).seeksOtherAgents)
 	offer(a.keepReady, always)
 	offer(a.keepWaiting, always)
 }
@@ -182,7 +198,7 @@ func (a *Allocator) placesFor(c *client, s *shape, agents []*agent, below float6
 func (a *Allocator) mayWaitForMore(c *client, s *shape) bool {
 	switch {
 	case s.members >= s.lack:
-		return false
+		return s.members < s.mostKept()
 	case s.members%s.Members > 0: // a gang needs all its members
 		return true
 	case !s.mayClaim, a.bounds.KeptWhole > 0 && a.waitingJobs() >= a.bounds.KeptWhole:
@@ -195,7 +211,7 @@ func (a *Allocator) mayWaitForMore(c *client, s *shape) bool {
 func (a *Allocator) waitingJobs() (n int) {
 	for _, w := range a.keeping.wants {
 		_, s := a.shapeOf(w)
-		n += (s.members+s.Members-1)/s.Members - s.ready/s.Members
+		n += (min(s.members, s.lack)+s.Members-1)/s.Members - s.ready/s.Members
 	}
 	return n
 }
@@ -222,6 +238,9 @@ func (a *Allocator) gapOn(c *client, s *shape, g *agent) (fit int, gap float64) 
 // worstClaim returns the agent of the claim of s with the highest cost, and that cost. It is 0 if all are ready.
 func (a *Allocator) worstClaim(s *shape) (worst *agent, most float64) {
 	for _, g := range s.claims {
+		if s.guessed && len(a.agents.list[g].offers) > 0 { // the room that it has gathered only seems to be gone
+			continue
+		}
 		if cost := s.cost(g, a.keeping.claims[g].gap); cost > 0 && cost >= most {
 			worst, most = a.agents.list[g], cost
 		}
@@ -229,10 +248,11 @@ func (a *Allocator) worstClaim(s *shape) (worst *agent, most float64) {
 	return worst, most
 }
 
-// trim ends the claims for more tasks than shape i of c lacks: first those that wait, beginning with the worst.
+// trim ends the claims for more tasks than shape i of c may keep: first those that wait, beginning with the worst.
 func (a *Allocator) trim(c *client, i int) {
 	s, claims := &c.shapes[i], a.keeping.claims
-	if s.members <= s.lack {
+	most := s.mostKept()
+	if s.members <= most {
 		return
 	}
 	list := slices.Clone(s.claims)
@@ -241,10 +261,10 @@ func (a *Allocator) trim(c *client, i int) {
 		for _, at := range slices.Backward(list) {
 			g := a.agents.list[at]
 			k := a.claimOn(g)
-			if k == nil || s.members <= s.lack {
+			if k == nil || s.members <= most {
 				continue
 			}
-			members := k.members - (s.members - s.lack)
+			members := k.members - (s.members - most)
 			if sparesReady {
 				members = max(members, k.ready)
 			}

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/proffer-go/proffer/offer/internal/amount"
-	"github.com/proffer-go/proffer/offer/internal/keep"
 	"github.com/proffer-go/proffer/offer/internal/target"
 )
 
@@ -20,6 +19,7 @@ type shapeDue struct {
 	short    float64    // the part of its target that it lacks, as far as its user lacks that as a whole; from 0 to 1
 	blocked  bool       // services leave no room for a job; set only for the first waiting shape
 	mayClaim bool       // it may keep room on more agents
+	guessed  bool       // no hint lists it; see guess
 	passed   amount.Vec // what later shapes have started since one of its jobs last did
 }
 
@@ -77,25 +77,6 @@ func (a *Allocator) demandOf(c *client, held amount.Vec, resting *amount.Vec) de
 		d.shapes[i] = a.wishOf(c, &c.shapes[i])
 	}
 	d.split(c, held)
-	return d
-}
-
-// demandWithoutHint assumes that c wants ever more, unless it has only declined of late.
-func (a *Allocator) demandWithoutHint(c *client, held amount.Vec) demand {
-	d := demand{earlier: inPieces(held)}
-	onlyDeclines := c.due.declined > c.due.launched && a.now.Sub(c.due.launched)/2 >= max(a.keeping.Usual(), keep.Shortest/2)
-	if !c.listed() || onlyDeclines {
-		return d
-	}
-	w := &d.earlier.wish
-	w.Tasks = amount.MostUnits
-	if w.Unit.IsZero() {
-		w.Unit.Set(cpus, oneCPU)
-	}
-	w.Allows = func(i int32) bool {
-		g := a.agents.list[i]
-		return a.hidden(c, g) == 0 && (c.constraints == nil || c.constraints.allow(g))
-	}
 	return d
 }
 
@@ -178,10 +159,10 @@ func (a *Allocator) noteLaunch(c *client, b *amount.Bundle, forGang bool) {
 	}
 	c.due.launched = a.now
 	a.touch(c)
-	if !a.keeping.hinted.Has(c.index) {
-		return
-	}
 	a.noteUsed(c, b)
+	if c.hint == nil {
+		c.due.guess.launched(b)
+	}
 	var started *shape
 	for i := range c.shapes {
 		if s := &c.shapes[i]; s.Count > 0 && s.isGang() == forGang && b.Res.ContainsQuantities(s.Unit) {

@@ -76,11 +76,16 @@ func (a *Allocator) keptOn(g *agent, k *claim) resource.Quantities {
 }
 
 // mustLeave reports whether v must leave the room of k free. The keeper may take it only for its job. Others may take it only for a
-// guarantee, and not to replace their tasks there: then the room would never become free.
+// guarantee, and not to replace their tasks there: then the room would never become free. Or they take it because the keeper must wait
+// for their start anyway.
 func (a *Allocator) mustLeave(c *client, g *agent, v *verdict, k *claim, p purpose) bool {
 	switch d, s := a.shapeOf(k.want); {
+	case a.waitsBehind(k.want, c):
+		return false
 	case d != c:
 		return !a.isGuaranteedBeside(c, d, g, v) || slices.Contains(k.left, c.index)
+	case s.guessed:
+		return false // its task may be smaller than the guess
 	case p.isForGang():
 		return p.gang.shape != s
 	case c.isCut() && c.firstFit(g, v.Res) == nil:
@@ -115,7 +120,7 @@ func (a *Allocator) isGuaranteedBeside(c, keeper *client, g *agent, v *verdict) 
 	return false
 }
 
-// noteGrant is called after c, which has a hint, was offered b of g. This may serve its claim, or use its rests.
+// noteGrant is called after c, which has a shape, was offered b of g. This may serve its claim, or use its rests.
 func (a *Allocator) noteGrant(c *client, g *agent, b *amount.Bundle, p purpose) {
 	ks := &a.keeping
 	if ks.Resting(c.index) > 0 {
@@ -130,6 +135,10 @@ func (a *Allocator) noteGrant(c *client, g *agent, b *amount.Bundle, p purpose) 
 		}
 	}
 	if p.isForGang() { // offerGang goes on when all members have their offers
+		return
+	}
+	if c.isGuessed() { // its answer will tell more
+		a.touch(c)
 		return
 	}
 	a.fitClaims(c)

@@ -158,6 +158,26 @@ func (a *Allocator) comesBefore(k *limitClaim, c *client) bool {
 	return s.short == 1 && a.seniority(d) < a.seniority(c)
 }
 
+// waitsBehind reports whether a job of w has its room on agents, but cannot start before a job of c, which has its room below a limit.
+// Each could wait for the other's room for ever, so the order below the limit holds on the agents, too.
+func (a *Allocator) waitsBehind(w want, c *client) bool {
+	d, s := a.shapeOf(w)
+	for at := range a.keeping.limits {
+		k := &a.keeping.limits[at]
+		if s.ready < s.Members || k.client != c.index || !a.countsFor(k, d) || !a.comesBefore(k, d) {
+			continue
+		}
+		_, first := a.shapeOf(k.want)
+		for i := range s.unit.Len() {
+			job, left := s.unit.Get(i)*int64(s.Members), a.roomBelow(k, i)-first.unit.Get(i)*int64(first.Members)
+			if 0 <= left && left < job {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // limitsOver returns the claims below limits that c must leave free if it is offered room on g.
 func (a *Allocator) limitsOver(c *client, g *agent, room resource.Resources) (list []*limitClaim) {
 	if len(a.keeping.limits) == 0 {

@@ -28,8 +28,10 @@ type due struct {
 	userHas  bool       // its principal has several clients, and holds all of its target
 	past     float64    // its mean share of late, with the room that was kept for it
 	present  float64    // the same when the targets were computed
+	joined   Time       // it entered its role then
 	launched Time       // it last started a task then
 	declined Time       // and last declined an offer then
+	guess    guess      // while it has no hint
 }
 
 // model is the copy of the cluster, with the nodes of its tree.
@@ -64,7 +66,13 @@ func (a *Allocator) renewTargets() {
 		Cluster: target.New(a.order.ShareOf, a.agents.len()), a: a, clients: make([]modelClient, len(a.clients.list)),
 		roles: map[*node]*target.Node{}, own: map[*node]*target.Node{}, users: map[keep.User]*target.Node{}, used: map[*target.Node]*holding{},
 	}
-	ks.stale, ks.alarm = false, endOfTime
+	ks.alarm = endOfTime
+	for c := range a.clients.all() {
+		if c.hint == nil {
+			a.renewGuess(c)
+		}
+	}
+	ks.stale = false
 	a.findServices()
 	agents, steps := a.agentsToFill()
 	m.addAgents(agents)
@@ -265,15 +273,15 @@ func (m *model) addDemand(c *client) {
 // readTargets takes the result of the filling. Senior clients are first to keep room within the target of their principal.
 func (m *model) readTargets() {
 	a := m.a
-	var hinted []*client
-	for i := range a.keeping.hinted.All() {
-		hinted = append(hinted, a.clients.list[i])
+	var shaped []*client
+	for i := range a.keeping.shaped.All() {
+		shaped = append(shaped, a.clients.list[i])
 	}
-	slices.SortStableFunc(hinted, func(c, d *client) int {
+	slices.SortStableFunc(shaped, func(c, d *client) int {
 		x, y := m.clients[c.index].node, m.clients[d.index].node
 		return cmp.Or(cmp.Compare(y.Kept, x.Kept), cmp.Compare(x.Past, y.Past))
 	})
-	for _, c := range hinted {
+	for _, c := range shaped {
 		x := &m.clients[c.index]
 		user := x.node
 		if a.hasUser(c) {
@@ -281,6 +289,9 @@ func (m *model) readTargets() {
 		}
 		c.due.base, c.due.fillers, c.due.whole, c.due.ofUser = x.earlier.got(), x.fillers.held, *x.node.Due(), *user.Due()
 		c.due.base.Add(&x.services)
+		if c.isGuessed() {
+			x.shapes[0].Got, c.due.base = a.guessedTarget(c)
+		}
 		c.due.userHas = m.used[user].clients > 1 && m.excess(user) > -tiny
 		most := 0.
 		for n := x.node.Up; n != m.Root; n = n.Up {
@@ -291,6 +302,7 @@ func (m *model) readTargets() {
 			a.setTarget(c, i, x.shapes[i].Got)
 			s.blocked = s.target == 0 && s == c.firstWaiting() && !a.fitsBesideServices(c, s)
 			s.mayClaim = most < s.size-tiny && a.pauseOf(c, s) == 0
+			s.spare = a.spareFor(c, s)
 		}
 		a.fitClaims(c)
 		for i := range c.shapes {
@@ -311,7 +323,7 @@ func (m *model) excess(n *target.Node) float64 {
 func (a *Allocator) listWants() {
 	ks := &a.keeping
 	ks.wants = ks.wants[:0]
-	for i := range ks.hinted.All() {
+	for i := range ks.shaped.All() {
 		for j := range a.clients.list[i].shapes {
 			if a.clients.list[i].shapes[j].target > 0 {
 				ks.wants = append(ks.wants, want{i, j})

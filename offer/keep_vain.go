@@ -18,6 +18,9 @@ func (a *Allocator) pausedJob(c *client, s *shape) keep.Job {
 	if j.Principal == "" {
 		j.Principal = "\x00" + string(c.role.top().name)
 	}
+	if s.guessed { // a wrong guess must not delay the principal's hinted jobs
+		j.Principal += "\x00guess"
+	}
 	return j
 }
 
@@ -92,7 +95,7 @@ func (a *Allocator) endStalled() {
 		if !ks.roomy.Has(i) { // nothing is idle
 			k.progress = a.now
 		}
-		if k.ready < k.members && a.now.Sub(k.progress) >= ks.Lingering(s.tried.Len()/max(s.lack, 1)) {
+		if k.ready < k.members && a.now.Sub(k.progress) >= ks.Lingering(s.tried.Len()/max(s.mostKept(), 1)) {
 			s.tried.Add(i)
 		}
 		progress := k.progress
@@ -146,9 +149,9 @@ func (a *Allocator) noteKeptOffer(c *client, s *shape, k *claim) {
 
 // noteUsed records that c has accepted b, which may be the room that was kept for it.
 func (a *Allocator) noteUsed(c *client, b *amount.Bundle) {
-	if a.keeping.offered.Has(c.index) && b.Res.ContainsQuantities(c.keptOffer.shape.Unit) {
+	if s := c.keptOffer.shape; a.keeping.offered.Has(c.index) && (s.guessed || b.Res.ContainsQuantities(s.Unit)) {
 		a.keeping.offered.Drop(c.index)
-		a.keeping.Started(a.pausedJob(c, c.keptOffer.shape))
+		a.keeping.Started(a.pausedJob(c, s))
 	}
 }
 

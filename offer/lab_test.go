@@ -25,6 +25,7 @@ type member struct {
 	id       offer.FrameworkID
 	role     role.Name
 	kinds    []*kind
+	silent   bool // it sends no hints
 	services map[offer.AgentID]resource.Quantities
 }
 
@@ -71,7 +72,18 @@ func (l *lab) join(principal string, r role.Name, kinds ...*kind) *member {
 	return m
 }
 
+// joinSilently adds a framework without hints.
+func (l *lab) joinSilently(principal string, r role.Name, kinds ...*kind) *member {
+	m := l.join(principal, r, kinds...)
+	m.silent = true
+	l.ok(l.a.SetHint(l.now, m.id, m.role, nil))
+	return m
+}
+
 func (l *lab) hint(m *member) {
+	if m.silent {
+		return
+	}
 	h := offer.Hint{Unit: oneTask.Quantities()}
 	for _, k := range m.kinds {
 		s := offer.Shape{Unit: k.task.Quantities(), Count: k.left * max(k.members, 1), Running: k.running, Members: k.members, Apart: k.members > 0}

@@ -140,6 +140,8 @@ type Rules struct {
 	//
 	// Room is kept for all tasks that a client lacks of its share: up to a fifth of the cluster, and beyond that for one job of each
 	// shape. Bounds.KeptWhole can limit the jobs. A principal who has kept room in vain must wait before keeping room again.
+	//
+	// While any client has a hint, room is also kept for the clients without one. The size of their tasks is guessed from their answers.
 	KeepWhole time.Duration
 	// Rescind allows the allocator to take back offers: for changed agents, quota, weights, roles, operators and time.
 	Rescind bool

@@ -14,6 +14,7 @@ import (
 	"github.com/proffer-go/proffer/internal/long"
 	"github.com/proffer-go/proffer/internal/runner"
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
 	"github.com/proffer-go/proffer/resource"
@@ -21,7 +22,8 @@ import (
 )
 
 // Users with endless commands of any size get what they are due, to within one command and a tenth. The clusters are random, with
-// teams, sub-roles, weights, racks, gpus and services. The test counts what the agents run, and judges that with a model of its own.
+// teams, sub-roles, weights, racks, gpus, services and frameworks without hints. The test counts what the agents run, and judges that
+// with a model of its own.
 //
 // Where a task lands is luck, so one cluster in twenty may fall short. None may starve a user.
 func TestEverybodyGetsTheirDue(t *testing.T) {
@@ -60,6 +62,7 @@ type siteUser struct {
 	role       role.Name
 	cpus, gpus int
 	rack       string // "": any
+	silent     bool   // a framework that sends no hints
 }
 
 func drawSite(seed uint64) site {
@@ -83,7 +86,30 @@ func drawSite(seed uint64) site {
 		s.weights[u.role] = []int{1, 1, 2, 4}[n(4)]
 		s.users = append(s.users, u)
 	}
+	if u := &s.users[n(len(s.users))]; seed%3 == 2 && u.gpus == 0 && u.rack == "" {
+		u.silent = true
+	}
 	return s
+}
+
+// silent is a framework without hints. It starts as many tasks as fit into each offer.
+type silent struct {
+	framework.NopScheduler
+	name    string
+	needs   resource.Resources
+	started int
+}
+
+func (s *silent) ResourceOffers(d framework.Driver, offers []msg.Offer) {
+	for _, o := range offers {
+		var reply framework.Reply
+		for rest := o.Resources; rest.Contains(s.needs); rest = rest.SubSaturating(s.needs) {
+			s.started++
+			id := msg.TaskID(fmt.Sprint(s.name, ".", s.started))
+			reply.Tasks = append(reply.Tasks, msg.TaskInfo{ID: id, Name: s.name, Resources: s.needs, Command: &msg.CommandInfo{Value: "work"}})
+		}
+		_ = framework.Answer(d, reply, o)
+	}
 }
 
 func (s site) rackOf(agent int) string { return fmt.Sprint("r", min(agent/s.inRack, 1)) }
@@ -120,6 +146,7 @@ func (s site) play(t *testing.T) (got []float64) {
 		m.submit("web", web, Options{Restart: true})
 		m.Advance(3 * time.Second)
 	}
+	settling := 5 * commandLength
 	for i, u := range slices.Backward(s.users) {
 		require.NoError(t, m.Operate(msg.UpdateWeights{Weights: []role.Weight{{Role: u.role, Weight: float64(s.weights[u.role])}}}))
 		spec := job(fmt.Sprint("user", i), endless, u.cpus)
@@ -127,9 +154,16 @@ func (s site) play(t *testing.T) (got []float64) {
 		if u.rack != "" {
 			spec.On = []runner.Pair{{Name: "rack", Value: u.rack}}
 		}
-		m.beginAs(spec.Name, u.role, spec)
+		if !u.silent {
+			m.beginAs(spec.Name, u.role, spec)
+			continue
+		}
+		info := msg.FrameworkInfo{Name: spec.Name, User: spec.Name, Roles: []role.Name{u.role}}
+		info.Capabilities = msg.Capabilities{MultiRole: true, GPUResources: true}
+		m.Scheduler(info, &silent{name: spec.Name, needs: cpusOf(u.cpus)})
+		settling += 10 * commandLength // the allocator must find its size
 	}
-	m.Advance(5 * commandLength)
+	m.Advance(settling)
 	mean := m.measure(4 * commandLength)
 	for i, u := range s.users {
 		got = append(got, mean[fmt.Sprint("user", i)]/float64(u.cpus))

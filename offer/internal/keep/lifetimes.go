@@ -113,6 +113,9 @@ func (b *Book) PastOf(now time.Duration, u User) float64 {
 	return float64(l.past * (1 - b.Fading(now-l.left)))
 }
 
+// Late returns after how long most tasks have ended that a claim waits for.
+func (b *Book) Late() time.Duration { return max(times(2, b.mean), Shortest) }
+
 // Lingering returns after how long without progress a claim should try another agent. That is three mean lifetimes at first, and twice as
 // long after each round of moves. So a job does not wander for ever if all agents have long tasks.
 func (b *Book) Lingering(rounds int) time.Duration {

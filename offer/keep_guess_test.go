@@ -75,11 +75,12 @@ func TestNothingIsGuessedWithoutAnyHint(t *testing.T) {
 	small, large := l.jobs(endless, 1, time.Minute), l.jobs(endless, 8, time.Minute)
 	ann := l.join("ann", "a", small)
 	l.run(time.Minute)
-	l.joinSilently("bob", "b", large)
-	for i := 0; small.running > 12; i++ {
+	bob := l.joinSilently("bob", "b", large)
+	for i := 0; small.running > 13; i++ {
 		require.Less(t, i, 600, "room is kept for bob")
 		l.run(time.Second)
 	}
+	require.Equal(t, bob.id, l.a.KeptRoom()[1].Framework)
 	ann.silent = true
 	l.ok(l.a.SetHint(l.now, ann.id, ann.role, nil))
 	l.run(10 * time.Second)

@@ -23,14 +23,18 @@ type KeptRoom struct {
 	Due, Holds resource.Quantities
 }
 
-// KeptRoom lists the clients whose hints have tasks that were not offered room in the last run.
+// KeptRoom lists the clients whose hints have tasks that were not offered room in the last run. It also lists those without a hint for
+// which room is kept; their Unit is a guess.
 func (a *Allocator) KeptRoom() (list []KeptRoom) {
-	for i := range a.keeping.hinted.All() {
+	for i := range a.keeping.shaped.All() {
 		c := a.clients.list[i]
-		if !a.hasWaitingTasks(c) {
+		if !c.isGuessed() && !a.hasWaitingTasks(c) {
 			continue
 		}
 		x := a.keptRoomOf(c)
+		if c.isGuessed() && x.Unit.IsEmpty() {
+			continue
+		}
 		for j := range c.shapes {
 			for _, g := range c.shapes[j].claims {
 				x.Agents = append(x.Agents, a.agents.list[g].id)

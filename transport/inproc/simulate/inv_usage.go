@@ -207,7 +207,8 @@ func (x *usage) written(t *term, changed bool) error {
 	maps.DeleteFunc(x.jobs, func(_ msg.Holder, j *job) bool { return max(j.launched, j.ran.to) < now.Add(-2*time.Hour) })
 	for _, row := range slices.Concat(slices.Sorted(maps.Keys(least)), slices.Sorted(maps.Keys(x.stored))) {
 		for i, is := range x.stored[row] {
-			if was := before[row][i]; is < least[row][i]-rounding || is > most[row][i]+rounding {
+			was := before[row][i]
+			if is < least[row][i]-rounding || is > most[row][i]+rounding {
 				return fmt.Errorf("%s adds %.2f seconds of %s for %s; it must be %.2f to %.2f",
 					t.node, is-was, counted[i], row, least[row][i]-was, most[row][i]-was)
 			}

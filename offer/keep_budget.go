@@ -69,7 +69,7 @@ func (a *Allocator) mayAfford(c *client, s *shape) bool {
 	return a.overdraft() == 0 || a.fitsGuarantee(c, s) // that much room is idle anyway
 }
 
-// spareFor returns for how many tasks s may keep room beyond those that it lacks. Nobody knows on which agents the long tasks are, and a
+// spareFor returns for how many tasks s may keep room beyond the lacking ones. The allocator cannot see which tasks are long, and a
 // gang waits for the slowest of its agents. So a guaranteed job that is late waits in twice as many places, and takes the first ones.
 func (a *Allocator) spareFor(c *client, s *shape) int {
 	if s.guessed || !s.mayClaim || a.waited(s) < a.keeping.Late() || !a.fitsGuarantee(c, s) {

@@ -12,7 +12,7 @@ import (
 // This file guesses a shape for a client without a hint, from its answers. Room is kept for that shape like for any other. Otherwise the
 // clients with hints would keep all room that becomes free, and leave it only gaps that are too small. Its offers stay uncut.
 //
-// While no client has a hint, nothing is guessed: then nobody keeps room.
+// While no client has a hint, nothing is guessed, and no room is kept.
 
 // guess says what a client without a hint seems to wait for.
 type guess struct {

@@ -176,6 +176,27 @@ func TestSurvivorKeepsItsGPU(t *testing.T) {
 	}
 }
 
+// A command with --stdin cannot outlive its agent, but its process survives the crash. The next command does not get its gpu.
+//
+// docs/failures.md §8
+func TestOrphanKeepsItsGPU(t *testing.T) {
+	t.Parallel()
+	c := startOneGPU(t)
+	startProffer(t, "run", "--master", c.url, "--stdin", "--gpus", "1", "--", "sh", "-c", c.stubborn("pid"))
+	pid := pidIn(t, c.dir+"/pid")
+	release := holdAtExit(t, pid)
+	require.NoError(t, c.agent.Process.Kill())
+	require.Error(t, c.agent.Wait())
+	c.startAgent()
+	trouble := fmt.Sprint("restart have survived SIGKILL: ", pid)
+	c.await("agents", trouble)
+	next := c.do("submit --gpus 1", fmt.Sprintf(`! grep -s '^State:.[^ZX]' /proc/%d/status`, pid))
+	c.await("why "+next, trouble)
+	release()
+	c.do("wait " + next)
+	require.NotContains(t, c.do("agents"), trouble)
+}
+
 // docs/failures.md §9
 func TestSickAgentGetsNoTasks(t *testing.T) {
 	t.Parallel()

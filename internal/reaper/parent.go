@@ -141,7 +141,7 @@ func (g *guardian) guard(c Command, stdout, stderr, orders *os.File) bool {
 			g.kill()
 		}
 	}()
-	go g.obey(orders)
+	go g.obey(orders, c.StateDir)
 	if l := g.lasting; l != nil && l.Limit > 0 {
 		defer time.AfterFunc(l.Limit, g.timeUp).Stop()
 	}
@@ -184,7 +184,7 @@ func (g *guardian) begin(c Command, stdout, stderr *os.File) (finish func(), err
 }
 
 // obey carries out orders until no program can send any.
-func (g *guardian) obey(orders *os.File) {
+func (g *guardian) obey(orders *os.File, stateDir string) {
 	for order := make([]byte, 1); ; {
 		_, err := orders.Read(order)
 		g.mu.Lock()
@@ -202,9 +202,14 @@ func (g *guardian) obey(orders *os.File) {
 			if orders = g.await(orders); orders == nil {
 				return
 			}
+		case err == nil && g.lasting == nil: // the program may yet crash before it hears of survivors
+			g.kill()
 		default:
 			g.kill()
 			orders.Close()
+			if g.lasting == nil && stateDir != "" {
+				noteOrphans(stateDir)
+			}
 			return
 		}
 	}

@@ -55,6 +55,8 @@ type Command struct {
 	// MaxOutput limits the size of each of the files stdout and stderr in Dir, in bytes. The output must go to these files. A full file is
 	// renamed to stdout.1 or stderr.1, which replaces the previous one. 0: no limit, and the output may go to other files.
 	MaxOutput int64
+	// StateDir is the absolute directory in which the next run of this program finds the Orphans of a command of Start. "": none.
+	StateDir string
 }
 
 // User is the user that a command runs as.

@@ -4,9 +4,12 @@ package reaper
 
 import (
 	"bytes"
+	"crypto/rand"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // maxSurvivors limits the processes that one command's survivors name.
@@ -25,6 +28,16 @@ func survivors() string {
 		return ""
 	}
 	return strings.Join(ids, ",") + ";" + boot() + ";" + strings.Join(starts, ",")
+}
+
+// noteOrphans stores the survivors for Orphans. Nobody is left to hear of an error.
+func noteOrphans(stateDir string) {
+	time.Sleep(50 * time.Millisecond) // mostly all end meanwhile, and this process with them
+	if processes := survivors(); processes != "" {
+		dir := filepath.Join(stateDir, OrphansDir)
+		_ = os.Mkdir(dir, 0o700)
+		_ = os.Symlink(processes, filepath.Join(dir, rand.Text()))
+	}
 }
 
 // Survivors names the processes of the command that were still there some seconds after SIGKILL; "": none. Only Linux finds them. Call it

@@ -57,6 +57,11 @@ func (m *Machine) runTasks(r msg.RunTasks) error {
 		m.turnAway(r, msg.ReasonExecutorTerminated, "the framework is being shut down here")
 		return nil
 	}
+	if m.reusesSurvivor(r) {
+		m.turnAway(r, msg.ReasonExecutorTerminated, "an earlier task or executor with this id has a process here that has survived SIGKILL; "+
+			"use another id or another agent")
+		return nil
+	}
 	if err := cmp.Or(m.boundRun(r), m.writableRun(r)); err != nil {
 		m.turnAway(r, msg.ReasonTaskInvalid, err.Error())
 		return nil
@@ -139,7 +144,7 @@ func (m *Machine) boundRun(r msg.RunTasks) error {
 	return m.room(len(r.Tasks))
 }
 
-// turnAway refuses tasks because of a bound, or because their framework is being shut down. It also answers for their executor,
+// turnAway refuses tasks that the agent does not record, for example because of a bound. It also answers for their executor,
 // which is not started. An executor that is still here is not reported if its framework is ending, so it does not count.
 func (m *Machine) turnAway(r msg.RunTasks, why msg.Reason, text string) {
 	executor := false

@@ -80,18 +80,32 @@ func TestSurvivorsAreReleasedLast(t *testing.T) {
 	require.True(t, r.sent(msg.Pong{}))
 }
 
-// Three executors have the same id. The first two leave a process each, and the third runs on.
+// docs/failures.md §8
+func TestTheIDOfASurvivorIsTaken(t *testing.T) {
+	r := running(t)
+	r.step(msg.Exited{Container: r.starts["e1"].Container, Survivors: "12"})
+	r.master(msg.AwaitRelease{Holders: []msg.Holder{e1}})
+	r.master(run(true, "t2"))
+	require.Empty(t, r.last.Starts)
+	require.Contains(t, r.updates()[0].Status.Message, "use another id")
+	require.True(t, r.sent(msg.ExitedExecutor{Framework: "F1", Executor: "e1", Status: -1, Survives: true}))
+	r.step(msg.SurvivorsGone{Processes: "12"})
+	r.master(run(true, "t2"))
+	require.Len(t, r.last.Starts, 1)
+}
+
+// Under a master that does not wait, three executors get the same id. The first two leave a process each, and the third runs on.
 //
 // docs/failures.md §8
 func TestSurvivorsWithTheSameID(t *testing.T) {
 	r := running(t)
 	r.step(msg.Exited{Container: r.starts["e1"].Container, Survivors: "12"})
-	r.master(msg.AwaitRelease{Holders: []msg.Holder{e1}})
 	r.master(run(true, "t2"))
 	r.step(msg.Exited{Container: r.starts["e1"].Container, Survivors: "13"})
+	r.master(run(true, "t3"))
+	r.master(msg.AwaitRelease{Holders: []msg.Holder{e1}})
 	r.step(msg.SurvivorsGone{Processes: "13"})
 	require.Empty(t, released(r))
-	r.master(run(true, "t3"))
 	r.step(msg.SurvivorsGone{Processes: "12"})
 	require.Equal(t, []msg.Holder{e1}, released(r))
 }

@@ -28,6 +28,13 @@ func (m *Machine) survives(h msg.Holder) bool {
 	return slices.ContainsFunc(m.survivors, func(s msg.Survivor) bool { return holderOf(s) == h })
 }
 
+// reusesSurvivor reports whether a launch has the id of a survivor that the master waits for. The master could count only one of the two.
+func (m *Machine) reusesSurvivor(r msg.RunTasks) bool {
+	taken := func(h msg.Holder) bool { return m.master.releases.awaited[h] && m.survives(h) }
+	return taken(msg.Holder{Framework: r.Framework.ID, Executor: r.Executor.ID}) ||
+		slices.ContainsFunc(r.Tasks, func(t msg.TaskInfo) bool { return taken(msg.Holder{Framework: r.Framework.ID, Task: t.ID}) })
+}
+
 // takeSurvivorsLabel returns a status without the label that names surviving processes, and notes these. Only the built-in executors
 // are believed.
 func (m *Machine) takeSurvivorsLabel(t *task, st msg.TaskStatus) msg.TaskStatus {

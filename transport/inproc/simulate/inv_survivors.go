@@ -106,7 +106,8 @@ func (x *survivors) fault(f inproc.Fault, begins bool) {
 	}
 }
 
-// died: a restarted agent has no record of executors without Checkpoint, so it cannot learn what they have left. Such processes end here.
+// died: a restarted agent has no record of executors without Checkpoint, so package daemon makes it sick while they have processes.
+// The simulation has no daemon, so such processes end here.
 func (x *survivors) died(n msg.Node) {
 	x.end(n, func(s *survivor) bool { return s.noticed == 0 && !s.of.info.Framework.Checkpoint })
 }

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -15,7 +16,18 @@ import (
 const (
 	RunLabel       = "proffer/run" // its value is the name of the run
 	SubmittedLabel = "proffer/submitted"
+	TimeLimitLabel = "proffer/time-limit" // of each command of a proffer run, as a duration of Go
 )
+
+// TimeLimitOf returns the value of TimeLimitLabel, or 0.
+func TimeLimitOf(f msg.FrameworkInfo) (limit time.Duration) {
+	for _, l := range f.Labels {
+		if l.Key == TimeLimitLabel && l.Value != nil {
+			limit, _ = time.ParseDuration(*l.Value) // an error: some other program has set it
+		}
+	}
+	return max(limit, 0)
+}
 
 // NameForUsers returns the words for a framework in a sentence for other users. It never returns an id.
 func NameForUsers(f msg.FrameworkInfo) string {

@@ -25,7 +25,7 @@ var psCommand = operatorCommand{name: "ps", args: "[NAME…]", summary: "list th
 output. proffer logs, why and kill take the ID, the NAME or the FRAMEWORK of a row.
 
 Runs of proffer submit come first, with the counts of their commands. FLAGS has their priority, time limit and retries,
-and the runs that they still wait for.
+and the runs that they still wait for. TIME_LIMIT is that of a proffer run.
 
 With names or ids it lists only these runs, also if they have ended. --json has the exit_status of each submitted run that has ended.`,
 	flags: func(f *cli.Flags) func(*operator) error {
@@ -286,7 +286,8 @@ func frameworkRows(r master.FrameworksResult) map[offer.FrameworkID]taskRow {
 		run := runName(f.Info)
 		rows[f.Info.ID] = taskRow{Name: cmp.Or(run, f.Info.Name), User: f.Info.User, Resources: amountsByName{}, Since: timeOf(f.Registered),
 			Framework: f.Info.ID, FrameworkName: f.Info.Name, Run: run, short: short[f.Info.ID], roles: f.Info.Roles, principal: f.Info.Principal,
-			submitted: builtin.HasLabel(f.Info.Labels, runs.Label), avoids: runner.AvoidedBy(f.Info), removed: i < len(r.Completed)}
+			submitted: builtin.HasLabel(f.Info.Labels, runs.Label), avoids: runner.AvoidedBy(f.Info), removed: i < len(r.Completed),
+			Settings: runs.Settings{TimeLimit: builtin.TimeLimitOf(f.Info).Seconds()}}
 	}
 	return rows
 }

@@ -127,6 +127,16 @@ func TestPropertyWordsAndTimesAreReadAsWritten(t *testing.T) {
 	}
 }
 
+func TestPsShowsTheTimeLimitOfARun(t *testing.T) {
+	t.Parallel()
+	s := submitter{t, []string{"--master", startLocal(t).master}}
+	s.do("run --name free", "true")
+	s.do("run --name limited --time 2d", "true")
+	require.NotContains(t, s.do("ps free"), "TIME_LIMIT")
+	require.Regexp(t, `PORTS +TIME_LIMIT.*\n.* 2d\b`, s.do("ps limited"))
+	require.Regexp(t, `"time_limit": ?172800`, s.do("ps --json limited"))
+}
+
 // A script with retries runs on real processes, and ps, why, logs and submit tell what has happened.
 func TestSubmitAScriptWithRetries(t *testing.T) {
 	t.Parallel()

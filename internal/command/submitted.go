@@ -125,13 +125,21 @@ func (r flaggedRow) flags() string {
 		}
 	}
 	add(r.Priority != 0, "--priority", r.Priority)
-	add(r.TimeLimit != 0, "--time", timeLimitText(time.Duration(r.TimeLimit*float64(time.Second)).Round(time.Microsecond)))
+	add(r.TimeLimit != 0, "--time", taskRow(r).timeLimit())
 	add(r.Nodes != 0, "--nodes", r.Nodes)
 	add(r.Restart, "--restart", "")
 	add(r.Retries != 0, "--retries", r.Retries)
 	add(r.After != nil, "--after", cutCell(strings.Join(r.After, ","), 40))
 	add(r.AfterEnd != nil, "--after-end", cutCell(strings.Join(r.AfterEnd, ","), 40))
 	return strings.Join(words, " ")
+}
+
+// timeLimit returns the value of --time, or "".
+func (t taskRow) timeLimit() string {
+	if t.TimeLimit == 0 {
+		return ""
+	}
+	return timeLimitText(time.Duration(t.TimeLimit * float64(time.Second)).Round(time.Microsecond))
 }
 
 func (o *operator) printRuns(submitted []taskRow) error {

@@ -29,26 +29,35 @@ func usedColumnsOf(t *master.TaskReport) (c usedColumns) {
 	return usedColumns{finished.Add(-used.Took), finished, new(math.Ceil(float64(used.PeakMem)/(1<<20)*10) / 10), new(used.CPU.Seconds()), used}
 }
 
-// rowWithUse is a row of a table that has ended tasks.
-type rowWithUse struct{ taskRow }
-
-func (t rowWithUse) cells() []string {
+// usedCells returns the columns TOOK and PEAK_MEM.
+func (t taskRow) usedCells() []string {
 	if t.PeakMem == nil {
-		return append(t.taskRow.cells(), "", "")
+		return []string{"", ""}
 	}
-	return append(t.taskRow.cells(), accounting.Duration(t.used.Took), accounting.Memory(*t.PeakMem))
+	return []string{accounting.Duration(t.used.Took), accounting.Memory(*t.PeakMem)}
 }
 
-// writeTasks prints a table of tasks. If one has ended, the table also says what each has used.
+type cellsRow []string
+
+func (r cellsRow) cells() []string { return r }
+
+// writeTasks prints a table of tasks. Its last columns appear only if a task needs them.
 func (o *operator) writeTasks(tasks []taskRow) error {
-	if !slices.ContainsFunc(tasks, func(t taskRow) bool { return t.Ended }) {
-		return writeTable(o.Stdout, taskHeader, tasks)
+	header, rows := "", make([]cellsRow, len(tasks))
+	add := func(names string, cells func(taskRow) []string) {
+		header += names
+		for i, t := range tasks {
+			rows[i] = append(rows[i], cells(t)...)
+		}
 	}
-	rows := make([]rowWithUse, len(tasks))
-	for i, t := range tasks {
-		rows[i] = rowWithUse{t}
+	add(taskHeader, taskRow.cells)
+	if slices.ContainsFunc(tasks, func(t taskRow) bool { return t.TimeLimit > 0 }) {
+		add(" TIME_LIMIT", func(t taskRow) []string { return []string{t.timeLimit()} })
 	}
-	return writeTable(o.Stdout, taskHeader+" TOOK PEAK_MEM", rows)
+	if slices.ContainsFunc(tasks, func(t taskRow) bool { return t.Ended }) {
+		add(" TOOK PEAK_MEM", taskRow.usedCells)
+	}
+	return writeTable(o.Stdout, header, rows)
 }
 
 // peakLines returns the line of proffer why that compares the ended tasks of a proffer run with their request, if there are figures.

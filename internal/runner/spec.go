@@ -111,6 +111,9 @@ func (s *Spec) Framework(user, principal string) msg.FrameworkInfo {
 		FailoverTimeout: failoverTimeout, Checkpoint: true, Labels: []resource.Label{{Key: Label, Value: &name}},
 		Capabilities: msg.Capabilities{MultiRole: true, ReservationRefinement: true, PartitionAware: true, SharedResources: true,
 			GPUResources: s.Needs.Quantity("gpus") > 0}} // else see Scheduler.widen
+	if s.Time > 0 {
+		info.Labels = append(info.Labels, resource.Label{Key: builtin.TimeLimitLabel, Value: new(s.Time.String())})
+	}
 	if groups := s.constraints(); groups != nil {
 		info.Constraints = offer.Constraints{s.Role: groups}
 	}

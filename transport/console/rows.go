@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -166,6 +167,7 @@ type frameworkRow struct {
 	Tasks      int                `json:"tasks"`
 	Offers     int                `json:"offers"`
 	Registered int64              `json:"registered"`
+	TimeLimit  float64            `json:"time_limit,omitempty"` // of a proffer run, in seconds
 }
 
 // clientRow is a framework in one role.
@@ -238,7 +240,8 @@ func (f *feed) frameworkRows(q query) list[frameworkRow] {
 		return cmp.Or(cmp.Compare(x.Name, y.Name), compareIDs(string(x.ID), string(y.ID)))
 	}, func(i msg.FrameworkInfo) frameworkRow {
 		r := frameworkRow{ID: string(i.ID), Name: i.Name, User: i.User, State: b.frameworks[i.ID].State.String(), Roles: []clientRow{},
-			Held: cmp.Or(b.held[i.ID], nothing).all.numbers(), Tasks: tasks[i.ID], Offers: offers[i.ID], Registered: millis(b.frameworks[i.ID].Registered)}
+			Held: cmp.Or(b.held[i.ID], nothing).all.numbers(), Tasks: tasks[i.ID], Offers: offers[i.ID],
+			Registered: millis(b.frameworks[i.ID].Registered), TimeLimit: builtin.TimeLimitOf(i).Seconds()}
 		for _, name := range i.Roles {
 			r.Roles = append(r.Roles, f.client(clientKey{i.ID, name}))
 		}

@@ -2,6 +2,7 @@
 import { h } from "./dom.js";
 import { age, amounts, count, sentence, short } from "./format.js";
 import { filter, link, more, state, table } from "./parts.js";
+import { settings } from "./runs.js";
 
 export const frameworks = ({ view }, hash, now, _, backlogs) => [
   h("h2", {}, "Frameworks"),
@@ -10,7 +11,8 @@ export const frameworks = ({ view }, hash, now, _, backlogs) => [
     view.rows.map((f) => ({
       key: f.id,
       cells: [
-        [h("a", { href: link("tasks", { framework: f.id }) }, f.name || f.id), h("span", { class: "note", title: f.id }, ` ${short(f.id)}`), f.state !== "connected" && h("div", {}, state("failed", f.state))],
+        [h("a", { href: link("tasks", { framework: f.id }) }, f.name || f.id), h("span", { class: "note", title: f.id }, ` ${short(f.id)}`),
+          settings(f) && h("div", { class: "note" }, settings(f)), f.state !== "connected" && h("div", {}, state("failed", f.state))],
         f.roles.map((c) => h("div", { "data-key": c.role }, c.role, " ", status(c, now), reason(c, backlogs[f.id]))),
         amounts(f.held), count(f.tasks), count(f.offers), age(f.registered, now),
       ],

@@ -33,7 +33,7 @@ function limit(seconds) {
 const some = (ids) => ids.slice(0, 5).join(", ") + (ids.length > 5 ? ", …" : "");
 
 /** settings lists what is set for a run. */
-const settings = (r) => [
+export const settings = (r) => [
   r.priority && `priority ${r.priority}`,
   r.time_limit && `time limit ${limit(r.time_limit)}`,
   r.nodes && `members: ${count(r.nodes)}`,

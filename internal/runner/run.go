@@ -29,7 +29,7 @@ type Run struct {
 	*Spec
 	Unique   string // a part of the ids of its tasks
 	Suffix   string // follows Spec.TaskPrefix in these ids
-	Priority int    // commands of a run with a higher one start first
+	Priority int    // commands of a run with a higher one start first; see InOrder
 	Vars     []Pair // variables beside those of the Spec
 	Patient  bool   // a command on an unreachable agent is never given up, unless it is killed
 	Listener Listener
@@ -177,8 +177,8 @@ func (r *Run) describe(c *Command) (queue.Job, msg.TaskInfo) {
 	}
 	if c.Tries > 0 {
 		job.ID += queue.JobID(fmt.Sprint("-try", c.Tries+1))
-		job.Priority++ // it has waited longest
 	}
+	job.Priority = r.jobPriority(c.Tries)
 	if r.Many != nil {
 		task.Name = fmt.Sprint(r.Name, ".", c.Index)
 	}
@@ -186,7 +186,7 @@ func (r *Run) describe(c *Command) (queue.Job, msg.TaskInfo) {
 }
 
 func (r *Run) newTemplate() *template {
-	job := queue.Job{Role: r.Role, Needs: r.jobNeeds(), Priority: 2 * r.Priority,
+	job := queue.Job{Role: r.Role, Needs: r.jobNeeds(), Priority: r.jobPriority(0),
 		Count: r.Nodes, Apart: r.Nodes > 1, Takes: r.takes(), Constraints: r.constraints()}
 	task := msg.TaskInfo{Name: r.Name, MaxCompletion: r.Time, Kill: msg.KillPolicy{Grace: r.Grace}, Container: r.container(),
 		Command: &msg.CommandInfo{Value: r.Command[0]}}

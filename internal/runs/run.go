@@ -3,7 +3,6 @@ package runs
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,9 +19,7 @@ const (
 	maxTextBytes = 1000
 
 	// MaxPriority limits Options.Priority, in both directions.
-	MaxPriority = 1000
-	// priorityStep is the distance of two priorities in the queue. The order of submission counts between them.
-	priorityStep = math.MaxInt / 4 / (MaxPriority + 1)
+	MaxPriority = runner.MaxPriority
 )
 
 // run is a stored run. It is the [runner.Listener] of its commands. A command has a position in the list, from 0, and an index, which users
@@ -253,7 +250,7 @@ func (r *run) storeHeader() {
 func (r *run) newLive(x *session) *runner.Run {
 	live := &runner.Run{Spec: &r.Spec.Spec, Unique: r.name(), Suffix: x.suffix, Listener: r, Patient: r.repeats() && r.Spec.hasVolume(),
 		Failures: r.failed + r.failedAttempts, LeaveFor: r.leaveFor(), Endless: r.Restart,
-		Priority: r.Priority*priorityStep - min(r.place, priorityStep-1), Vars: []runner.Pair{{Name: "PROFFER_RUN", Value: r.name()}},
+		Priority: runner.InOrder(r.Priority, r.place), Vars: []runner.Pair{{Name: "PROFFER_RUN", Value: r.name()}},
 		Past: func(position int) (runner.Attempt, bool) {
 			f := &r.fates[r.commands[position]]
 			return r.attempt(f), f.State == Waiting && !(r.Restart && f.isPaused()) // restartLater queues the others

@@ -68,16 +68,22 @@ func (x *session) StatusUpdate(_ framework.Driver, status msg.TaskStatus) {
 		if x.framework.service.isSetAside(status.Task) {
 			return
 		}
-		if status.Source == msg.SourceMaster && status.Reason == msg.ReasonTaskUnauthorized {
-			// The rights were withdrawn during the launch. Neither the command nor its agent is at fault, so it waits again.
-			status.State, status.Reason = msg.TaskDropped, msg.ReasonInvalidOffers
-		}
+		status = blameless(status)
 		x.notePeak(status)
 		x.scheduler.StatusUpdate(x.driver, status)
 		if !status.UUID.IsZero() {
 			_ = x.driver.Acknowledge(status)
 		}
 	})
+}
+
+// blameless turns the status of a launch whose rights were withdrawn into that of a launch whose offer was. Neither the command nor its
+// agent is at fault in both cases, but package batch lets a job wait again only in the second.
+func blameless(s msg.TaskStatus) msg.TaskStatus {
+	if s.Source == msg.SourceMaster && s.Reason == msg.ReasonTaskUnauthorized {
+		s.State, s.Reason = msg.TaskDropped, msg.ReasonInvalidOffers
+	}
+	return s
 }
 
 func (x *session) AgentLost(_ framework.Driver, id offer.AgentID) {

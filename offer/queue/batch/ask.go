@@ -165,10 +165,13 @@ func (s *Scheduler) hint(l *line) (h offer.Hint) {
 	h.Unit, h.Count, h.Uncut = h.Shapes[0].Unit, h.Shapes[0].Count, s.needsUncut(l)
 	h.Services = l.services
 	if h.Shapes[0].Apart { // an older master would offer room for all members on too few agents
-		h.Count = math.MaxInt32
+		h.Count = asManyAsFit
 	}
 	return h
 }
+
+// asManyAsFit is a Hint.Count that no cluster has room for.
+const asManyAsFit = math.MaxInt32
 
 // firstShapes returns the shapes for the hint, at least one.
 func (s *Scheduler) firstShapes(l *line) []*shape {

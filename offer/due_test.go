@@ -39,6 +39,40 @@ func TestLargeTasksReachTheirShare(t *testing.T) {
 	})
 }
 
+// The room of an agent is no multiple of the large task's size. Its user does not keep the rest beside their own tasks, but other agents.
+func TestNoShapeWaitsForItsOwnTasks(t *testing.T) {
+	seeds(t, func(seed uint64) {
+		size := 3 + int(seed%4)
+		l := newLab(t, seed, 4, 2*size-1)
+		small, large := l.jobs(endless, 1, time.Hour), l.jobs(endless, size, time.Hour)
+		l.join("ann", "a", small)
+		l.run(2 * time.Hour)
+		l.join("bob", "b", large)
+		l.run(8 * time.Hour)
+		require.Greater(t, l.meanOf(8*time.Hour, large)[0], 2.9, "seed %d", seed)
+	})
+}
+
+// Two users have jobs of many small shapes. Their first shapes always lack tasks, but that takes nothing from a poorer user.
+func TestManyShapesGainNoShare(t *testing.T) {
+	seeds(t, func(seed uint64) {
+		l := newLab(t, seed, 6, 8)
+		for _, user := range []string{"ann", "eve"} {
+			var kinds []*kind
+			for i := range 600 {
+				kinds = append(kinds, l.jobs(1, 1, time.Hour))
+				kinds[i].task = resource.MustParse(fmt.Sprintf("cpus:%d;mem:%d", 1+l.random.IntN(3), 100+i))
+			}
+			l.join(user, "a", kinds...)
+		}
+		l.run(2 * time.Hour)
+		large := l.jobs(endless, 4, time.Hour/2)
+		l.join("bob", "b", large)
+		l.run(6 * time.Hour)
+		require.Greater(t, l.meanOf(16*time.Hour, large)[0], 5.5, "seed %d", seed)
+	})
+}
+
 // A large job or a gang is not overtaken by all later jobs of its user, also if each has a shape of its own.
 func TestOwnOrderHolds(t *testing.T) {
 	seeds(t, func(seed uint64) {
@@ -285,6 +319,18 @@ func TestRoomKeptInVainCostsThePrincipal(t *testing.T) {
 		kept, _ = asks(principal, "b", 2)
 		require.Len(t, kept.Agents, 1, "a smaller job")
 	}
+}
+
+// The memory of a running task cannot be divided by its cpus. People see the whole amount all the same.
+func TestDueIsNotRounded(t *testing.T) {
+	l := newLab(t, 1, 1, 4)
+	first := l.jobs(1, 3, time.Hour)
+	first.task = resource.MustParse("cpus:3;mem:256")
+	l.join("ann", "a", first)
+	l.run(time.Minute)
+	l.join("ann", "a", l.jobs(1, 5, time.Hour))
+	l.run(time.Minute)
+	require.Equal(t, first.task.Quantities().String(), l.a.KeptRoom()[0].Due.String())
 }
 
 // Ann's tasks fill both machines. Bob is due one of them, and it is kept for him when her first task ends.

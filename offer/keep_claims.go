@@ -280,7 +280,7 @@ func (a *Allocator) claim(w want, g *agent, members int) {
 	ks := &a.keeping
 	c, s := a.shapeOf(w)
 	if members > 0 {
-		members = min(members, a.roomBesideServices(c, s, g))
+		members = min(members, a.roomToGain(c, s, g))
 	}
 	if members <= 0 || !s.findsIn(g.free.Res) || a.refusesTask(c, s, g) {
 		a.unclaim(s, g)

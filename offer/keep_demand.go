@@ -56,6 +56,12 @@ func (l *loose) got() amount.Vec {
 	return amount.Scaled(&l.wish.Unit, l.wish.Got)
 }
 
+// addRounding adds the difference between got and the sum of its pieces.
+func (l *loose) addRounding(to *amount.Vec) {
+	got, pieces := l.got(), amount.Scaled(&l.wish.Unit, l.wish.Got)
+	to.Add(new(amount.Less(&got, &pieces)))
+}
+
 func (d *demand) wishes() []*target.Wish {
 	list := []*target.Wish{&d.earlier.wish}
 	for i := range d.shapes {
@@ -197,7 +203,8 @@ func (a *Allocator) fitClaims(c *client) {
 		later.Add(&running)
 		held.Add(&offered)
 	}
-	below := a.order.ShareOf(&c.due.whole) - a.order.ShareOf(&held)
+	whole := a.order.ShareOf(&c.due.whole)
+	below := whole - a.order.ShareOf(&held)
 	for i := range c.shapes {
 		s := &c.shapes[i]
 		running := s.runningIn(&used)
@@ -217,6 +224,9 @@ func (a *Allocator) fitClaims(c *client) {
 		}
 		if s.lack > 0 && !c.due.userHas {
 			s.short = s.partOfTarget(below)
+		}
+		if len(c.shapes) > 1 && whole > 0 { // else a user with many shapes would always have one that lacks everything
+			s.short = min(s.short, max(below/whole, 0))
 		}
 		if s.lack > 0 { // the fillers count against all shapes after this one
 			fillers = amount.Vec{}

@@ -83,6 +83,34 @@ func (a *Allocator) findServices() {
 
 // roomBesideServices returns how many tasks of s fit on g once all its other tasks have ended.
 func (a *Allocator) roomBesideServices(c *client, s *shape, g *agent) int {
+	return a.roomBeside(c, s, g, 0)
+}
+
+// roomToGain returns how many tasks of s fit on g beside the services and its own tasks. Waiting for its own would gain it nothing.
+func (a *Allocator) roomToGain(c *client, s *shape, g *agent) int {
+	return a.roomBeside(c, s, g, a.runningOn(c, s, g))
+}
+
+// runningOn returns how many tasks of s run on g at least. The allocator sees only the sum of the tasks of c there.
+func (a *Allocator) runningOn(c *client, s *shape, g *agent) int {
+	u := c.uses[g.index]
+	if u == nil || s.guessed || s.unit.IsZero() {
+		return 0
+	}
+	others := c.due.fillers // of other shapes, on any agent
+	if len(c.shapes) > 1 {
+		used := a.used(c)
+		others = amount.Less(&used, new(s.runningIn(&used)))
+	}
+	own := amount.Less(&u.b.All, &others)
+	if u.service != nil {
+		own = amount.Less(&own, u.service)
+	}
+	return amount.Fits(&own, &s.unit)
+}
+
+// roomBeside returns how many tasks of s fit on g beside the services, and beside so many tasks of s.
+func (a *Allocator) roomBeside(c *client, s *shape, g *agent, tasks int) int {
 	if !a.mayKeep(c, s, g) {
 		return 0
 	}
@@ -99,7 +127,7 @@ func (a *Allocator) roomBesideServices(c *client, s *shape, g *agent) int {
 	if !s.findsIn(room) {
 		return 0
 	}
-	return min(unitsIn(room, s.Unit), s.perAgent())
+	return min(unitsIn(room, s.Unit)-tasks, s.perAgent())
 }
 
 // fitsBesideServices reports whether a job of s could start once all tasks but the services have ended.

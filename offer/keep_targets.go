@@ -56,7 +56,8 @@ type modelClient struct {
 // holding sums the tasks of the clients below a node, on the real cluster.
 type holding struct {
 	amount.Vec
-	clients int
+	clients  int
+	rounding amount.Vec // what the target of a user lacks only because loose tasks were cut into pieces
 }
 
 // renewTargets computes the targets of all shapes, and how many tasks they lack.
@@ -183,6 +184,14 @@ func (m *model) parentOf(c *client) *target.Node {
 	return m.users[c.user()]
 }
 
+// userOf returns the node of the user of c, or else its own.
+func (m *model) userOf(c *client) *target.Node {
+	if m.a.hasUser(c) {
+		return m.clients[c.index].node.Up
+	}
+	return m.clients[c.index].node
+}
+
 // addAgents adds empty copies of the agents, and the roles with quota.
 func (m *model) addAgents(agents []*agent) {
 	for q := range m.a.set.quota.All() {
@@ -273,6 +282,11 @@ func (m *model) addDemand(c *client) {
 // readTargets takes the result of the filling. Senior clients are first to keep room within the target of their principal.
 func (m *model) readTargets() {
 	a := m.a
+	for c := range a.clients.all() {
+		x, sum := &m.clients[c.index], &m.used[m.userOf(c)].rounding
+		x.earlier.addRounding(sum)
+		x.fillers.addRounding(sum)
+	}
 	var shaped []*client
 	for i := range a.keeping.shaped.All() {
 		shaped = append(shaped, a.clients.list[i])
@@ -283,11 +297,9 @@ func (m *model) readTargets() {
 	})
 	for _, c := range shaped {
 		x := &m.clients[c.index]
-		user := x.node
-		if a.hasUser(c) {
-			user = user.Up
-		}
-		c.due.base, c.due.fillers, c.due.whole, c.due.ofUser = x.earlier.got(), x.fillers.held, *x.node.Due(), *user.Due()
+		user := m.userOf(c)
+		c.due.base, c.due.fillers, c.due.whole, c.due.ofUser = x.earlier.got(), x.fillers.held, *x.node.Due(), user.Due().Clone()
+		c.due.ofUser.Add(&m.used[user].rounding)
 		c.due.base.Add(&x.services)
 		if c.isGuessed() {
 			x.shapes[0].Got, c.due.base = a.guessedTarget(c)
@@ -319,7 +331,8 @@ func (m *model) excess(n *target.Node) float64 {
 	return m.a.order.ShareOf(&m.used[n].Vec) - m.a.order.ShareOf(n.Due())
 }
 
-// listWants orders the shapes that have a target. The one that lacks the largest part of it is first.
+// listWants orders the shapes that have a target. Those that find room less easily come first, and then those that lack the larger
+// part of their target.
 func (a *Allocator) listWants() {
 	ks := &a.keeping
 	ks.wants = ks.wants[:0]
@@ -333,8 +346,21 @@ func (a *Allocator) listWants() {
 	slices.SortStableFunc(ks.wants, func(x, y want) int {
 		c, s := a.shapeOf(x)
 		d, t := a.shapeOf(y)
-		return cmp.Or(cmp.Compare(t.short, s.short), cmp.Compare(a.seniority(c), a.seniority(d)))
+		return cmp.Or(cmp.Compare(a.hardship(d, t), a.hardship(c, s)), cmp.Compare(t.short, s.short),
+			cmp.Compare(a.seniority(c), a.seniority(d)))
 	})
+}
+
+// hardship says how hard it is for s to find other room. A small task can take any room that a richer user frees. So it must not
+// split the room of a large one, which takes long to gather again.
+func (a *Allocator) hardship(c *client, s *shape) float64 {
+	switch {
+	case s.short <= 2*tiny: // its user has their due
+		return 0
+	case s.short == 1 || a.isChoosy(c, s):
+		return math.Inf(1)
+	}
+	return s.size
 }
 
 // updateSeniority adds the time since the last targets to the past share of c. Kept room counts as use, and later shapes do not. So jobs

@@ -96,7 +96,8 @@ func Devices(n int, visible string) ([]string, error) {
 			names = append(names, strconv.Itoa(i))
 		}
 	case len(names) < n:
-		return nil, fmt.Errorf("%w: gpus:%d, but CUDA_VISIBLE_DEVICES=%q names %d devices: state fewer gpus, or change the variable", ErrDevices, n, visible, len(names))
+		return nil, fmt.Errorf("%w: gpus:%d, but CUDA_VISIBLE_DEVICES=%q names %d devices: state fewer gpus, or change the variable",
+			ErrDevices, n, visible, len(names))
 	}
 	return names[:n], nil
 }

@@ -35,7 +35,8 @@ func (a *Allocator) ReclaimShares(wishes ...Wish) (Reclaim, error) {
 	for _, w := range wishes {
 		n := f.roles.get(w.Role)
 		if n == nil || w.Unit.IsEmpty() || w.Count < 0 || slices.ContainsFunc(open, func(o *wish) bool { return o.role == n }) {
-			return Reclaim{}, fmt.Errorf("reclaim shares: %d × %s for role %q: a wish needs a known role that is named once, a unit, and a count of at least 0: %w", w.Count, w.Unit, w.Role, ErrSpec)
+			return Reclaim{}, fmt.Errorf("reclaim shares: %d × %s for role %q: "+
+				"a wish needs a known role that is named once, a unit, and a count of at least 0: %w", w.Count, w.Unit, w.Role, ErrSpec)
 		}
 		if units += w.Count; units > mostWished || w.Count > mostWished {
 			return Reclaim{}, fmt.Errorf("reclaim shares: %d units are too many for one call: %w", units, ErrTooMany)

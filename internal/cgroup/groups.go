@@ -110,7 +110,8 @@ func (g *Groups) Set(container string, l Limits) error {
 		_ = write(dir, "pids.max", strconv.FormatInt(min(g.opts.Processes, maxProcesses), 10)) // see LimitsProcesses
 	}
 	err := errors.Join(
-		write(dir, "memory.oom.group", "1"),                                                     // all processes end together, because a container that has lost one no longer works
+		// All processes end together, because a container that has lost one no longer works.
+		write(dir, "memory.oom.group", "1"),
 		write(dir, "cpu.weight", strconv.FormatInt(int64(min(max(l.Share/10, 1), 10_000)), 10)), // 100 for each processor
 		write(dir, "cpu.max", quota+" "+strconv.Itoa(period)))
 	if l.Mem >= 0 {

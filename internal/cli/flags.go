@@ -27,7 +27,8 @@ func (command Command) declare(name string) (f *Flags, check, run Action) {
 	f = &Flags{FlagSet: flag.NewFlagSet(name, flag.ContinueOnError)}
 	f.SetOutput(io.Discard) // Run prints errors, in one line
 	if command.Settings {
-		f.String(configFlag, "", "`FILE` with flags, one on each line, such as listen = 10.0.0.1:5050. Variables such as PROFFER_LISTEN override the file, and flags override both")
+		f.String(configFlag, "", "`FILE` with flags, one on each line, such as listen = 10.0.0.1:5050. "+
+			"Variables such as PROFFER_LISTEN override the file, and flags override both")
 	}
 	check, run = command.Flags(f)
 	return f, check, run

@@ -37,7 +37,8 @@ command that names none runs as its framework's user, who must exist on this mac
 
 `
 
-var agentCommand = cli.Command{Name: "agent", Summary: "run an agent, which offers this machine to a master", Usage: agentUsage, Settings: true, Interrupts: 2, Flags: agentFlags}
+var agentCommand = cli.Command{Name: "agent", Summary: "run an agent, which offers this machine to a master", Usage: agentUsage,
+	Settings: true, Interrupts: 2, Flags: agentFlags}
 
 // executorCommand is for agents, not for users. It runs a command task or task groups, and outlives its agent.
 var executorCommand = cli.Command{Name: "executor", Usage: "usage: proffer executor\n\nAgents start it.\n", Flags: func(*cli.Flags) (check, run cli.Action) {
@@ -54,7 +55,8 @@ func agentFlags(f *cli.Flags) (check, run cli.Action) {
 	authorities := f.String("tls-ca", "", authoritiesUsage+". SIGHUP reads it again (default: those of this system)")
 	f.StringVar(&cfg.TicketIssuer, "ticket-issuer", "", "PEM `FILE` with the public key of the masters' --ticket-key. "+
 		"The agent then accepts their tickets, and needs nobody's password")
-	credentials := f.String("master-credentials", "", "`FILE` with credentials; the agent uses the first one to join the master (default: the file of --credentials)")
+	credentials := f.String("master-credentials", "",
+		"`FILE` with credentials; the agent uses the first one to join the master (default: the file of --credentials)")
 	f.StringVar(&cfg.WorkDir, "work-dir", "", "`DIR` for sandboxes, volumes and the agent's state; it is created if it is missing")
 	f.StringVar(&cfg.Resources, "resources", "", "`RESOURCES` of the agent, such as cpus:4;mem:1024. Missing ones are detected")
 	f.StringVar(&cfg.Attributes, "attributes", "", "`ATTRIBUTES` of the agent, such as rack:abc;level:10")
@@ -62,8 +64,10 @@ func agentFlags(f *cli.Flags) (check, run cli.Action) {
 	worker := workerFlags(f, &cfg.Worker)
 	f.Alias("credential", alias{f, "master-credentials"})
 	limits := f.Bool("limits", true, "limit tasks to their own cpus and mem, and to --max-processes, if this system can do it")
-	f.Int64Var(&cfg.MaxProcesses, "max-processes", 0, "largest `NUMBER` of processes and threads of a task. 0: a quarter of what this machine can have; -1: no limit")
-	f.BoolVar(&cfg.TasksScope, "tasks-scope", false, "keep tasks in a scope of systemd, beside the agent's service. Then their limits hold during a restart, and systemctl stop always ends them")
+	f.Int64Var(&cfg.MaxProcesses, "max-processes", 0,
+		"largest `NUMBER` of processes and threads of a task. 0: a quarter of what this machine can have; -1: no limit")
+	f.BoolVar(&cfg.TasksScope, "tasks-scope", false, "keep tasks in a scope of systemd, beside the agent's service. "+
+		"Then their limits hold during a restart, and systemctl stop always ends them")
 	health := f.String("health-check", "", "`PROGRAM` that tests this machine at the start and every minute, for at most 30 s; "+
 		"arguments may follow. While it fails, the agent gets no new tasks, and proffer agents shows its first line of output")
 	return func(c *cli.Call) error {

@@ -41,8 +41,10 @@ func serverFlags(f *cli.Flags, cfg *daemon.Server, address, usage string) *serve
 		`{"credentials":[{"principal":"NAME","secret":"SECRET"}]}`+", or the hashes that proffer user writes. SIGHUP reads it again")
 	f.StringVar(&s.admins, "admins", "", "`NAME,…` of users who may see and change everything. It turns on built-in rules: "+
 		"others read and end only their own runs, and commands run as the Unix user with their principal's name")
-	f.StringVar(&s.acls, "acls", "", "`FILE` with access control lists in the format of Mesos, or their JSON: what each principal of --credentials may do and read (default: everything). SIGHUP reads it again")
-	f.StringVar(&cfg.CertFile, "tls-cert", "", "PEM `FILE` with a certificate and its intermediate certificates. It turns on HTTPS, and is read again when it changes")
+	f.StringVar(&s.acls, "acls", "", "`FILE` with access control lists in the format of Mesos, or their JSON: "+
+		"what each principal of --credentials may do and read (default: everything). SIGHUP reads it again")
+	f.StringVar(&cfg.CertFile, "tls-cert", "",
+		"PEM `FILE` with a certificate and its intermediate certificates. It turns on HTTPS, and is read again when it changes")
 	f.StringVar(&cfg.KeyFile, "tls-key", "", "PEM `FILE` with the private key of --tls-cert (default: the key is in the --tls-cert file)")
 	f.BoolVar(&cfg.Access.Insecure, "insecure", false, "allow everybody who can reach --listen to use the cluster, also other machines and web pages")
 	s.mesos.declare(f)
@@ -143,14 +145,17 @@ func (s *serverOptions) warnOfOpenFiles() {
 
 // workerFlags adds the flags for what agents detect, and how they run tasks. check completes cfg.
 func workerFlags(f *cli.Flags, cfg *daemon.Worker) (check func() error) {
-	detected := f.String("detect", "", "`LIST` of what to detect, beside cpus, mem and disk. gpus: offer the gpus. attributes: add those of proffer detect. cgroup: stay within the limits of this process's control group")
+	detected := f.String("detect", "", "`LIST` of what to detect, beside cpus, mem and disk. gpus: offer the gpus. attributes: "+
+		"add those of proffer detect. cgroup: stay within the limits of this process's control group")
 	f.BoolVar(&cfg.SwitchUser, "switch-user", false, "run a task as its framework's user, unless its command names another one. "+
 		"It needs root; --acls and --admins turn it on, too")
 	f.Alias("switch_user", switchAlias{alias{f, "switch-user"}})
 	f.Alias("work_dir", alias{f, "work-dir"})
-	mib := f.Int64("max-output", 100, "largest size in `MIB` of a task's files stdout and stderr. A full file is renamed to stdout.1 or stderr.1, which replaces the previous one. 0: no limit")
+	mib := f.Int64("max-output", 100, "largest size in `MIB` of a task's files stdout and stderr. "+
+		"A full file is renamed to stdout.1 or stderr.1, which replaces the previous one. 0: no limit")
 	keep := f.String("keep-sandboxes", "168h", "`TIME` after which the files of an ended task are removed, such as 30m or 24h. Volumes stay")
-	apptainer := f.String("apptainer", "", "`'PROGRAM FLAG…'` that runs commands in images, such as 'apptainer --unsquash'. An empty value turns images off (default: apptainer, if it is in PATH)")
+	apptainer := f.String("apptainer", "", "`'PROGRAM FLAG…'` that runs commands in images, such as 'apptainer --unsquash'. "+
+		"An empty value turns images off (default: apptainer, if it is in PATH)")
 	return func() (err error) {
 		if *apptainer != "" || !f.Has("apptainer") {
 			cfg.Apptainer = findApptainer(*apptainer)
@@ -190,8 +195,12 @@ func promptRules() offer.Rules {
 // offerFlags adds the flags that say who gets offers. check completes cfg.
 func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault string) (check func() error) {
 	f.IntVar(subscriptions, "max-subscriptions", 1000, "largest `NUMBER` of frameworks that are subscribed at a time; each proffer run is one")
-	keep := f.String("keep-room", "72h", "longest `TIME` for which free resources stay idle for a large task that gets no closer to its start. They are kept so that small tasks cannot starve it; 0: never keep any")
-	name := f.String("offer-rules", byDefault, "`RULES` for offers. v1: free resources are offered at once, an unanswered offer ends after a minute, and sub-roles can have quota. mesos: exactly the decisions of Mesos. mesos+hints: the same, but run and submit get their shares, too")
+	keep := f.String("keep-room", "72h",
+		"longest `TIME` for which free resources stay idle for a large task that gets no closer to its start. "+
+			"They are kept so that small tasks cannot starve it; 0: never keep any")
+	name := f.String("offer-rules", byDefault, "`RULES` for offers. v1: "+
+		"free resources are offered at once, an unanswered offer ends after a minute, and sub-roles can have quota. mesos: "+
+		"exactly the decisions of Mesos. mesos+hints: the same, but run and submit get their shares, too")
 	halfLife := f.Duration("half-life", 0, "`TIME` after which past use counts half in the shares of roles and users, such as 168h; "+
 		"0: only present use counts")
 	return func() error {
@@ -224,7 +233,8 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 }
 
 // flagOf names the flags that set the fields of a daemon's configuration.
-var flagOf = map[string]string{"Listen": "--listen", "Advertise": "--advertise", "Hostname": "--hostname", "CertFile": "--tls-cert, --tls-key", "WorkDir": "--work-dir",
+var flagOf = map[string]string{"Listen": "--listen", "Advertise": "--advertise", "Hostname": "--hostname",
+	"CertFile": "--tls-cert, --tls-key", "WorkDir": "--work-dir",
 	"Resources": "--resources", "Attributes": "--attributes", "RegistryDir": "--registry", "Registry": "--registry",
 	"Agents": "--agents", "Apptainer": "--apptainer", "HealthCheck": "--health-check",
 	"Accounts": "--credentials", "Admins": "--admins", "TicketKey": "--ticket-key", "TicketIssuer": "--ticket-issuer"}

@@ -43,7 +43,8 @@ func withoutPackage(err error) error { return errors.New(strings.TrimPrefix(err.
 
 func detectFlags(f *cli.Flags, opts detect.Options) (check, run cli.Action) {
 	asJSON := f.Bool("json", false, "print one JSON object")
-	f.StringVar(&opts.Resources, "resources", "", "resources to set instead of detecting them: text such as cpus:4;mem:1024, JSON, or file:///path of a file with either")
+	f.StringVar(&opts.Resources, "resources", "",
+		"resources to set instead of detecting them: text such as cpus:4;mem:1024, JSON, or file:///path of a file with either")
 	f.StringVar(&opts.Attributes, "attributes", "", "attributes to set: name:value;..., or file:///path of a file with them")
 	f.StringVar(&opts.WorkDir, "work-dir", ".", "existing directory; the size of its filesystem is the disk resource")
 	defaultRole := f.String("default-role", string(role.Default), "role of detected resources, and of others without a role")

@@ -23,7 +23,8 @@ command that names none runs as its framework's user, who must exist on this mac
 
 `
 
-var localCommand = cli.Command{Name: "local", Summary: "run a cluster on this machine that serves the HTTP API of Mesos", Usage: localUsage, Settings: true, Interrupts: 2, Flags: localFlags}
+var localCommand = cli.Command{Name: "local", Summary: "run a cluster on this machine that serves the HTTP API of Mesos",
+	Usage: localUsage, Settings: true, Interrupts: 2, Flags: localFlags}
 
 // asRoot warns root. By default tasks do not run as the user of their framework, because that user may exist only on its machine.
 const asRoot = "tasks run as root unless their commands name another user; with --switch-user they run as their framework's user"
@@ -42,9 +43,11 @@ func userWarning(w daemon.Worker, s daemon.Server) string {
 func localFlags(f *cli.Flags) (check, run cli.Action) {
 	var cfg daemon.LocalConfig
 	f.IntVar(&cfg.Agents, "agents", 1, "`NUMBER` of agents")
-	f.StringVar(&cfg.Resources, "resources", "", "`RESOURCES` of each agent, such as cpus:4;mem:1024. Missing ones are detected and divided among the agents; ports are always divided")
+	f.StringVar(&cfg.Resources, "resources", "", "`RESOURCES` of each agent, such as cpus:4;mem:1024. "+
+		"Missing ones are detected and divided among the agents; ports are always divided")
 	f.StringVar(&cfg.Attributes, "attributes", "", "`ATTRIBUTES` of each agent, such as rack:abc;level:10")
-	f.StringVar(&cfg.WorkDir, "work-dir", "", "`DIR` for sandboxes, volumes and the cluster's state. With it, ids, reservations and volumes survive a restart (default: a temporary directory)")
+	f.StringVar(&cfg.WorkDir, "work-dir", "", "`DIR` for sandboxes, volumes and the cluster's state. "+
+		"With it, ids, reservations and volumes survive a restart (default: a temporary directory)")
 	server := serverFlags(f, &cfg.Server, defaultMaster, "`HOST:PORT` of the master; agents take the ports after it, or free ones")
 	worker := workerFlags(f, &cfg.Worker)
 	rules := offerFlags(f, &cfg.Allocator, &cfg.MaxSubscriptions, "mesos+hints") // with these rules an offer stays valid while a user types

@@ -132,7 +132,8 @@ func (l *runLogs) files(c runs.Command, rank int) (f taskFiles, err error) {
 		}
 		l.agents[c.Place], err = l.remote.agentClient(at.Hostname, at.IP, at.Port, at.TLS)
 	}
-	f = taskFiles{task: c.Task, host: c.Host, agent: l.agents[c.Place], dir: runner.OutputPath(l.page.Framework, c.Task, ""), empty: [2]bool{c.NoStdout, c.NoStderr}}
+	f = taskFiles{task: c.Task, host: c.Host, agent: l.agents[c.Place], dir: runner.OutputPath(l.page.Framework, c.Task, ""),
+		empty: [2]bool{c.NoStdout, c.NoStderr}}
 	if l.follow {
 		f.patience = upgradePatience
 	}

@@ -27,7 +27,8 @@ master with the same registry.
 
 `
 
-var masterCommand = cli.Command{Name: "master", Summary: "run the master of a cluster of several machines", Usage: masterUsage, Settings: true, Interrupts: 2, Flags: masterFlags}
+var masterCommand = cli.Command{Name: "master", Summary: "run the master of a cluster of several machines", Usage: masterUsage,
+	Settings: true, Interrupts: 2, Flags: masterFlags}
 
 func masterFlags(f *cli.Flags) (check, run cli.Action) {
 	var cfg daemon.MasterConfig

@@ -144,7 +144,8 @@ func readMasters(text, authorities string) (all []*url.URL, secure *tls.Config, 
 		}
 		u, err := url.Parse(strings.TrimSuffix(one, "/"))
 		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil || u.RawQuery+u.Fragment != "" {
-			return nil, nil, errors.New("--master: want http://HOST:PORT or https://HOST:PORT, without a password") // the text may contain one, so the error does not show it
+			// The text may contain a password, so the error does not show it.
+			return nil, nil, errors.New("--master: want http://HOST:PORT or https://HOST:PORT, without a password")
 		}
 		all = append(all, u)
 		if u.Scheme == "https" {

@@ -39,7 +39,8 @@ on each line. The exit status is 0 for invalid texts, too; look at "ok" in the o
 
 `
 
-var resourcesCommand = cli.Command{Name: "resources", Summary: "check texts of resources or attributes", Usage: resourcesUsage, Args: cli.ArgsAnywhere, Flags: resourcesFlags}
+var resourcesCommand = cli.Command{Name: "resources", Summary: "check texts of resources or attributes", Usage: resourcesUsage,
+	Args: cli.ArgsAnywhere, Flags: resourcesFlags}
 
 func resourcesFlags(f *cli.Flags) (_, run cli.Action) {
 	attributes := f.Bool("attributes", false, "the lines are attributes, such as rack:abc;level:10")

@@ -30,7 +30,8 @@ type roleRow struct {
 const roleHeader = "ROLE WEIGHT SHARE USED GUARANTEE LIMIT RESERVED"
 
 func (r roleRow) cells() []string {
-	return []string{string(r.Role), decimal(r.Weight), fmt.Sprintf("%.0f%%", 100*r.Share), r.Used.String(), r.Guarantee.String(), r.Limit.String(), r.Reserved.String()}
+	return []string{string(r.Role), decimal(r.Weight), fmt.Sprintf("%.0f%%", 100*r.Share), r.Used.String(), r.Guarantee.String(),
+		r.Limit.String(), r.Reserved.String()}
 }
 
 // printRoles prints all roles, or only the role of changed. The master does not list a role that has only defaults, or that the

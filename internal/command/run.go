@@ -59,7 +59,8 @@ func runFlags(f *cli.Flags) (check, run cli.Action) {
 }
 
 func runSpec(c *cli.Call, to remote, spec runner.Spec, inOrder bool) (err error) {
-	cfg := runner.Config{Spec: spec, InOrder: inOrder && (spec.Many != nil || spec.Nodes > 1), User: userName(), Stdout: c.Stdout, Terminal: isDevice(c.Stderr), Temporary: to.masters == nil,
+	cfg := runner.Config{Spec: spec, InOrder: inOrder && (spec.Many != nil || spec.Nodes > 1), User: userName(), Stdout: c.Stdout,
+		Terminal: isDevice(c.Stderr), Temporary: to.masters == nil,
 		Agent: func(o msg.Offer) (*mesosv1.AgentClient, error) {
 			return to.agentClient(o.Hostname, o.IP, o.Port, o.TLS)
 		}}

@@ -48,7 +48,8 @@ func specFlags(f *cli.Flags, name string, spec *runner.Spec) (check cli.Action) 
 	grace := f.String("grace", "3s", "`DURATION` from SIGTERM to SIGKILL, in which the command can save its state; at most 1h. "+
 		"All its processes get SIGTERM, unless you give --signal")
 	signalFlag(f, &spec.Signal)
-	f.IntVar(&spec.Nodes, "nodes", 0, "run the command on this `NUMBER` of agents at once, each with these resources. It finds its place in $PROFFER_RANK and $PROFFER_PEERS")
+	f.IntVar(&spec.Nodes, "nodes", 0, "run the command on this `NUMBER` of agents at once, each with these resources. "+
+		"It finds its place in $PROFFER_RANK and $PROFFER_PEERS")
 	f.BoolVar(&spec.MPI, "mpi", false, "with --nodes: only member 0 runs the command, and its mpiexec starts one rank for each whole cpu of each member")
 	f.IntVar(&spec.AtOnce, "at-once", 0, "run at most this `NUMBER` of commands at the same time (default: as many as there is room for)")
 	f.IntVar(&spec.MaxFails, "max-fails", 0, "start no more commands after this `NUMBER` of them has failed (default: no limit)")
@@ -212,7 +213,8 @@ func needsFlags(f *cli.Flags) (read func(role.Name) (resource.Resources, error))
 				return all, fmt.Errorf("--resources: no agent has %q; did you mean %s?", one.Name, near)
 			}
 			if one.IsReserved() || one.Kind != resource.KindScalar || one.Disk != nil || one.Revocable {
-				return all, fmt.Errorf("--resources: %v is not a plain amount such as disk:1024. Use --ports and --volume; reservations of --role are used by themselves", one)
+				return all, fmt.Errorf("--resources: %v is not a plain amount such as disk:1024. Use --ports and --volume; "+
+					"reservations of --role are used by themselves", one)
 			}
 		}
 		for _, a := range amounts {
@@ -230,7 +232,8 @@ func needsFlags(f *cli.Flags) (read func(role.Name) (resource.Resources, error))
 			if _, fraction := strconv.ParseUint(*a.text, 10, 16); err != nil || a.whole && fraction != nil || !a.whole && amount == 0 {
 				return all, fmt.Errorf("--%s %q: want %s", a.name, *a.text, a.want)
 			}
-			one, err := resource.Build([]resource.Option{resource.ForeignNames()}, resource.Resource{Name: a.name, Kind: resource.KindScalar, Scalar: amount}) // ports as a number
+			// Ports as a number.
+			one, err := resource.Build([]resource.Option{resource.ForeignNames()}, resource.Resource{Name: a.name, Kind: resource.KindScalar, Scalar: amount})
 			if err != nil {
 				return all, fmt.Errorf("--%s: %w", a.name, err)
 			}
@@ -274,7 +277,8 @@ func readConstraints(texts []string) (all []runner.Pair, err error) {
 // manyFlags declares the flags for many commands. read returns nil for one command.
 func manyFlags(f *cli.Flags) (read func(c *cli.Call, script string) (*runner.List, error)) {
 	array := f.String("array", "", "run the command once for each of the `INDEXES`, such as 1-100 or 3,7,10-20. It finds its own in $PROFFER_INDEX")
-	each := f.String("each", "", "run the command once for each line of `FILE` (- is standard input). The line replaces {} in the arguments, and is in $PROFFER_ITEM. $PROFFER_INDEX counts from 1")
+	each := f.String("each", "", "run the command once for each line of `FILE` (- is standard input). "+
+		"The line replaces {} in the arguments, and is in $PROFFER_ITEM. $PROFFER_INDEX counts from 1")
 	return func(c *cli.Call, script string) (list *runner.List, err error) {
 		switch {
 		case f.Has("array") && f.Has("each"):

@@ -20,7 +20,8 @@ lost. It changes nothing in DIR. Stop the master or agent first; then start it w
 
 `
 
-var salvageCommand = cli.Command{Name: "salvage", Summary: "copy the undamaged records of a registry or checkpoint", Usage: salvageUsage, Args: cli.ArgsAnywhere,
+var salvageCommand = cli.Command{Name: "salvage", Summary: "copy the undamaged records of a registry or checkpoint", Usage: salvageUsage,
+	Args: cli.ArgsAnywhere,
 	Flags: func(f *cli.Flags) (check, run cli.Action) {
 		checkpoint := f.Bool("checkpoint", false, "treat DIR as an agent's checkpoint, even if its files are too damaged to show it")
 		return nil, func(c *cli.Call) error { return salvage(c.Args, *checkpoint, c.Stdout) }
@@ -50,7 +51,8 @@ func salvage(dirs []string, checkpoint bool, stdout io.Writer) (err error) {
 			return fmt.Errorf("the registry is copied, but its submitted runs are not: %w", err)
 		}
 		if len(more) > 0 {
-			lost = append(append(lost, more...), "records of submitted runs are lost, so commands that have run may run again. To start without these runs, remove "+runs.Dir(dirs[1]))
+			lost = append(append(lost, more...), "records of submitted runs are lost, so commands that have run may run again. "+
+				"To start without these runs, remove "+runs.Dir(dirs[1]))
 		}
 	}
 	for _, l := range lost {

@@ -38,7 +38,8 @@ type console struct {
 }
 
 func newConsole(cfg Config) *console {
-	c := &console{to: [2]io.Writer{cfg.Stdout, cfg.Stderr}, many: cfg.Many != nil || cfg.Nodes > 1, messages: make(chan string, maxMessages), printed: make(chan struct{})}
+	c := &console{to: [2]io.Writer{cfg.Stdout, cfg.Stderr}, many: cfg.Many != nil || cfg.Nodes > 1, messages: make(chan string, maxMessages),
+		printed: make(chan struct{})}
 	go c.print(c.many && cfg.Terminal)
 	return c
 }

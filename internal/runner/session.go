@@ -144,7 +144,8 @@ func (s *session) advance() {
 	s.passTurn()
 	if s.cfg.Many != nil && s.cfg.Terminal {
 		waiting, launched := s.run.counts()
-		s.console.setProgress(fmt.Sprintf("%d of %d succeeded, %d failed, %d running, %d waiting", s.results.succeeded, s.cfg.Count(), len(s.results.failed), launched, waiting))
+		s.console.setProgress(fmt.Sprintf("%d of %d succeeded, %d failed, %d running, %d waiting", s.results.succeeded, s.cfg.Count(),
+			len(s.results.failed), launched, waiting))
 	}
 	if s.run.Done() {
 		s.leave(nil)
@@ -266,7 +267,8 @@ func (s *session) Changed(c *Command) {
 		return
 	}
 	if c.Status.State == msg.TaskUnreachable {
-		s.console.tell(fmt.Sprintf("%v: the master has lost the contact to %s. %s may still run there, and is not started again", c.Status.State, c.On.Hostname, s.cfg.Title(c.Position)))
+		s.console.tell(fmt.Sprintf("%v: the master has lost the contact to %s. %s may still run there, and is not started again",
+			c.Status.State, c.On.Hostname, s.cfg.Title(c.Position)))
 		s.checkAgent(c, &c.Members[c.Rank], c.Status.Time)
 	} else if s.cfg.Many == nil && (s.cfg.Attach == nil || c.Status.State != msg.TaskRunning) { // it would disturb a prompt
 		s.console.tell(fmt.Sprintf("%v on %s", c.Status.State, c.On.Hostname))

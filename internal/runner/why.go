@@ -63,7 +63,8 @@ func (r *Run) ahead() (first *Run, commands int) {
 	}
 	amounts := r.amounts()
 	for other, queued := range runs { // the order does not matter for a sum and a maximum
-		fits := other.backlog == r.backlog || len(other.attributes()) == 0 && other.Nodes == 0 && other.Port == 0 && other.Needs.PersistentVolumes().IsEmpty() && amounts.Contains(other.amounts())
+		fits := other.backlog == r.backlog || len(other.attributes()) == 0 && other.Nodes == 0 && other.Port == 0 &&
+			other.Needs.PersistentVolumes().IsEmpty() && amounts.Contains(other.amounts())
 		if waiting, _ := other.counts(); queued && waiting > 0 && other.Priority > r.Priority && fits {
 			commands += waiting
 			if first == nil || other.Priority > first.Priority {
@@ -337,7 +338,8 @@ func volumeReason(agents []master.AgentRow, spec *Spec) (reason string, never bo
 		}
 		agents = with
 		if len(with) == 0 {
-			return fmt.Sprintf("no agent shows a volume %q for role %q%s; proffer volume list names the volumes and their roles", id, spec.Role, besideOthers(spec)), true
+			return fmt.Sprintf("no agent shows a volume %q for role %q%s; proffer volume list names the volumes and their roles", id, spec.Role,
+				besideOthers(spec)), true
 		}
 		if a := with[0]; len(with) == 1 && !find(a.Allocated).NonShared().IsEmpty() {
 			return fmt.Sprintf("another task uses the volume %q on %s", id, a.Info.Hostname), false

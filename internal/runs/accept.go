@@ -167,11 +167,13 @@ func (s *Service) checkRoom(r *run) error {
 	case has.waiting+r.waiting > s.limits.waiting:
 		return refuse(tooMany, "%d of your commands wait, and the limit is %d; wait, or kill some runs", has.waiting, s.limits.waiting)
 	case has.bytes+r.bytes > s.limits.bytes:
-		return refuse(tooMany, "your runs of the last week take %d MiB, and the limit is %d MiB; wait until older ones are forgotten", has.bytes>>20, s.limits.bytes>>20)
+		return refuse(tooMany, "your runs of the last week take %d MiB, and the limit is %d MiB; wait until older ones are forgotten",
+			has.bytes>>20, s.limits.bytes>>20)
 	case has.frameworks >= s.limits.frameworks && s.framework(r.Framework) == nil:
 		return refuse(tooMany, "your runs of the last week have %d pairs of role and user, which is the limit; use one of them", has.frameworks)
 	case s.cfg.MaxBytes > 0 && all.bytes+r.bytes > s.cfg.MaxBytes:
-		return refuse(http.StatusInsufficientStorage, "the runs of all users take %d MiB, and the limit is %d MiB; use a shorter list, or wait until older runs are forgotten",
+		return refuse(http.StatusInsufficientStorage,
+			"the runs of all users take %d MiB, and the limit is %d MiB; use a shorter list, or wait until older runs are forgotten",
 			all.bytes>>20, s.cfg.MaxBytes>>20)
 	case s.cfg.Full != nil && s.cfg.Full(r.bytes):
 		return refuse(http.StatusInsufficientStorage, "the master's disk is full, so the run was not stored; accepted runs go on")

@@ -86,7 +86,8 @@ func (s *Service) dependenciesOfRetry(r *run) (dependencies, error) {
 	for _, id := range r.After {
 		id = s.newestRetry(id)
 		if other := s.runs[id]; other != nil && other.ended() && other.state() != Succeeded && s.may(r.Owner.Principal, other.framework.view()) == nil {
-			return dependencies{}, refuse(http.StatusConflict, "%s needs %s, which did not succeed; retry %s first", r.name(), other.name(), s.firstToRetry(other).name())
+			return dependencies{}, refuse(http.StatusConflict, "%s needs %s, which did not succeed; retry %s first", r.name(), other.name(),
+				s.firstToRetry(other).name())
 		}
 		after = append(after, nameOf(id))
 	}

@@ -228,7 +228,8 @@ func (s *Service) list(principal, name string, withEnded bool, last int) []Row {
 
 func (r *run) row(principal string, mayRead bool) Row {
 	row := Row{ID: r.name(), Name: r.Spec.Name, User: r.Owner.User, Role: r.Owner.Role, Framework: r.Framework, Needs: map[string]float64{},
-		Nodes: r.Spec.Nodes, State: r.state(), Ports: r.ports(), Own: r.Owner.Principal == principal, Submitted: r.Submitted, Commands: Counts{Waiting: r.waiting, Running: r.launched, Succeeded: r.succeeded, Failed: r.failed}}
+		Nodes: r.Spec.Nodes, State: r.state(), Ports: r.ports(), Own: r.Owner.Principal == principal, Submitted: r.Submitted,
+		Commands: Counts{Waiting: r.waiting, Running: r.launched, Succeeded: r.succeeded, Failed: r.failed}}
 	for name, amount := range r.Spec.Needs.Quantities().All() {
 		row.Needs[name] = amount.Float()
 	}

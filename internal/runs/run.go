@@ -285,7 +285,8 @@ func (r *run) placed(c *runner.Command, s State) Fate {
 	if !s.Ended() {
 		ports = c.Members[c.Rank].Ports
 	}
-	return Fate{State: s, Ports: strings.Join(ports[:min(len(ports), maxStoredPorts)], ","), Tries: c.Tries, Suffix: strings.TrimPrefix(string(c.Task), r.Spec.TaskPrefix(r.name(), c.Position)),
+	return Fate{State: s, Ports: strings.Join(ports[:min(len(ports), maxStoredPorts)], ","), Tries: c.Tries,
+		Suffix: strings.TrimPrefix(string(c.Task), r.Spec.TaskPrefix(r.name(), c.Position)),
 		Killed: r.fate(c.Position).Killed, Attempts: r.fate(c.Position).Attempts, Place: Place{c.On.Agent, c.On.Hostname, c.On.IP, c.On.Port, c.On.TLS}}
 }
 

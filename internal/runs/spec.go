@@ -132,7 +132,8 @@ func (s *spec) checkSize() error {
 			return fmt.Errorf("command %d has %d bytes with its variables and its line of the list, and %d are allowed; use fewer {} or shorter lines",
 				s.Many.Index(position), size, maxCommandSize)
 		default:
-			return fmt.Errorf("the command, its script and its variables have %d bytes, and %d are allowed; keep large texts in files that the agents can read", size, maxCommandSize)
+			return fmt.Errorf("the command, its script and its variables have %d bytes, and %d are allowed; "+
+				"keep large texts in files that the agents can read", size, maxCommandSize)
 		}
 	}
 	if size := len(encode(s)); size > maxSpecBytes {

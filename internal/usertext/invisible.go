@@ -98,11 +98,13 @@ func needed(before, c, after rune) bool {
 
 // emoji reports whether c can be next to a joiner in an emoji.
 func emoji(c rune) bool {
-	return c > 0x7f && c != utf8.RuneError && unicode.Is(unicode.So, c) || 0x2190 <= c && unicode.Is(unicode.Sm, c) || strings.ContainsRune("‼⁉ℹ〰\uFE0F", c) || 0x1F3FB <= c && c <= 0x1F3FF
+	return c > 0x7f && c != utf8.RuneError && unicode.Is(unicode.So, c) || 0x2190 <= c && unicode.Is(unicode.Sm, c) ||
+		strings.ContainsRune("‼⁉ℹ〰\uFE0F", c) || 0x1F3FB <= c && c <= 0x1F3FF
 }
 
 var characterNames = map[rune]string{
-	0x00: "null", '\t': "tab", '\n': "line feed", '\r': "carriage return", 0x1B: "escape", 0x7F: "delete", 0x85: "next line", 0xA0: "no-break space", 0xAD: "soft hyphen",
+	0x00: "null", '\t': "tab", '\n': "line feed", '\r': "carriage return", 0x1B: "escape", 0x7F: "delete", 0x85: "next line",
+	0xA0: "no-break space", 0xAD: "soft hyphen",
 	0x034F: "combining grapheme joiner", 0x061C: "Arabic letter mark", 0x115F: "Hangul filler", 0x1160: "Hangul filler", 0x180E: "Mongolian vowel separator",
 	0x200B: "zero-width space", nonJoiner: "zero-width non-joiner", joiner: "zero-width joiner", 0x200E: "left-to-right mark", 0x200F: "right-to-left mark",
 	0x2028: "line separator", 0x2029: "paragraph separator", 0x202F: "narrow no-break space", 0x2060: "word joiner", brailleBlank: "blank Braille pattern",

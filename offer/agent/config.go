@@ -154,7 +154,8 @@ func (c Config) check() error {
 	case c.Node == "":
 		return fmt.Errorf("%w: Node is empty; name the address that executors dial", ErrConfig)
 	case c.Timeouts.ExecutorReregistration > maxReregistration:
-		return fmt.Errorf("%w: the timeout for executors to reconnect after a restart is %v; the maximum is %v", ErrConfig, c.Timeouts.ExecutorReregistration, maxReregistration)
+		return fmt.Errorf("%w: the timeout for executors to reconnect after a restart is %v; the maximum is %v", ErrConfig,
+			c.Timeouts.ExecutorReregistration, maxReregistration)
 	case c.Info.ID != "":
 		return fmt.Errorf("%w: Info.ID is %q; leave it empty, because the master assigns the id", ErrConfig, c.Info.ID)
 	}

@@ -19,14 +19,16 @@ type MasterInfo struct {
 //
 // [docs/frameworks.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#1-subscribe
 type FrameworkInfo struct {
-	ID              offer.FrameworkID
-	Name            string
-	User            string
-	Principal       string      // "": none
-	Roles           []role.Name // the framework is offered the resources of these roles; without a role it gets no offers
-	Capabilities    Capabilities
-	FailoverTimeout time.Duration // how long a master waits for a disconnected scheduler before it removes the framework and kills its tasks. 0: it does not wait, even if only the link broke
-	Checkpoint      bool          // tasks and executors survive a restart of the agent process
+	ID           offer.FrameworkID
+	Name         string
+	User         string
+	Principal    string      // "": none
+	Roles        []role.Name // the framework is offered the resources of these roles; without a role it gets no offers
+	Capabilities Capabilities
+	// How long a master waits for a disconnected scheduler before it removes the framework and kills its tasks. 0: it does not wait,
+	// even if only the link broke.
+	FailoverTimeout time.Duration
+	Checkpoint      bool // tasks and executors survive a restart of the agent process
 	Hostname        string
 	WebUIURL        string
 	Labels          []resource.Label

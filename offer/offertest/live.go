@@ -72,7 +72,8 @@ type running struct {
 
 func newLive(cfg config, observe host.Observer, touch func()) *live {
 	e := &live{net: inproc.NewLive(inproc.Config{Seed: cfg.seed, Latency: cfg.latency, Jitter: cfg.jitter}), store: registry.NewMemory(),
-		touch: touch, rng: rand.New(rand.NewPCG(cfg.seed, 2)), nodes: map[msg.Node]*running{}, agents: map[msg.Node]*host.AgentNode{}, hosts: map[msg.Node]*liveHost{}, masters: map[msg.Node]*host.MasterNode{}}
+		touch: touch, rng: rand.New(rand.NewPCG(cfg.seed, 2)), nodes: map[msg.Node]*running{}, agents: map[msg.Node]*host.AgentNode{},
+		hosts: map[msg.Node]*liveHost{}, masters: map[msg.Node]*host.MasterNode{}}
 	e.stepped = make(chan time.Time, 1)
 	e.observe = func(o host.Observation) {
 		observe(o)

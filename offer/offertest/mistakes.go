@@ -151,13 +151,15 @@ func (k *conduct) judgeEnd() {
 		}
 	}
 	if len(late) > 0 {
-		k.fail(UnacknowledgedUpdate, "never acknowledges an update of %s, so it gets no later ones; acknowledge every status with a uuid, also a repeated one", slices.Min(late))
+		k.fail(UnacknowledgedUpdate, "never acknowledges an update of %s, so it gets no later ones; "+
+			"acknowledge every status with a uuid, also a repeated one", slices.Min(late))
 	}
 	live := k.liveTasks()
 	for _, id := range slices.Sorted(maps.Keys(live)) {
 		switch b := k.tasks[id]; {
 		case b == nil:
-			k.fail(UnknownTask, "was never told about task %s, which runs on %s; call Reconcile after each subscription, and again when agents had time to return", id, live[id])
+			k.fail(UnknownTask, "was never told about task %s, which runs on %s; "+
+				"call Reconcile after each subscription, and again when agents had time to return", id, live[id])
 		case b.killed != 0 && k.now().Sub(b.killed) >= longestDebt && !k.masterKills(id):
 			k.fail(ForgottenKill, "asked to kill task %s, but the call was lost and the task still runs; repeat Kill until the task has ended", id)
 		}
@@ -175,9 +177,11 @@ func (k *conduct) judgeRest() {
 	delete(calls, ackCall)
 	switch {
 	case k.rest.waste > mostWaste:
-		k.failBusy(NoRest, fmt.Sprintf("does not come to rest: in the last %v it killed %d tasks or had their launch refused, long after the last fault", restTime, k.rest.waste), "")
+		k.failBusy(NoRest, fmt.Sprintf("does not come to rest: "+
+			"in the last %v it killed %d tasks or had their launch refused, long after the last fault", restTime, k.rest.waste), "")
 	case n >= int(restTime/time.Second)+callsPerChange*k.rest.news:
-		k.failBusy(NoRest, fmt.Sprintf("does not come to rest: in the last %v it made %d calls, most often %s, long after the last fault", restTime, n, mostCalled(calls)), "")
+		k.failBusy(NoRest, fmt.Sprintf("does not come to rest: in the last %v it made %d calls, most often %s, long after the last fault",
+			restTime, n, mostCalled(calls)), "")
 	}
 }
 

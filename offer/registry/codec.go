@@ -135,7 +135,8 @@ func write(r Record) (any, error) {
 		if err := checkAgent(r.Info.ID, r.Drain, r.Info.Hostname, r.Info.IP, r.Info.Domain.Region, r.Info.Domain.Zone); err != nil {
 			return nil, err
 		}
-		return wireAgent{v, r.Info.Hostname, r.Info.IP, r.Info.Port, r.Info.Domain.Region, r.Info.Domain.Zone, stored[resource.Resources]{r.Info.Resources}, stored[resource.Attributes]{r.Info.Attributes}, r.Deactivated, writeDrain(r.Drain)}, nil
+		return wireAgent{v, r.Info.Hostname, r.Info.IP, r.Info.Port, r.Info.Domain.Region, r.Info.Domain.Zone,
+			stored[resource.Resources]{r.Info.Resources}, stored[resource.Attributes]{r.Info.Attributes}, r.Deactivated, writeDrain(r.Drain)}, nil
 	case Unreachable:
 		return wireLost{v, int64(r.Since), r.Deactivated, writeDrain(r.Drain)}, checkAgent(r.ID, r.Drain)
 	case Gone:

@@ -162,7 +162,8 @@ func formOfMaster(h Header) (*masterForm, error) {
 		{"Authorize", "Authorizer", h.Authorizer, h.Master.Authorize != nil},
 	} {
 		if f.set != (f.name != "") {
-			return nil, fmt.Errorf("%w: the master has %s: %t, but Header.%s is %q; set the name if and only if there is one", ErrUnnamed, f.what, f.set, f.header, f.name)
+			return nil, fmt.Errorf("%w: the master has %s: %t, but Header.%s is %q; set the name if and only if there is one", ErrUnnamed, f.what,
+				f.set, f.header, f.name)
 		}
 	}
 	f := &masterForm{Config: *h.Master, Authorize: h.Master.Authorize != nil,

@@ -36,7 +36,8 @@ func keyOf(t *master.TaskReport) taskKey { return taskKey{t.Framework, t.Agent, 
 
 func newBooks(s master.StateResult) *books {
 	b := &books{agents: map[offer.AgentID]master.AgentReport{}, away: map[offer.AgentID]string{}, frameworks: map[offer.FrameworkID]master.FrameworkReport{},
-		tasks: map[taskKey]*master.TaskReport{}, executors: map[msg.ExecutorRef]master.ExecutorReport{}, offers: map[msg.OfferID]msg.Offer{}, used: map[offer.AgentID]*use{}, offered: map[offer.AgentID]*use{},
+		tasks: map[taskKey]*master.TaskReport{}, executors: map[msg.ExecutorRef]master.ExecutorReport{}, offers: map[msg.OfferID]msg.Offer{},
+		used: map[offer.AgentID]*use{}, offered: map[offer.AgentID]*use{},
 		held: map[offer.FrameworkID]*use{}, running: map[offer.AgentID]int{}}
 	for _, a := range s.Agents.Agents {
 		b.agents[a.Info.ID] = a.AgentReport

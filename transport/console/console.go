@@ -72,7 +72,8 @@ func (c *Console) Close() error {
 }
 
 // policy allows the page to load only its own files. Other pages cannot show it in a frame.
-const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; " +
+	"form-action 'none'; frame-ancestors 'none'"
 
 // ServeHTTP serves GET / and all paths below /console/. It passes all other requests to the API.
 //

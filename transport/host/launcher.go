@@ -206,7 +206,8 @@ func (l *FunctionLauncher) open(s agent.Start, f func(StartInfo) framework.Execu
 	}
 	cfg := framework.ExecutorConfig{Agent: s.Agent, Framework: s.Framework.ID, Executor: s.Executor.ID, Container: s.Container,
 		Checkpoint: s.Framework.Checkpoint}
-	opts := []Option{Entropy(l.opts.draw()), ObserveWhile(l.opts.observed, l.opts.observe), AfterStep(l.opts.stepped), Woken(l.opts.woken), Inbound(l.opts.inbound), Recording(l.opts.tape), As(s.Agent + "/" + msg.Node(s.Container))}
+	opts := []Option{Entropy(l.opts.draw()), ObserveWhile(l.opts.observed, l.opts.observe), AfterStep(l.opts.stepped), Woken(l.opts.woken),
+		Inbound(l.opts.inbound), Recording(l.opts.tape), As(s.Agent + "/" + msg.Node(s.Container))}
 	if l.opts.hand {
 		opts = append(opts, ByHand(nil, nil))
 	}
@@ -219,7 +220,8 @@ func (l *FunctionLauncher) find(s agent.Start) (func(StartInfo) framework.Execut
 		return other, nil
 	}
 	if s.Command {
-		return nil, fmt.Errorf("%w: task %q is a command, but this agent only runs Go functions; give the agent a Launcher for commands, or give the task an Executor",
+		return nil, fmt.Errorf("%w: task %q is a command, but this agent only runs Go functions; "+
+			"give the agent a Launcher for commands, or give the task an Executor",
 			ErrNoExecutor, s.Executor.ID)
 	}
 	name := nameOf(s.Executor)

@@ -23,7 +23,8 @@ func (t *Transport) Handler(principal func(*http.Request) string) http.Handler {
 			http.Error(w, why.Error(), status)
 		}
 		if r.ProtoMajor != 1 || !strings.EqualFold(r.Header.Get("Upgrade"), upgradeName) {
-			refuse(http.StatusUpgradeRequired, errors.New("this path is for links between Proffer nodes; it needs an HTTP/1.1 upgrade to "+upgradeName+", which proxies drop by default"))
+			refuse(http.StatusUpgradeRequired, errors.New("this path is for links between Proffer nodes; "+
+				"it needs an HTTP/1.1 upgrade to "+upgradeName+", which proxies drop by default"))
 			return
 		}
 		from, to, version, err := readRequest(r)

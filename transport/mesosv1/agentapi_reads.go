@@ -136,8 +136,10 @@ func agentTasks(o *wire.Object, v *agentView) {
 // taskReport returns a task in the master's format.
 func (v *agentView) taskReport(t msg.TaskReport) master.TaskReport {
 	i := t.Info
-	row := master.TaskReport{Framework: t.Framework, Agent: v.info.ID, ID: i.ID, Name: i.Name, Resources: i.Resources.Unallocate(), Labels: i.Labels, State: t.State,
-		Details: &master.TaskDetails{Container: i.Container, Discovery: i.Discovery, HealthCheck: i.HealthCheck, Kill: i.Kill, Limits: i.Limits, Unlimited: i.Unlimited}}
+	row := master.TaskReport{Framework: t.Framework, Agent: v.info.ID, ID: i.ID, Name: i.Name, Resources: i.Resources.Unallocate(),
+		Labels: i.Labels, State: t.State,
+		Details: &master.TaskDetails{Container: i.Container, Discovery: i.Discovery, HealthCheck: i.HealthCheck, Kill: i.Kill, Limits: i.Limits,
+			Unlimited: i.Unlimited}}
 	if i.Command != nil {
 		row.Details.User = i.Command.User
 	}

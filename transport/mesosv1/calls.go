@@ -59,7 +59,8 @@ func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c wi
 	}
 	first := c.Body.(msg.Subscribe)
 	if first.Framework.ID != c.Framework {
-		return refuse(http.StatusBadRequest, "framework_id is %.80q and subscribe.framework_info.id is %.80q: they must be the same, or both absent", c.Framework, first.Framework.ID)
+		return refuse(http.StatusBadRequest, "framework_id is %.80q and subscribe.framework_info.id is %.80q: "+
+			"they must be the same, or both absent", c.Framework, first.Framework.ID)
 	}
 	principal := Principal(r.Context())
 	if err := s.ownPrincipal(&first.Framework, principal); err != nil {
@@ -111,7 +112,8 @@ func (s *Server) ownPrincipal(f *msg.FrameworkInfo, principal string) error {
 		return nil
 	}
 	if f.Principal != "" && f.Principal != principal {
-		return refuse(http.StatusBadRequest, "framework_info.principal is %.80q, but %q is authenticated: leave it out, or use the authenticated principal", f.Principal, principal)
+		return refuse(http.StatusBadRequest, "framework_info.principal is %.80q, but %q is authenticated: "+
+			"leave it out, or use the authenticated principal", f.Principal, principal)
 	}
 	f.Principal = principal
 	if s.o.PrincipalIsUser {

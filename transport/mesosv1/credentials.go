@@ -36,7 +36,8 @@ func ReadCredentials(file string) ([]Credential, error) {
 	f, err := os.Open(file)
 	switch {
 	case err != nil && strings.ContainsAny(file, "{\n "):
-		return nil, fmt.Errorf("%w: there is no such file; give the path of a file, not its content", ErrCredentials) // the error does not show the name, because it may be a secret
+		// The error does not show the name, because it may be a secret.
+		return nil, fmt.Errorf("%w: there is no such file; give the path of a file, not its content", ErrCredentials)
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrCredentials, err)
 	}

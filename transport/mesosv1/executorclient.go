@@ -41,7 +41,8 @@ func (c ExecutorClient) Run(ctx context.Context, e driver.Executor, opts ...host
 			return fmt.Errorf("%w: %s is not set; launch a task with this program as the command of its executor", ErrEnvironment, name)
 		}
 	}
-	a := agentCalls{http: cmp.Or[Doer](c.HTTP, &http.Client{Transport: &http.Transport{}}), url: "http://" + os.Getenv("MESOS_AGENT_ENDPOINT") + "/api/v1/executor", token: os.Getenv("MESOS_EXECUTOR_AUTHENTICATION_TOKEN"),
+	a := agentCalls{http: cmp.Or[Doer](c.HTTP, &http.Client{Transport: &http.Transport{}}),
+		url: "http://" + os.Getenv("MESOS_AGENT_ENDPOINT") + "/api/v1/executor", token: os.Getenv("MESOS_EXECUTOR_AUTHENTICATION_TOKEN"),
 		framework: offer.FrameworkID(os.Getenv("MESOS_FRAMEWORK_ID")), executor: msg.ExecutorID(os.Getenv("MESOS_EXECUTOR_ID"))}
 	if client, ok := a.http.(*http.Client); ok {
 		defer client.CloseIdleConnections()

@@ -183,7 +183,8 @@ func (p *port) add(s *stream) error {
 	case p.closed:
 		return errClosed
 	case len(p.streams) >= p.server.o.Streams:
-		return fmt.Errorf("there are %d subscriptions, which is the maximum of this server; end some, or raise the limit (--max-subscriptions of proffer master)", len(p.streams))
+		return fmt.Errorf("there are %d subscriptions, which is the maximum of this server; "+
+			"end some, or raise the limit (--max-subscriptions of proffer master)", len(p.streams))
 	}
 	p.last++
 	s.link = p.last

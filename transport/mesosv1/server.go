@@ -110,7 +110,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			s.legacy(w, r, e, rest)
 			return
 		}
-		http.Error(w, "There is nothing at this path. Schedulers POST to /api/v1/scheduler, and operators to /api/v1; GET /health tells that the master runs.", http.StatusNotFound)
+		http.Error(w, "There is nothing at this path. Schedulers POST to /api/v1/scheduler, and operators to /api/v1; "+
+			"GET /health tells that the master runs.", http.StatusNotFound)
 	}
 }
 

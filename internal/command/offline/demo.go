@@ -38,7 +38,8 @@ const (
 	demoLimit = 60 * time.Second       // of the cluster's time: by then every task has finished, or something is wrong
 )
 
-var demoCommand = cli.Command{Name: "demo", Summary: "run a master, three agents and four frameworks in this process", Usage: demoUsage, Interrupts: 1, Flags: demoFlags}
+var demoCommand = cli.Command{Name: "demo", Summary: "run a master, three agents and four frameworks in this process", Usage: demoUsage,
+	Interrupts: 1, Flags: demoFlags}
 
 // run runs a whole cluster in this process and tells what happens. It succeeds only if every task finished and all resources were returned.
 func (o *demoOptions) run(c *cli.Call) error {

@@ -89,7 +89,8 @@ type jobsOptions struct {
 	html     string // "" no file
 }
 
-var jobsCommand = cli.Command{Name: "jobs", Summary: "replay recorded jobs on the job queue", Usage: jobsUsage, Args: cli.ArgsAnywhere, Interrupts: 1, Flags: jobsFlags}
+var jobsCommand = cli.Command{Name: "jobs", Summary: "replay recorded jobs on the job queue", Usage: jobsUsage, Args: cli.ArgsAnywhere,
+	Interrupts: 1, Flags: jobsFlags}
 
 func (o *jobsOptions) run(c *cli.Call) error {
 	trace, err := o.read(c)
@@ -106,7 +107,8 @@ func (o *jobsOptions) run(c *cli.Call) error {
 	case errors.Is(err, context.Canceled):
 		return cli.Exit(cli.ExitInterrupted, cli.ErrInterrupted)
 	case errors.Is(err, workload.ErrProcessors) && trace.Jobs[0].Details != nil:
-		return cli.Exit(cli.ExitUsage, errors.New("the trace does not say which machines there are: name them with --machines FILE, or with --agents and --resources"))
+		return cli.Exit(cli.ExitUsage,
+			errors.New("the trace does not say which machines there are: name them with --machines FILE, or with --agents and --resources"))
 	case errors.Is(err, workload.ErrProcessors):
 		return cli.Exit(cli.ExitUsage, fmt.Errorf("%w with --resources, such as cpus:100", err))
 	case err != nil:
@@ -137,11 +139,15 @@ func jobsFlags(f *cli.Flags) (check, run cli.Action) {
 	var o jobsOptions
 	f.IntVar(&o.Agents, "agents", 1, "number of agents")
 	resources := f.String("resources", "", "resources of each agent, such as cpus:100 (default: the processors of the trace, divided among the agents)")
-	behind := f.String("behind", "estimates", "what later jobs do while the first job does not fit. wait: they wait, too. estimates: they start if this does not delay the first job, judged by the requested times. pass: they start whenever they fit")
+	behind := f.String("behind", "estimates", "what later jobs do while the first job does not fit. wait: they wait, too. estimates: "+
+		"they start if this does not delay the first job, judged by the requested times. pass: they start whenever they fit")
 	f.StringVar(&o.machines, "machines", "", "read the agents from this CSV `FILE`, with some of the columns name, cpus, mem, disk, gpus, model and count")
-	roles := f.String("roles", "role", "what becomes a role, so that roles share the machines fairly: none, user, group or account, queue or partition, or role (the column of CSV, if there is one)")
-	fill := f.String("fill", "pack", "which agent a job gets. pack: the fullest. spread: the emptiest. least-waste: the one where it takes the least from later jobs with gpus")
-	reclaim := f.String("reclaim", "none", "for what running jobs are stopped: none, all, or some of guarantees, shares and priority, separated by commas. A stopped job runs again from its beginning")
+	roles := f.String("roles", "role", "what becomes a role, so that roles share the machines fairly: "+
+		"none, user, group or account, queue or partition, or role (the column of CSV, if there is one)")
+	fill := f.String("fill", "pack", "which agent a job gets. pack: the fullest. spread: the emptiest. least-waste: "+
+		"the one where it takes the least from later jobs with gpus")
+	reclaim := f.String("reclaim", "none", "for what running jobs are stopped: "+
+		"none, all, or some of guarantees, shares and priority, separated by commas. A stopped job runs again from its beginning")
 	f.DurationVar(&o.Queue.MinRun, "min-run", 0, "with --reclaim, stop no job before it has run this long, such as 10m")
 	f.DurationVar(&o.Queue.HalfLife, "half-life", 0, "let past use count in a role's share, and forget half of it in this time, such as 24h")
 	f.Func("guarantee", "give a role a guarantee: `ROLE=RESOURCES`, such as user-7=cpus:16; may be repeated", func(text string) error {

@@ -44,7 +44,8 @@ var knownNames = replay.Known{
 	Orderers: map[string]func(uint64, bool) drf.Orderer{"lottery": offer.Lottery},
 }
 
-var replayCommand = cli.Command{Name: "replay", Summary: "play the recording of a node, and print its state at any step", Usage: replayUsage, Args: cli.ArgsAnywhere, Interrupts: 1, Flags: replayFlags}
+var replayCommand = cli.Command{Name: "replay", Summary: "play the recording of a node, and print its state at any step",
+	Usage: replayUsage, Args: cli.ArgsAnywhere, Interrupts: 1, Flags: replayFlags}
 
 // run plays a recording. A step that differs or fails a check is a failure; an invalid file is a wrong argument.
 func (o *replayOptions) run(c *cli.Call) error {

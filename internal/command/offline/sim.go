@@ -63,7 +63,8 @@ type simOptions struct {
 //go:embed sample.json
 var simSample string
 
-var simCommand = cli.Command{Name: "sim", Summary: "replay scenario files on an allocator", Usage: simUsage, Args: cli.ArgsAnywhere, Interrupts: 1, Flags: simFlags}
+var simCommand = cli.Command{Name: "sim", Summary: "replay scenario files on an allocator", Usage: simUsage, Args: cli.ArgsAnywhere,
+	Interrupts: 1, Flags: simFlags}
 
 // run replays the files. An error names the file, case and step. An interrupt ends it between two steps.
 func (o *simOptions) run(c *cli.Call) error {

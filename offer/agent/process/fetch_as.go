@@ -24,7 +24,8 @@ func (f *fetcher) readAs(user *reaper.User, name string) (io.ReadCloser, error) 
 		return nil, err
 	}
 	defer to.Close()
-	p, err := reaper.Start(reaper.Command{Program: "cat", Args: []string{"cat", "--", name}, Env: []string{"PATH=/usr/bin:/bin"}, Dir: "/", User: user, Name: "fetch"}, to, nil)
+	p, err := reaper.Start(reaper.Command{Program: "cat", Args: []string{"cat", "--", name}, Env: []string{"PATH=/usr/bin:/bin"}, Dir: "/",
+		User: user, Name: "fetch"}, to, nil)
 	if err != nil {
 		from.Close()
 		return nil, err

@@ -18,8 +18,8 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// identify returns the user that a command runs as, and the user's account, which may have only a home directory. named is the user in the command, frameworks the one in
-// its FrameworkInfo. For the user of this program it returns nil.
+// identify returns the user that a command runs as, and the user's account, which may have only a home directory. named is the user in
+// the command, frameworks the one in its FrameworkInfo. For the user of this program it returns nil.
 func (l *Launcher) identify(named, frameworks string) (*reaper.User, *user.User, error) {
 	if l.opts.SwitchUser {
 		if named = cmp.Or(named, frameworks); named == "" {

@@ -146,7 +146,8 @@ func (c *cells) numberIn(name, text string, otherwise float64) float64 {
 	case ok && known && !withPoint.MatchString(digits) && withPoint.MatchString(swapMarks(digits)):
 		c.fail(name, "other numbers of the file have another decimal mark; use the same one everywhere")
 	case !ok || !known || err != nil || !withPoint.MatchString(digits):
-		c.fail(name, "write %s", [...]string{numberKind: "a number", sizeKind: "MiB, or a size such as 4G", timeKind: "seconds, or a time such as 1h30m or 1:30:00"}[col.kind])
+		c.fail(name, "write %s", [...]string{numberKind: "a number", sizeKind: "MiB, or a size such as 4G",
+			timeKind: "seconds, or a time such as 1h30m or 1:30:00"}[col.kind])
 	default:
 		return x * size
 	}

@@ -98,7 +98,8 @@ func (t *table) keepSacctJobs() error {
 		i, again := seen[key]
 		switch {
 		case c.isStep() && !t.has("jobid"):
-			return errorf("line %d: it is a step of a job, but other steps cannot be told from jobs; run sacct with --allocations, or add the column JobID; %s", r.line, exportAgain)
+			return errorf("line %d: it is a step of a job, but other steps cannot be told from jobs; "+
+				"run sacct with --allocations, or add the column JobID; %s", r.line, exportAgain)
 		case c.isStep():
 			steps = append(steps, r.line)
 		case again && key.id != "" && key.submitted != "":

@@ -256,7 +256,9 @@ func (t *table) addRow(line int, cells, header []string) error {
 	case strings.HasPrefix(cells[0], "# ") && !(t.sacct && slices.Contains(freeText, fold(header[0]))):
 		return nil
 	case filled > len(header) && t.sacct:
-		return fmt.Errorf("it has %d cells, but the header has %d; run sacct with --parsable2 and without --delimiter, or put cells that contain the separator in quotes; %s", filled, len(header), exportAgain)
+		return fmt.Errorf("it has %d cells, but the header has %d; "+
+			"run sacct with --parsable2 and without --delimiter, or put cells that contain the separator in quotes; %s", filled, len(header),
+			exportAgain)
 	case filled > len(header):
 		return fmt.Errorf("it has %d cells, but the header has %d; put cells that contain the separator in quotes", filled, len(header))
 	}

@@ -21,7 +21,8 @@ func Open(ctx context.Context, cfg clientv3.Config, prefix string, opts ...Optio
 	cfg.DialKeepAliveTimeout = cmp.Or(cfg.DialKeepAliveTimeout, 3*time.Second)
 	cfg.Logger = cmp.Or(cfg.Logger, zap.NewNop())
 	// By default gRPC waits up to two minutes before it connects again, so masters would return long after etcd.
-	reconnect := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: pause, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}, MinConnectTimeout: 20 * time.Second}
+	reconnect := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: pause, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
+		MinConnectTimeout: 20 * time.Second}
 	cfg.DialOptions = append([]grpc.DialOption{grpc.WithConnectParams(reconnect)}, cfg.DialOptions...)
 	s, _, err := again(ctx, readTime, func(ctx context.Context) (*Store, error) {
 		client, err := newClient(cfg)

@@ -16,7 +16,8 @@ func explain(dir string, err error) error {
 	lock := filepath.Join(dir, lockName)
 	switch {
 	case isHeld(err):
-		return fmt.Errorf("%w: %s is locked by another process, or by an open store of this one: close it, or use another directory. Do not remove the file: two writers would destroy each other's data: %w", ErrLocked, lock, err)
+		return fmt.Errorf("%w: %s is locked by another process, or by an open store of this one: close it, or use another directory. "+
+			"Do not remove the file: two writers would destroy each other's data: %w", ErrLocked, lock, err)
 	case isReadOnly(err):
 		return fmt.Errorf("filestore: the file system of %s is read-only: mount it writable, or use another directory: %w", dir, err)
 	case errors.Is(err, fs.ErrPermission):

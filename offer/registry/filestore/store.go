@@ -229,7 +229,9 @@ func (s *Store) corrupt(name string, err error) error {
 	if other := (*otherFile)(nil); errors.As(err, &other) { // the file is not damaged
 		return fmt.Errorf("%w: %s: %w", registry.ErrCorrupt, s.path(name), err)
 	}
-	return fmt.Errorf("%w: %s: %w. Nothing was changed. Restore a backup of the directory, or copy the undamaged data to a new one with Salvage (the command: proffer salvage)", registry.ErrCorrupt, s.path(name), err)
+	return fmt.Errorf("%w: %s: %w. Nothing was changed. "+
+		"Restore a backup of the directory, or copy the undamaged data to a new one with Salvage (the command: proffer salvage)",
+		registry.ErrCorrupt, s.path(name), err)
 }
 
 func (s *Store) readSnapshot() error {

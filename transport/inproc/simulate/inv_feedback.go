@@ -53,7 +53,8 @@ type operationKey struct {
 
 func newFeedback(w *world) *feedback {
 	return &feedback{w: w, told: map[msg.Node]map[msg.UUID]msg.UUID{}, acked: newLately[ackedAt](remembered), applied: newLately[ackedAt](remembered),
-		stands: newLately[saidOf](remembered), uuids: newLately[msg.UUID](remembered), ends: newLately[endOf](remembered), heardOf: newLately[operationKey](remembered)}
+		stands: newLately[saidOf](remembered), uuids: newLately[msg.UUID](remembered), ends: newLately[endOf](remembered),
+		heardOf: newLately[operationKey](remembered)}
 }
 
 func (*feedback) name() string { return "operations" }

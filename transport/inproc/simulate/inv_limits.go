@@ -80,7 +80,8 @@ func (l *limits) stepped() error {
 		plain := rationed(o.Offer.Resources)
 		for _, r := range append(o.Offer.Role.Ancestors(), o.Offer.Role) {
 			for name, most := range l.set[r].All() {
-				if got := consumed(s, r, name); plain.Quantity(name) > 0 && got > most && slices.ContainsFunc(s.Offers, func(x msg.Offer) bool { return x.ID == o.Offer.ID }) {
+				if got := consumed(s, r, name); plain.Quantity(name) > 0 && got > most &&
+					slices.ContainsFunc(s.Offers, func(x msg.Offer) bool { return x.ID == o.Offer.ID }) {
 					return fmt.Errorf("with offer %s of %s, role %s has %v of %s; its limit is %v", o.Offer.ID, o.Offer.Resources, r, got, name, most)
 				}
 			}

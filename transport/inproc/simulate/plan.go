@@ -239,7 +239,8 @@ func (f Framework) String() string {
 	for _, x := range []struct {
 		on   bool
 		word string
-	}{{f.Checkpoint, "checkpoint"}, {f.PartitionAware, "partition-aware"}, {f.Explicit, "explicit"}, {f.Alone, "alone"}, {f.Modest, "modest"}, {f.Impatient, "impatient"},
+	}{{f.Checkpoint, "checkpoint"}, {f.PartitionAware, "partition-aware"}, {f.Explicit, "explicit"}, {f.Alone, "alone"},
+		{f.Modest, "modest"}, {f.Impatient, "impatient"},
 		{f.Feedback, "feedback"}, {f.Forgetful, "forgetful"}, {f.Shares, "shares"}, {f.Leaves != "", string(f.Leaves)}} {
 		if x.on {
 			b.WriteString(" " + x.word)
@@ -266,8 +267,9 @@ var roles = []role.Name{"web", "batch", "web/blue", "etl"}
 func (d drawer) framework(i int) Framework {
 	f := Framework{
 		Name: fmt.Sprintf("framework-%d", i+1), Roles: []role.Name{roles[d.IntN(len(roles))]},
-		Checkpoint: d.IntN(2) == 0, PartitionAware: d.IntN(2) == 0, Explicit: d.IntN(4) == 0, Alone: d.IntN(3) == 0, Modest: d.IntN(3) == 0, Impatient: d.IntN(4) == 0,
-		Failover: []time.Duration{0, 30 * time.Second, 10 * time.Minute, time.Hour, time.Hour}[d.IntN(5)],
+		Checkpoint: d.IntN(2) == 0, PartitionAware: d.IntN(2) == 0, Explicit: d.IntN(4) == 0, Alone: d.IntN(3) == 0, Modest: d.IntN(3) == 0,
+		Impatient: d.IntN(4) == 0,
+		Failover:  []time.Duration{0, 30 * time.Second, 10 * time.Minute, time.Hour, time.Hour}[d.IntN(5)],
 	}
 	f.Feedback, f.Forgetful, f.Shares = d.IntN(3) > 0, d.IntN(2) == 0, d.IntN(2) == 0
 	f.Leaves = []Leave{Silent, Accepts, Refuses}[d.IntN(3)]

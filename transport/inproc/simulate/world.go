@@ -53,7 +53,8 @@ type world struct {
 }
 
 func newWorld(p Plan, o Options) *world {
-	w := &world{plan: p, masters: p.masters(), lasting: map[string]bool{}, out: o.Trace, check: max(o.CheckEvery, 1), players: map[msg.Node]*player{}, hands: map[msg.Node]resource.Resources{},
+	w := &world{plan: p, masters: p.masters(), lasting: map[string]bool{}, out: o.Trace, check: max(o.CheckEvery, 1),
+		players: map[msg.Node]*player{}, hands: map[msg.Node]resource.Resources{},
 		checkpoints: map[offer.FrameworkID]bool{}, away: map[msg.Node]offer.Time{}, shaky: map[msg.Node]offer.Time{}, untold: map[msg.Node]bool{}}
 	w.report.Seed, w.report.Faults = p.Seed, map[inproc.Kind]int{}
 	w.machines = map[msg.Node]*machine{}

@@ -49,9 +49,11 @@ func addFlags(f *flag.FlagSet) command.RegistryDriver {
 	f.StringVar(&o.tls.CertFile, "etcd-cert", "", "`FILE` with this machine's certificate for etcd")
 	f.StringVar(&o.tls.KeyFile, "etcd-key", "", "`FILE` with the key of --etcd-cert")
 	f.StringVar(&o.credentials, "etcd-credentials", "", "`FILE` whose first credential is the user of etcd, in the form of --credentials")
-	f.IntVar(&o.lease, "etcd-lease", int(etcdstore.DefaultLease/time.Second), "`SECONDS` until another master leads after the leader has died. If it is short, a slow disk or network can cause a needless failover")
+	f.IntVar(&o.lease, "etcd-lease", int(etcdstore.DefaultLease/time.Second),
+		"`SECONDS` until another master leads after the leader has died. If it is short, a slow disk or network can cause a needless failover")
 	f.StringVar(&o.member, "etcd-member", "", "`NAME` of this master in --etcd-cluster (default: the name of this machine)")
-	f.StringVar(&o.cluster, "etcd-cluster", "", "`NAME=URL,…` with every master that runs a member of etcd, and the URL by which the other members reach it, such as a=https://10.0.0.1:2380")
+	f.StringVar(&o.cluster, "etcd-cluster", "",
+		"`NAME=URL,…` with every master that runs a member of etcd, and the URL by which the other members reach it, such as a=https://10.0.0.1:2380")
 	return &o
 }
 

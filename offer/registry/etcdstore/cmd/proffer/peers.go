@@ -135,7 +135,8 @@ func openMarks(dir, name string, all types.URLsMap, empty bool) (marks, error) {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return m, fmt.Errorf("%s: %w; repair or remove this file", marksFile(dir), err)
 	case m.Self != name && all[m.Self] != nil:
-		return m, fmt.Errorf("the directory belongs to the member %s, not to %s. Correct --etcd-member. If it is a copy, %s. See %s", m.Self, name, replaceMember, manual)
+		return m, fmt.Errorf("the directory belongs to the member %s, not to %s. Correct --etcd-member. If it is a copy, %s. See %s", m.Self,
+			name, replaceMember, manual)
 	case m.ByName[name] != "":
 		return m, nil
 	}

@@ -16,14 +16,16 @@ import (
 const (
 	RunLabel       = "proffer/run" // its value is the name of the run
 	SubmittedLabel = "proffer/submitted"
-	TimeLimitLabel = "proffer/time-limit" // of each command of a proffer run, as a duration of Go
+	TimeLimitLabel = "proffer/time-limit" // of each command of a proffer run, in nanoseconds
 )
 
 // TimeLimitOf returns the value of TimeLimitLabel, or 0.
 func TimeLimitOf(f msg.FrameworkInfo) (limit time.Duration) {
 	for _, l := range f.Labels {
 		if l.Key == TimeLimitLabel && l.Value != nil {
-			limit, _ = time.ParseDuration(*l.Value) // an error: some other program has set it
+			if n, err := strconv.ParseInt(*l.Value, 10, 64); err == nil { // else some other program has set it
+				limit = time.Duration(n)
+			}
 		}
 	}
 	return max(limit, 0)

@@ -112,7 +112,7 @@ func (s *Spec) Framework(user, principal string) msg.FrameworkInfo {
 		Capabilities: msg.Capabilities{MultiRole: true, ReservationRefinement: true, PartitionAware: true, SharedResources: true,
 			GPUResources: s.Needs.Quantity("gpus") > 0}} // else see Scheduler.widen
 	if s.Time > 0 {
-		info.Labels = append(info.Labels, resource.Label{Key: builtin.TimeLimitLabel, Value: new(s.Time.String())})
+		info.Labels = append(info.Labels, resource.Label{Key: builtin.TimeLimitLabel, Value: new(strconv.FormatInt(int64(s.Time), 10))})
 	}
 	if groups := s.constraints(); groups != nil {
 		info.Constraints = offer.Constraints{s.Role: groups}

@@ -92,10 +92,13 @@ func (a *Allocator) mayKeep(c *client, s *shape, g *agent) bool {
 	return g.offerable && a.hidden(c, g) == 0 && a.fits(c, g, s.Unit, g.total) && (c.constraints == nil || c.constraints.allow(g)) && s.allows(g)
 }
 
-// refusesTask reports whether c has refused room for a task of s on g.
+// refusesTask reports whether c has refused room for a task of s on g. Room without its fixed ports is no such room.
 func (a *Allocator) refusesTask(c *client, s *shape, g *agent) bool {
-	return a.refusals.Refuses(g.index, c.index, nil) &&
-		a.refusals.Refuses(g.index, c.index, a.sizes.Bundle(a.needed(a.usable(c, g.total), resource.Resources{}, s.Unit)))
+	if !a.refusals.Refuses(g.index, c.index, nil) {
+		return false
+	}
+	task := a.needed(a.usable(c, g.total), resource.Resources{}, s.Unit)
+	return a.refusals.Refuses(g.index, c.index, a.sizes.Bundle(task.Add(s.ports.SubSaturating(task))))
 }
 
 // fits reports whether unit fits into the part of b that c could have; b is a part of g.

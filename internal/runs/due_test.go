@@ -47,6 +47,16 @@ func TestEverybodyGetsTheirDue(t *testing.T) {
 	require.LessOrEqual(t, len(short), clusters/20, strings.Join(short, "\n"))
 }
 
+// Two users need the same port. The first one's team is the richer one, so only kept room can give her the port. She has declined room
+// without that port on every agent, which says nothing about room with it.
+func TestUsersShareAFixedPort(t *testing.T) {
+	for seed := range uint64(long.Or(t, 6, 1)) {
+		s := site{seed: seed, agents: 4, inRack: 1, weights: map[role.Name]int{"a": 1, "b": 1}}
+		s.users = []siteUser{{role: "a", cpus: 1, port: 31500}, {role: "a", cpus: 2}, {role: "b", cpus: 1, port: 31500}}
+		require.Greater(t, s.play(t)[0], .9, "seed %d", seed)
+	}
+}
+
 const siteCPUs, siteGPUs = 4, 2 // of an agent
 
 // site is a random cluster. Its first agents are rack 0, and the first of all have gpus.
@@ -62,6 +72,7 @@ type siteUser struct {
 	role       role.Name
 	cpus, gpus int
 	rack       string // "": any
+	port       uint16 // that each command needs; 0: none. The model does not know ports
 	silent     bool   // a framework that sends no hints
 }
 
@@ -134,7 +145,7 @@ func (s site) play(t *testing.T) (got []float64) {
 	for i := range s.agents {
 		rack, err := resource.ParseAttributes("rack:" + s.rackOf(i))
 		require.NoError(t, err)
-		total := resource.MustParse(fmt.Sprintf("cpus:%d;mem:65536;gpus:%d", siteCPUs, s.gpusOf(i)))
+		total := resource.MustParse(fmt.Sprintf("cpus:%d;mem:65536;gpus:%d;ports:[31000-32000]", siteCPUs, s.gpusOf(i)))
 		opts = append(opts, offertest.WithAgent(msg.Node(fmt.Sprint("agent-", i)), msg.AgentInfo{Resources: total, Attributes: rack}))
 	}
 	m.world = newWorld(t, offertest.New(t, opts...), s.seed)
@@ -153,6 +164,9 @@ func (s site) play(t *testing.T) (got []float64) {
 		spec.Needs = spec.Needs.Add(resource.MustParse(fmt.Sprint("gpus:", u.gpus)))
 		if u.rack != "" {
 			spec.On = []runner.Pair{{Name: "rack", Value: u.rack}}
+		}
+		if u.port != 0 {
+			spec.Port, spec.Needs = u.port, spec.Needs.Add(resource.MustParse("ports:1", resource.ForeignNames()))
 		}
 		if !u.silent {
 			m.beginAs(spec.Name, u.role, spec)

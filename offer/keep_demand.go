@@ -19,6 +19,7 @@ type shapeDue struct {
 	short    float64    // the part of its target that it lacks, as far as its user lacks that as a whole; from 0 to 1
 	blocked  bool       // services leave no room for a job; set only for the first waiting shape
 	mayClaim bool       // it may keep room on more agents
+	fromTeam bool       // most of its next job would be above the target of its role, because others there hold too much
 	guessed  bool       // no hint lists it; see guess
 	passed   amount.Vec // what later shapes have started since one of its jobs last did
 }

@@ -305,7 +305,7 @@ func (m *model) readTargets() {
 			x.shapes[0].Got, c.due.base = a.guessedTarget(c)
 		}
 		c.due.userHas = m.used[user].clients > 1 && m.excess(user) > -tiny
-		most := 0.
+		most := math.Inf(-1)
 		for n := x.node.Up; n != m.Root; n = n.Up {
 			most = max(most, m.excess(n))
 		}
@@ -313,7 +313,8 @@ func (m *model) readTargets() {
 			s := &c.shapes[i]
 			a.setTarget(c, i, x.shapes[i].Got)
 			s.blocked = s.target == 0 && s == c.firstWaiting() && !a.fitsBesideServices(c, s)
-			s.mayClaim = most < s.size-tiny && a.pauseOf(c, s) == 0
+			s.fromTeam = most+s.size/2 > tiny
+			s.mayClaim = max(most, 0) < s.size-tiny && a.pauseOf(c, s) == 0
 			s.spare = a.spareFor(c, s)
 		}
 		a.fitClaims(c)
@@ -359,6 +360,8 @@ func (a *Allocator) hardship(c *client, s *shape) float64 {
 		return 0
 	case s.short == 1 || a.isChoosy(c, s):
 		return math.Inf(1)
+	case s.fromTeam: // else its role would keep what other roles lack
+		return 0
 	}
 	return s.size
 }

@@ -397,3 +397,24 @@ func ExampleRules_keepWhole() {
 	// agent "a1" has nothing free that role "site" may have: its resources are offered to framework "train"
 	// train cpus:4; mem:1024
 }
+
+// Role t is due only its reserved agent, and its small tasks hold too much of that. Its large task must not take the room of role o
+// in return.
+//
+// docs/allocator.md §6
+func TestATeamSharesItsOwnRoom(t *testing.T) {
+	s := keeping(t)
+	s.together(func() {
+		s.agent("A1", "cpus:8", "used=L/t/cpus:4", "used=O/o/cpus:4")
+		s.agent("A2", "cpus(t):16", "used=L/t/cpus(t):4", "used=S/t/cpus(t):12")
+		s.framework("L", "t")
+		s.framework("S", "t")
+		s.framework("O", "o")
+		s.hint("L", "t", 10, "cpus:4")
+		s.hint("S", "t", 10, "cpus:2")
+		s.hint("O", "o", 10, "cpus:2")
+	})
+	s.after(time.Second)
+	s.release("L", "t", "A1", "cpus:4")
+	s.expect("A1 -> O/o: cpus:4")
+}

@@ -82,6 +82,17 @@ func TestSubmittedRuns(t *testing.T) {
 	shows(t, ctx, "5,004 commands")
 }
 
+func TestTimeLimitsAreShown(t *testing.T) {
+	url := local(t, "--resources", "cpus:2;mem:1024;disk:100")
+	proffer(t, "run", "--master", url, "--time", "2d", "sh", "-c", "echo ready; exec sleep 600")
+	proffer(t, "submit", "--master", url, "--time", "3d", "sleep", "600")
+	ctx := open(t, 1600)
+	do(t, ctx, chromedp.Navigate(url+"/#frameworks"))
+	shows(t, ctx, "time limit 2d")
+	do(t, ctx, chromedp.Evaluate[chromedp.Void]("location.hash = '#runs'"))
+	shows(t, ctx, "time limit 3d")
+}
+
 // The page names the rule that keeps an agent from a framework.
 func TestWhyNot(t *testing.T) {
 	url := local(t, "--resources", "cpus:4;mem:1024;disk:100")

@@ -229,10 +229,12 @@ func (a *Allocator) gapOn(c *client, s *shape, g *agent) (fit int, gap float64) 
 	}
 	for i := range s.unit.Len() {
 		if q := s.unit.Get(i); q > 0 {
-			gap = max(gap, min(float64(fit+1)-float64(free.All.Get(i))/float64(q), 1))
+			if part := float64(fit+1) - float64(free.All.Get(i))/float64(q); part > gap {
+				gap = part
+			}
 		}
 	}
-	return fit, gap
+	return fit, min(gap, 1)
 }
 
 // worstClaim returns the agent of the claim of s with the highest cost, and that cost. It is 0 if all are ready.

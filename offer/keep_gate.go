@@ -102,7 +102,7 @@ func (a *Allocator) mustLeaveRest(c, d *client, g *agent, v *verdict) bool {
 
 // isGuaranteedBeside reports whether v fills a guarantee of c that does not serve keeper, too. A hinted task must fit into it whole.
 func (a *Allocator) isGuaranteedBeside(c, keeper *client, g *agent, v *verdict) bool {
-	if v.Sure.IsZero() {
+	if a.quota.Count == 0 || v.Sure.IsZero() {
 		return false
 	}
 	if s := c.firstFit(g, v.Res); s != nil {

@@ -62,6 +62,9 @@ func (r *run) over(everywhere bool, out *Batch) {
 	r.number, r.freshOnly, r.list = a.figures.Runs, everywhere && !s.all, r.list[:0]
 	isCandidate := func(g *agent) bool { return g != nil && g.offerable && (everywhere || s.marked.Has(g.index)) }
 	for i := range a.cluster.open.All() {
+		if !everywhere && !s.marked.Has(i) { // kept room leaves thousands of agents open, and reading each one is slow
+			continue
+		}
 		if g := a.agents.list[i]; isCandidate(g) {
 			r.list = append(r.list, g)
 		}

@@ -10,7 +10,9 @@ import (
 	"flag"
 	"os"
 	"runtime/debug"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -30,9 +32,18 @@ func init() {
 
 // Tests allocate much and keep little, so they spend a fifth of their time in the garbage collector. The variable GOGC overrides this.
 func init() {
-	if os.Getenv("GOGC") == "" {
+	if os.Getenv("GOGC") == "" && onlyTests(os.Args[1:]) {
 		debug.SetGCPercent(400)
 	}
+}
+
+// onlyTests reports whether these arguments run tests and no benchmarks. Benchmarks must collect garbage as users' programs do. So must
+// a test binary that plays a server.
+func onlyTests(args []string) bool {
+	has := func(prefix string) bool {
+		return slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, prefix) })
+	}
+	return has("-test.") && !has("-test.bench")
 }
 
 // Only skips a slow test, unless long tests are enabled. why explains what makes the test slow.

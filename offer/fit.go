@@ -92,7 +92,7 @@ func (a *Allocator) mayKeep(c *client, s *shape, g *agent) bool {
 	return g.offerable && a.hidden(c, g) == 0 && a.fits(c, g, s.Unit, g.total) && (c.constraints == nil || c.constraints.allow(g)) && s.allows(g)
 }
 
-// refusesTask reports whether c has refused room for a task of s on g. Room without its fixed ports is no such room.
+// refusesTask reports whether c has refused room for a task of s on g. That room includes the fixed ports of the task.
 func (a *Allocator) refusesTask(c *client, s *shape, g *agent) bool {
 	if !a.refusals.Refuses(g.index, c.index, nil) {
 		return false

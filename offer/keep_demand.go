@@ -12,16 +12,16 @@ import (
 
 // shapeDue has the target of a shape. It lasts while the hints list that shape.
 type shapeDue struct {
-	unit     amount.Vec // the scalars of one task; zero if no job can start
-	size     float64    // the share of one job, with all its members
-	target   int        // the tasks that it would run if everybody had their due
-	lack     int        // how many of them room may be kept for
-	short    float64    // the part of its target that it lacks, as far as its user lacks that as a whole; from 0 to 1
-	blocked  bool       // services leave no room for a job; set only for the first waiting shape
-	mayClaim bool       // it may keep room on more agents
-	fromTeam bool       // most of its next job would be above the target of its role, because others there hold too much
-	guessed  bool       // no hint lists it; see guess
-	passed   amount.Vec // what later shapes have started since one of its jobs last did
+	unit       amount.Vec // the scalars of one task; zero if no job can start
+	size       float64    // the share of one job, with all its members
+	target     int        // the tasks that it would run if everybody had their due
+	lack       int        // how many of them room may be kept for
+	short      float64    // the part of its target that it lacks, as far as its user lacks that as a whole; from 0 to 1
+	blocked    bool       // services leave no room for a job; set only for the first waiting shape
+	mayClaim   bool       // it may keep room on more agents
+	roleIsFull bool       // most of its next job would be above the target of its role, because others there hold too much
+	guessed    bool       // no hint lists it; see guess
+	passed     amount.Vec // what later shapes have started since one of its jobs last did
 }
 
 // demand has the wishes of a client, in the order in which they are filled.

@@ -313,7 +313,7 @@ func (m *model) readTargets() {
 			s := &c.shapes[i]
 			a.setTarget(c, i, x.shapes[i].Got)
 			s.blocked = s.target == 0 && s == c.firstWaiting() && !a.fitsBesideServices(c, s)
-			s.fromTeam = most+s.size/2 > tiny
+			s.roleIsFull = most+s.size/2 > tiny
 			s.mayClaim = max(most, 0) < s.size-tiny && a.pauseOf(c, s) == 0
 			s.spare = a.spareFor(c, s)
 		}
@@ -360,7 +360,7 @@ func (a *Allocator) hardship(c *client, s *shape) float64 {
 		return 0
 	case s.short == 1 || a.isChoosy(c, s):
 		return math.Inf(1)
-	case s.fromTeam: // else its role would keep what other roles lack
+	case s.roleIsFull: // else its role would keep what other roles lack
 		return 0
 	}
 	return s.size

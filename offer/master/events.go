@@ -97,7 +97,8 @@ type (
 	// TaskRemoved: a task left the books; Task is its last row.
 	TaskRemoved struct{ Task *TaskReport }
 	// LeftoverChanged: a task or an executor has ended for its framework, but still holds its resources; or with Gone, it has freed
-	// them. For an executor, Task has no ID. A Snapshot has no leftovers, but reads of tasks list them.
+	// them. For an executor, Task has no ID. For a task it comes again if the state changes. A Snapshot has no leftovers, but reads of
+	// tasks list them.
 	LeftoverChanged struct {
 		Task      *TaskReport
 		Framework *msg.FrameworkInfo // read-only

@@ -247,11 +247,24 @@ func (a *agent) holds(h msg.Holder) bool {
 // books becomes a leftover when the agent reports its end.
 func (m *Machine) adoptLeftovers(a *agent, r *agentReport) {
 	for _, l := range r.leftovers {
-		if !a.holds(l.row.holder()) {
+		if known := a.leftovers[l.row.holder()]; known != nil {
+			m.markKilling(known)
+		} else if !a.holds(l.row.holder()) {
 			m.addLeftover(a, l.framework, l.row)
 		}
 	}
 	m.awaitRelease(a, "")
+}
+
+// markKilling is called when an agent confirms a leftover. A task that was lost with the agent's link has had its last state until now.
+func (m *Machine) markKilling(l *leftover) {
+	if l.row.State == msg.TaskKilling {
+		return
+	}
+	row := *l.row
+	row.State, row.Killing = msg.TaskKilling, true
+	l.row = &row
+	m.emit(LeftoverChanged{Task: l.row, Framework: &m.leftoverOwners[row.Framework].info})
 }
 
 // addLeftoverOwners adds the frameworks that only leftovers name to the completed ones, so that readers can tell whose these are.

@@ -16,12 +16,16 @@ func releasing(b *msg.ReregisterAgent) { b.Capabilities.Leftovers = true }
 
 // withTasks returns a rig in which framework "s" has a command task t1 and a task t2 under executor e, on agent "a".
 func withTasks(t *testing.T, releases bool, change ...func(*master.Config)) (*rig, agentID, frameworkID) {
+	return withTasksOf(t, info("web"), releases, change...)
+}
+
+func withTasksOf(t *testing.T, i msg.FrameworkInfo, releases bool, change ...func(*master.Config)) (*rig, agentID, frameworkID) {
 	r := newRig(t, change...)
 	r.up("a")
 	b := registration("a", "cpus:4;mem:1024")
 	b.Capabilities.Leftovers = releases
 	r.say("a", b)
-	a, i := last[msg.AgentRegistered](r, "a").Agent, info("web")
+	a := last[msg.AgentRegistered](r, "a").Agent
 	i.Principal = "ann"
 	f := r.scheduler("s", i)
 	r.launch("s", r.offer(f), task("t1", a, "cpus:1"), custom("t2", a, "cpus:2", "e", "mem:64"))
@@ -138,6 +142,31 @@ func TestSurvivorStaysUsed(t *testing.T) {
 		r.say("a", msg.Released{Holders: ask.Holders})
 	}
 	require.Equal(t, res(""), r.used(a))
+}
+
+// An agent crashes, and returns with a surviving process of a task without Checkpoint.
+//
+// docs/failures.md §8
+func TestLostTaskSurvives(t *testing.T) {
+	i := info("web")
+	i.Checkpoint = false
+	r, a, _ := withTasksOf(t, i, true, awaiting)
+	report := r.report(a, releasing, func(b *msg.ReregisterAgent) {
+		b.LeftFrameworks, b.LeftTasks = b.Frameworks, b.Tasks[:1]
+		b.Frameworks, b.Executors, b.Tasks = nil, nil, nil
+	})
+	r.down("a")
+	require.Len(t, r.states("s"), 2)
+	r.took("s")
+	r.up("a")
+	r.say("a", report)
+	holders := last[msg.AwaitRelease](r, "a").Holders
+	require.Len(t, holders, 3)
+	r.say("a", msg.Released{Holders: []msg.Holder{holders[0], holders[2]}})
+	live, _ := r.listed(msg.TaskFilter{})
+	require.Equal(t, []string{"t1 TASK_KILLING"}, live)
+	require.Equal(t, res("cpus:1"), r.used(a))
+	require.Empty(t, r.states("s"))
 }
 
 // docs/failures.md §9

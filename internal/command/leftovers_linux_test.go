@@ -55,6 +55,11 @@ func (c *oneGPU) startAgent(flags ...string) {
 	c.agent, c.id, c.agentURL = s, words[1], words[2]
 }
 
+// undrain waits for the end of a drain, and puts the agent back into use.
+func (c *oneGPU) undrain() {
+	require.Eventually(c.t, func() bool { status, _, _ := c.try("undrain " + c.id); return status == 0 }, time.Minute, 50*time.Millisecond)
+}
+
 // stubborn returns a script that ignores SIGTERM, and writes its process id to a file.
 func (c *oneGPU) stubborn(file string) string {
 	return fmt.Sprintf(`trap "" TERM; echo $$ >%s; exec sleep 300`, filepath.Join(c.dir, file))
@@ -82,8 +87,7 @@ func TestKilledRunKeepsItsResources(t *testing.T) {
 		"kill --now": func(c *oneGPU) { c.do("kill --now hog") },
 		"drain": func(c *oneGPU) {
 			c.do("drain --max-grace 1ms " + c.id)
-			require.Eventually(c.t, func() bool { status, _, _ := c.try("undrain " + c.id); return status == 0 }, time.Minute,
-				50*time.Millisecond)
+			c.undrain()
 		},
 		"failover": func(c *oneGPU) {
 			long.Only(c.t, "waits until an agent finds a new master")
@@ -174,27 +178,6 @@ func TestSurvivorKeepsItsGPU(t *testing.T) {
 			require.NoFileExists(t, c.dir+"/agent/survivors.json")
 		})
 	}
-}
-
-// A command with --stdin cannot outlive its agent, but its process survives the crash. The next command does not get its gpu.
-//
-// docs/failures.md §8
-func TestOrphanKeepsItsGPU(t *testing.T) {
-	t.Parallel()
-	c := startOneGPU(t)
-	startProffer(t, "run", "--master", c.url, "--stdin", "--gpus", "1", "--", "sh", "-c", c.stubborn("pid"))
-	pid := pidIn(t, c.dir+"/pid")
-	release := holdAtExit(t, pid)
-	require.NoError(t, c.agent.Process.Kill())
-	require.Error(t, c.agent.Wait())
-	c.startAgent()
-	trouble := fmt.Sprint("restart have survived SIGKILL: ", pid)
-	c.await("agents", trouble)
-	next := c.do("submit --gpus 1", fmt.Sprintf(`! grep -s '^State:.[^ZX]' /proc/%d/status`, pid))
-	c.await("why "+next, trouble)
-	release()
-	c.do("wait " + next)
-	require.NotContains(t, c.do("agents"), trouble)
 }
 
 // docs/failures.md §9

@@ -168,8 +168,7 @@ func (p *LastingProcess) Wait() (Exit, error) {
 	}
 	s, _ := readState(p.dir) // an error: nothing is known
 	if !s.Over {             // somebody has killed the parent process
-		s.killGroup()
-		s.Exit = Exit{Status: -1}
+		s.Exit, s.Survivors = Exit{Status: -1}, s.killGroup()
 	}
 	p.cut, p.excess, p.survivors, p.used = s.Cut, s.Excess, s.Survivors, s.Used
 	if s.Failure != "" {
@@ -220,16 +219,17 @@ func (s state) write(dir string) error {
 	return errors.Join(err, f.Close())
 }
 
-// killGroup kills the remaining processes of the command's process group. If the id of its first process belongs to another process now,
-// the group has ended.
-func (s state) killGroup() {
+// killGroup kills the remaining processes of the command's process group, and names those that survive. If the id of its first process
+// belongs to another process now, the group has ended.
+func (s state) killGroup() string {
 	if began := beganAt(s.Process); s.Boot != "" && s.Boot == boot() && (began == "" || began == s.Began) {
-		_ = syscall.Kill(-s.Process, syscall.SIGKILL)
+		return killGroup(s.Process)
 	}
+	return ""
 }
 
-// note writes a report of the parent to the state file.
-func (g *guardian) note(r report) {
+// record writes a report of the parent to the state file.
+func (g *guardian) record(r report) {
 	s := &g.state
 	if r.PID > 0 {
 		s.Process, s.Began, s.Boot = r.PID, beganAt(r.PID), boot()

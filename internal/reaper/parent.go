@@ -50,6 +50,7 @@ type guardian struct {
 	tell    func(report)
 	lasting *Lasting // nil: the command ends with the program that started it
 	state   state    // of a lasting command
+	note    note     // of another command
 	once    sync.Once
 	used    Used // complete when guard returns
 
@@ -86,10 +87,14 @@ func serve() {
 		if j.Lasting == nil && len(files) > stdinFile {
 			g.stdin = files[stdinFile]
 		}
+		if j.Lasting == nil {
+			g.note = newNote(j.Command.Note)
+		}
 		g.tell = func(r report) {
 			if g.lasting != nil {
-				g.note(r)
+				g.record(r)
 			}
+			g.note.update(r)
 			owner.tell(r)
 		}
 		if !g.guard(j.Command, files[stdoutFile], files[stderrFile], files[ordersFile]) {
@@ -141,7 +146,7 @@ func (g *guardian) guard(c Command, stdout, stderr, orders *os.File) bool {
 			g.kill()
 		}
 	}()
-	go g.obey(orders, c.StateDir)
+	go g.obey(orders)
 	if l := g.lasting; l != nil && l.Limit > 0 {
 		defer time.AfterFunc(l.Limit, g.timeUp).Stop()
 	}
@@ -184,7 +189,7 @@ func (g *guardian) begin(c Command, stdout, stderr *os.File) (finish func(), err
 }
 
 // obey carries out orders until no program can send any.
-func (g *guardian) obey(orders *os.File, stateDir string) {
+func (g *guardian) obey(orders *os.File) {
 	for order := make([]byte, 1); ; {
 		_, err := orders.Read(order)
 		g.mu.Lock()
@@ -202,14 +207,9 @@ func (g *guardian) obey(orders *os.File, stateDir string) {
 			if orders = g.await(orders); orders == nil {
 				return
 			}
-		case err == nil && g.lasting == nil: // the program may yet crash before it hears of survivors
-			g.kill()
 		default:
 			g.kill()
 			orders.Close()
-			if g.lasting == nil && stateDir != "" {
-				noteOrphans(stateDir)
-			}
 			return
 		}
 	}
@@ -287,13 +287,16 @@ func (g *guardian) kill() {
 			if !g.ended {
 				g.exit = exitOf(syscall.WaitStatus(syscall.SIGKILL))
 			}
-			g.tell(report{Exit: g.exit, Cut: g.cut, Survivors: survivors()})
+			g.tell(report{Exit: g.exit, Cut: g.cut, Survivors: identify(descendants())})
 			os.Exit(1)
 		}()
 	})
 }
 
-// relative is a process that descends from this one.
+// descendants returns the running descendants of this process.
+func descendants() []relative { return descendantsOf(os.Getpid()) }
+
+// relative is a process that descends from another one.
 type relative struct {
 	pid, group int
 	// nested means that it is the parent of another command, or descends from one. The program that started that command passes SIGTERM on,

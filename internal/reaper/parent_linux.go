@@ -57,8 +57,8 @@ func beganAt(pid int) string {
 	return string(fields[19])
 }
 
-// descendants returns the running descendants of this process.
-func descendants() (found []relative) {
+// descendantsOf returns the running descendants of a process. All processes descend from 0.
+func descendantsOf(ancestor int) (found []relative) {
 	proc, err := os.Open("/proc")
 	if err != nil {
 		return nil
@@ -83,7 +83,7 @@ func descendants() (found []relative) {
 		dead[pid] = (fields[0] == "Z" || fields[0] == "X") && threads <= 1 // the state is that of the main thread only
 		children[parent] = append(children[parent], relative{pid: pid, group: group})
 	}
-	for next := []relative{{pid: os.Getpid()}}; len(next) > 0; next = next[1:] {
+	for next := []relative{{pid: ancestor}}; len(next) > 0; next = next[1:] {
 		for _, r := range children[next[0].pid] {
 			r.nested = next[0].nested || isParent(r.pid)
 			next = append(next, r)

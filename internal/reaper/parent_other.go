@@ -27,8 +27,8 @@ func join(*syscall.SysProcAttr, *os.File) {}
 // inGroup reports whether a process group has processes.
 func inGroup(group int) bool { return !errors.Is(syscall.Kill(-group, 0), syscall.ESRCH) }
 
-// descendants returns nil: on these systems only the command's own group is known.
-func descendants() []relative { return nil }
+// descendantsOf returns nil: on these systems only the command's own group is known.
+func descendantsOf(int) []relative { return nil }
 
 // boot and beganAt return "". So if a parent process was killed and this program restarts, it does not search for the rest of the group.
 func boot() string       { return "" }

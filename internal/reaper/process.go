@@ -7,7 +7,6 @@ import (
 	"os"
 	"runtime"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/proffer-go/proffer/internal/awake"
@@ -147,8 +146,7 @@ func give(orders *os.File, kill bool) {
 func (p *Process) Wait() Exit {
 	r, err := p.parent.hear()
 	if err != nil { // somebody has killed the parent process
-		_ = syscall.Kill(-p.pid, syscall.SIGKILL)
-		r = report{Exit: Exit{Status: -1}}
+		r = report{Exit: Exit{Status: -1}, Survivors: killGroup(p.pid)}
 	}
 	p.mu.Lock()
 	p.closed = true

@@ -55,8 +55,9 @@ type Command struct {
 	// MaxOutput limits the size of each of the files stdout and stderr in Dir, in bytes. The output must go to these files. A full file is
 	// renamed to stdout.1 or stderr.1, which replaces the previous one. 0: no limit, and the output may go to other files.
 	MaxOutput int64
-	// StateDir is the absolute directory in which the next run of this program finds the Orphans of a command of Start. "": none.
-	StateDir string
+	// Note is an absolute path, DIR/NAME. With it, the next run of this program finds the remaining processes of a command of Start under
+	// NAME in Orphans(DIR). Several commands may have the same. "": none.
+	Note string
 }
 
 // User is the user that a command runs as.

@@ -4,25 +4,23 @@ package reaper
 
 import (
 	"bytes"
-	"crypto/rand"
 	"os"
-	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 )
 
 // maxSurvivors limits the processes that one command's survivors name.
 const maxSurvivors = 50
 
-// survivors names the descendants that still run, as "ID,ID;BOOT;START,START". The start times tell them from later processes with the
-// same ids. It returns "" if there is none.
-func survivors() string {
+// identify names processes, as "ID,ID;BOOT;START,START". The start times tell them from later processes with the same ids. It returns ""
+// if there is none.
+func identify(processes []relative) string {
 	var ids, starts []string
-	for _, p := range descendants() {
-		if len(ids) < maxSurvivors {
-			ids, starts = append(ids, strconv.Itoa(p.pid)), append(starts, beganAt(p.pid))
-		}
+	for _, p := range processes[:min(len(processes), maxSurvivors)] {
+		ids, starts = append(ids, strconv.Itoa(p.pid)), append(starts, beganAt(p.pid))
 	}
 	if len(ids) == 0 {
 		return ""
@@ -30,13 +28,17 @@ func survivors() string {
 	return strings.Join(ids, ",") + ";" + boot() + ";" + strings.Join(starts, ",")
 }
 
-// noteOrphans stores the survivors for Orphans. Nobody is left to hear of an error.
-func noteOrphans(stateDir string) {
-	time.Sleep(50 * time.Millisecond) // mostly all end meanwhile, and this process with them
-	if processes := survivors(); processes != "" {
-		dir := filepath.Join(stateDir, OrphansDir)
-		_ = os.Mkdir(dir, 0o700)
-		_ = os.Symlink(processes, filepath.Join(dir, rand.Text()))
+// killGroup kills the process group of a command that has lost its parent process. It waits for their end, and names those that survive.
+func killGroup(group int) string {
+	if syscall.Kill(-group, syscall.SIGKILL) == syscall.ESRCH {
+		return ""
+	}
+	for start, wait := time.Now(), time.Millisecond; ; wait = min(2*wait, 200*time.Millisecond) {
+		left := slices.DeleteFunc(descendantsOf(0), func(p relative) bool { return p.group != group })
+		if len(left) == 0 || time.Since(start) >= unkillable {
+			return identify(left)
+		}
+		time.Sleep(wait)
 	}
 }
 
@@ -48,7 +50,10 @@ func (p *Process) Survivors() string { return p.survivors }
 func (p *LastingProcess) Survivors() string { return p.survivors }
 
 // Survive reports whether one of the processes in a result of Survivors still runs. Spaces may separate several results.
-func Survive(results string) bool {
+func Survive(results string) bool { return len(stillRunning(results)) > 0 }
+
+// stillRunning returns the processes in results of identify that still run.
+func stillRunning(results string) (found []relative) {
 	for result := range strings.FieldsSeq(results) {
 		parts := strings.Split(result, ";")
 		if len(parts) != 3 || parts[1] != boot() {
@@ -56,12 +61,12 @@ func Survive(results string) bool {
 		}
 		ids, starts := strings.Split(parts[0], ","), strings.Split(parts[2], ",")
 		for i := range min(len(ids), len(starts)) {
-			if runs(ids[i], starts[i]) {
-				return true
+			if pid, err := strconv.Atoi(ids[i]); err == nil && runs(ids[i], starts[i]) {
+				found = append(found, relative{pid: pid})
 			}
 		}
 	}
-	return false
+	return found
 }
 
 // runs reports whether a process with this id and start time still has its memory and files.

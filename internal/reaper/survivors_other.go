@@ -10,3 +10,6 @@ func (*LastingProcess) Survivors() string { return "" }
 
 // Survive returns false.
 func Survive(string) bool { return false }
+
+// Orphans returns nil.
+func Orphans(string) map[string]string { return nil }

@@ -126,10 +126,10 @@ func (m *Machine) addLeftovers(r *msg.ReregisterAgent) {
 	}
 	listed := map[msg.Holder]bool{} // a master refuses a report that has a name twice
 	for _, s := range m.survivors {
-		if listed[holderOf(s)] {
+		if listed[s.Holder()] {
 			continue
 		}
-		listed[holderOf(s)] = true
+		listed[s.Holder()] = true
 		if !slices.ContainsFunc(r.LeftFrameworks, func(f msg.FrameworkInfo) bool { return f.ID == s.Framework.ID }) {
 			r.LeftFrameworks = append(r.LeftFrameworks, s.Framework)
 		}

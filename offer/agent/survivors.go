@@ -17,15 +17,34 @@ import (
 // watches the processes, and reports their end with [msg.SurvivorsGone]. It keeps the list for [msg.RestoreSurvivors].
 func (m *Machine) Survivors() []msg.Survivor { return slices.Clone(m.survivors) }
 
-func holderOf(s msg.Survivor) msg.Holder {
-	if s.Task != nil {
-		return msg.Holder{Framework: s.Framework.ID, Task: s.Task.Info.ID}
+// Unrecorded describes a task or an executor that may have processes, but is not in the checkpoint. After a crash only the host can
+// restore it as a survivor. It returns nil for all others. The result changes only with an [Event] about that task or executor.
+func (m *Machine) Unrecorded(h msg.Holder) (*msg.Survivor, msg.ContainerID) {
+	e := m.executorOf(h)
+	switch {
+	case e == nil || e.recorded || !e.asked:
+	case h.Task == "" && !e.command:
+		return new(e.survivor()), e.container
+	case h.Task != "" && e.live[h.Task].delivered():
+		return new(e.live[h.Task].survivor()), e.container
 	}
-	return msg.Holder{Framework: s.Framework.ID, Executor: s.Executor.Info.ID}
+	return nil, ""
+}
+
+// survivor describes t without its processes.
+func (t *task) survivor() msg.Survivor {
+	return msg.Survivor{Framework: t.framework.info, Task: new(t.leftover()), Devices: t.devices}
+}
+
+// survivor describes e without its processes, and without the parts that may be large or secret.
+func (e *executor) survivor() msg.Survivor {
+	r := e.report()
+	r.Info.Data, r.Info.Command = nil, onlyUser(r.Info.Command)
+	return msg.Survivor{Framework: e.framework.info, Executor: &r, Devices: e.devices}
 }
 
 func (m *Machine) survives(h msg.Holder) bool {
-	return slices.ContainsFunc(m.survivors, func(s msg.Survivor) bool { return holderOf(s) == h })
+	return slices.ContainsFunc(m.survivors, func(s msg.Survivor) bool { return s.Holder() == h })
 }
 
 // reusesSurvivor reports whether a launch has the id of a survivor that the master waits for. The master could count only one of the two.
@@ -48,7 +67,8 @@ func (m *Machine) takeSurvivorsLabel(t *task, st msg.TaskStatus) msg.TaskStatus 
 }
 
 func (m *Machine) taskSurvives(t *task, processes string) {
-	m.addSurvivor(msg.Survivor{Framework: t.framework.info, Task: new(t.leftover()), Processes: processes}, &t.devices)
+	m.addSurvivor(t.survivor(), processes)
+	t.devices = nil
 }
 
 // executorSurvives is called before the end of an executor with surviving processes. They may belong to any of its live tasks.
@@ -59,17 +79,16 @@ func (m *Machine) executorSurvives(e *executor, processes string) {
 		}
 	}
 	if !e.command {
-		r := e.report()
-		r.Info.Data, r.Info.Command = nil, onlyUser(r.Info.Command)
-		m.addSurvivor(msg.Survivor{Framework: e.framework.info, Executor: &r, Processes: processes}, &e.devices)
+		m.addSurvivor(e.survivor(), processes)
+		e.devices = nil
 	}
 }
 
-// addSurvivor adds a survivor, and moves the devices to it. A repeated report replaces the first, and keeps its devices. Several
+// addSurvivor adds a survivor, which owns its devices from now on. A repeated report replaces the first, and keeps its devices. Several
 // survivors have the same name if a framework has used an id again.
-func (m *Machine) addSurvivor(s msg.Survivor, devices *[]string) {
-	s.Devices, *devices = *devices, nil
-	same := func(old msg.Survivor) bool { return holderOf(old) == holderOf(s) && old.Processes == s.Processes }
+func (m *Machine) addSurvivor(s msg.Survivor, processes string) {
+	s.Processes = processes
+	same := func(old msg.Survivor) bool { return old.Holder() == s.Holder() && old.Processes == s.Processes }
 	if at := slices.IndexFunc(m.survivors, same); at >= 0 {
 		s.Devices = slices.Concat(m.survivors[at].Devices, s.Devices)
 		m.survivors = slices.Delete(m.survivors, at, at+1)
@@ -83,7 +102,7 @@ func (m *Machine) restoreSurvivors(in msg.RestoreSurvivors) error {
 		return fmt.Errorf("%w: a survivor must be either a task or an executor", ErrMalformed)
 	}
 	for _, s := range in.Survivors {
-		if e := m.executorOf(holderOf(s)); e != nil { // the former run ended before it had recorded the end
+		if e := m.executorOf(s.Holder()); e != nil { // the former run ended before it had recorded the end
 			own := &e.devices
 			if s.Task != nil {
 				own = &e.live[s.Task.Info.ID].devices
@@ -93,7 +112,7 @@ func (m *Machine) restoreSurvivors(in msg.RestoreSurvivors) error {
 		for _, device := range s.Devices {
 			m.gpus.busy[device] = true
 		}
-		m.addSurvivor(s, new(s.Devices))
+		m.addSurvivor(s, s.Processes)
 	}
 	return nil
 }
@@ -105,7 +124,7 @@ func (m *Machine) survivorsGone(in msg.SurvivorsGone) {
 			return false
 		}
 		m.freeGPUs(&s.Devices)
-		m.noteEnd(holderOf(s))
+		m.noteEnd(s.Holder())
 		return true
 	})
 	if len(m.survivors) < before {

@@ -42,6 +42,17 @@ type Survivor struct {
 	Processes string   // as in Exited.Survivors
 }
 
+// Holder names the task or the executor. It is zero if s has neither.
+func (s Survivor) Holder() Holder {
+	switch {
+	case s.Task != nil:
+		return Holder{Framework: s.Framework.ID, Task: s.Task.Info.ID}
+	case s.Executor != nil:
+		return Holder{Framework: s.Framework.ID, Executor: s.Executor.Info.ID}
+	}
+	return Holder{}
+}
+
 // Inputs of an agent's host about the state of the machine.
 type (
 	// SetSick gives the result of a health check: why it failed, or "" if it passed.

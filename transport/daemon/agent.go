@@ -168,9 +168,7 @@ func (c *nodes) startAgent(ctx context.Context, a *agentNode, l net.Listener, ob
 	if a.node, err = host.OpenAgent(ctx, api, config, nil, opts...); err != nil {
 		return err
 	}
-	sick := &sickness{tell: a.node.SetSick}
-	c.closeLast(sick.watchOrphans(filepath.Join(a.dir, containersDir)))
-	c.closeLast(health.start(sick.setCheck))
+	c.closeLast(health.start(a.node.SetSick))
 	c.agents = append(c.agents, a)
 	c.serveHTTP(c.certificate.listenForExecutors(l), c.certificate.protect(c.protect(api.Handler,
 		a.withAttach(mesosv1.AgentAPI{Files: mesosv1.Sandboxes{WorkDir: a.dir}, Authorize: c.rules(), Do: a.node.Do, MoreMetrics: c.writeExpiries}))))

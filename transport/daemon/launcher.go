@@ -22,9 +22,6 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
-// containersDir, in an agent's directory, is process.Lasting.Dir.
-const containersDir = "containers"
-
 // newLauncher gives an agent its launcher, and returns the API that executors use to reach it. No other agent may use its directory.
 func (c *nodes) newLauncher(a *agentNode, info msg.AgentInfo) (api *mesosv1.ExecutorAPI, err error) {
 	api = mesosv1.WrapAgent(c.network, net.JoinHostPort(info.IP, strconv.Itoa(info.Port)),
@@ -44,7 +41,7 @@ func (c *nodes) newLauncher(a *agentNode, info msg.AgentInfo) (api *mesosv1.Exec
 			return nil, &ConfigError{"NewLauncher", err}
 		}
 	case a.ExecutorArguments != nil:
-		lasting := process.Lasting{Dir: filepath.Join(a.dir, containersDir), Arguments: a.ExecutorArguments}
+		lasting := process.Lasting{Dir: filepath.Join(a.dir, "containers"), Arguments: a.ExecutorArguments}
 		if a.launcher, err = process.NewLasting(c.network, lasting, options); err != nil {
 			return nil, &ConfigError{"WorkDir", err}
 		}

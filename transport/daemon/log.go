@@ -92,6 +92,7 @@ const maxRefused = 1000
 func logAgent(log *slog.Logger, leader func() msg.Node, report func(Status)) host.Observer {
 	last, stopped := "", false
 	trouble, troubleAt := "", offer.Time(0)
+	var nextNoteWarning offer.Time
 	notStarted := func(now offer.Time, task msg.TaskID, cause string) {
 		if cause != trouble || now.Sub(troubleAt) > time.Minute {
 			trouble, troubleAt = cause, now
@@ -103,6 +104,12 @@ func logAgent(log *slog.Logger, leader func() msg.Node, report func(Status)) hos
 		case host.Delivered:
 			if u, ok := what.Body.(msg.ExecutorUpdate); ok && builtin.FailedToStart(u.Status) {
 				notStarted(o.Time, u.Status.Task, u.Status.Message)
+			}
+		case host.Refused:
+			if _, ok := what.Input.(msg.RestoreSurvivors); ok && o.Time >= nextNoteWarning {
+				nextNoteWarning = o.Time.Add(time.Minute)
+				log.Warn("cannot store what tasks hold; after a crash, processes that survive SIGKILL may lose their resources", "cause", what.Err,
+					"cure", "free space in the work directory, or repair its disk")
 			}
 		case host.LinkDown:
 			if !stopped && what.Peer == leader() && what.Cause != last {

@@ -27,8 +27,12 @@ type AgentNode struct {
 	records   *recorder                              // nil without a checkpoint
 	lasting   bool                                   // the launcher outlives the node
 	workDir   string
-	sandboxes *sandboxes      // nil: the node removes none
-	watched   map[string]bool // surviving processes that a goroutine waits for
+	sandboxes *sandboxes // nil: the node removes none
+
+	files   files                          // nil: the agent keeps nothing for its next run
+	watched map[string]bool                // surviving processes that a goroutine waits for
+	orphans map[msg.ContainerID]string     // the processes that ended executors of the former run have left
+	noted   map[msg.Holder]msg.ContainerID // the notes in holdersDir; nil: the launcher finds no orphans
 }
 
 // OpenAgent makes an agent, reads its checkpoint ([WithCheckpoint]) and opens its node. The node's name comes from cfg.Node, the option
@@ -178,6 +182,7 @@ func (n *AgentNode) carryOut() bool {
 	if slices.ContainsFunc(rd.Events, func(e agent.Event) bool { return e.Kind == agent.EventSurvivors }) {
 		n.watchSurvivors()
 	}
+	n.noteHolders(rd.Events)
 	if len(rd.Records) > 0 {
 		n.records.record(rd.Records)
 	}
@@ -244,7 +249,7 @@ func (n *AgentNode) adopt(keep []msg.ContainerID) {
 	}
 	for _, c := range keep {
 		if !slices.Contains(alive, c) {
-			n.push(item{in: msg.Exited{Container: c, Status: -1}})
+			n.push(item{in: Exit{Status: -1, Survivors: n.orphans[c]}.input(c)})
 			continue
 		}
 		n.exits.runs[c] = 0

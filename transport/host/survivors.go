@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -17,58 +16,84 @@ type SurvivorWatcher interface {
 	// Survives reports whether one of these processes still exists. They may be of an earlier run of the agent. It is called from any
 	// goroutine.
 	Survives(processes string) bool
+	// TrackIn is called before all other methods, if the agent has a checkpoint and a WorkDir. It gives the launcher a directory for notes
+	// about the executors that end with the agent. It returns the processes that such executors of earlier runs still have.
+	TrackIn(dir string) (orphans map[msg.ContainerID]string)
 }
 
 // simulatedMachine is the Launcher of a simulation, which has no files and no real time.
 type simulatedMachine interface {
-	// SurvivorsFile returns the contents of survivorsFile, to read and to replace.
-	SurvivorsFile() *[]byte
+	// Files returns the files in the agent's directory, to read and to change.
+	Files() map[string][]byte
 	// WhenGone calls f when these processes have ended.
 	WhenGone(processes string, f func())
 }
 
 const (
-	// survivorsFile is in the agent's directory while there are survivors. It is not in the checkpoint, which older releases must read.
+	// survivorsFile is in the agent's directory while there are survivors.
 	survivorsFile = "survivors.json"
 	survivorsPoll = 500 * time.Millisecond
 )
 
-// survivorsPath returns the file of the survivors, or "" if the agent keeps nothing for its next run.
-func (n *AgentNode) survivorsPath() string {
-	if n.records == nil || n.workDir == "" || n.opts.hand {
-		return ""
-	}
-	return filepath.Join(filepath.FromSlash(n.workDir), survivorsFile)
-}
-
 // loadSurvivors queues the survivors of the former run for the machine.
 func (n *AgentNode) loadSurvivors() error {
-	path := n.survivorsPath()
-	text, err := os.ReadFile(path)
 	if s, ok := n.launcher.(simulatedMachine); ok {
-		path, text, err = survivorsFile, *s.SurvivorsFile(), nil
-	}
-	if path == "" || errors.Is(err, fs.ErrNotExist) || err == nil && len(text) == 0 { // a power failure may leave it empty
+		n.files = memoryFiles(s.Files())
+	} else if n.workDir != "" && !n.opts.hand {
+		n.files = diskFiles(filepath.FromSlash(n.workDir))
+	} else {
 		return nil
 	}
-	var in msg.Input
-	if err == nil {
-		in, err = msg.UnmarshalInput(text)
+	all, err := n.readSurvivors(survivorsFile)
+	if err != nil {
+		return fmt.Errorf("host: cannot read %s; remove it if no process of an ended task is left: %w", n.files.path(survivorsFile), err)
 	}
-	if _, ok := in.(msg.RestoreSurvivors); !ok {
-		return fmt.Errorf("host: cannot read %s; remove it if no process of an ended task is left: %v", path, err)
+	if all = n.addOrphans(all); len(all) > 0 {
+		n.push(item{in: msg.RestoreSurvivors{Survivors: all}})
 	}
-	n.push(item{in: in})
 	return nil
+}
+
+// readSurvivors reads a file of writeSurvivors. It may be missing.
+func (n *AgentNode) readSurvivors(name string) ([]msg.Survivor, error) {
+	text, err := n.files.read(name)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(text) == 0 { // a power failure may leave it empty
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	in, err := msg.UnmarshalInput(text)
+	list, ok := in.(msg.RestoreSurvivors)
+	if err == nil && !ok {
+		err = errors.New("it is no list of survivors")
+	}
+	return list.Survivors, err
+}
+
+// writeSurvivors replaces a file, or removes it if the list is empty. After an error the agent goes on, but its next run lacks the change.
+func (n *AgentNode) writeSurvivors(name string, list ...msg.Survivor) (written bool) {
+	all := msg.RestoreSurvivors{Survivors: list}
+	var text []byte
+	var err error
+	if len(list) == 0 {
+		err = n.files.remove(name)
+	} else if text, err = msg.MarshalInput(all); err == nil {
+		err = n.files.write(name, text)
+	}
+	if err != nil {
+		tell(n.node, Refused{Input: all, Err: err})
+	}
+	return err == nil
 }
 
 // watchSurvivors stores the machine's survivors, and watches the processes of new ones.
 func (n *AgentNode) watchSurvivors() {
-	all := msg.RestoreSurvivors{Survivors: n.machine.Survivors()}
-	if err := n.saveSurvivors(all); err != nil { // the agent goes on, but its next run will not know them
-		tell(n.node, Refused{Input: all, Err: err})
+	all := n.machine.Survivors()
+	if n.files != nil {
+		n.writeSurvivors(survivorsFile, all...)
 	}
-	for _, s := range all.Survivors {
+	for _, s := range all {
 		if n.watched[s.Processes] {
 			continue
 		}
@@ -79,28 +104,6 @@ func (n *AgentNode) watchSurvivors() {
 			n.inBackground(func() { n.awaitGone(s.Processes) })
 		}
 	}
-}
-
-func (n *AgentNode) saveSurvivors(all msg.RestoreSurvivors) (err error) {
-	if s, ok := n.launcher.(simulatedMachine); ok {
-		*s.SurvivorsFile(), err = msg.MarshalInput(all)
-		return err
-	}
-	path := n.survivorsPath()
-	if path == "" {
-		return nil
-	}
-	if len(all.Survivors) == 0 {
-		return os.RemoveAll(path)
-	}
-	text, err := msg.MarshalInput(all)
-	if err == nil {
-		err = os.WriteFile(path+".new", text, 0o600) // it needs no sync, because no process survives the machine
-	}
-	if err != nil {
-		return err
-	}
-	return os.Rename(path+".new", path)
 }
 
 func (n *AgentNode) awaitGone(processes string) {

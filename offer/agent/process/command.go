@@ -203,10 +203,7 @@ var inherited = []string{"MESOS_AGENT_ENDPOINT", "MESOS_CHECKPOINT", "MESOS_RECO
 // command translates a command that runs in dir, for the executor of s. env has additional environment variables.
 func (l *Launcher) command(s agent.Start, name, dir string, i msg.CommandInfo, env []msg.EnvVar) (reaper.Command, error) {
 	c := reaper.Command{Program: i.Value, Args: i.Arguments, Dir: dir, Name: string(s.Framework.ID) + "/" + name,
-		Group: l.opts.Limits.group(s.Container)}
-	if l.lasting != nil {
-		c.StateDir = l.lasting.Dir
-	}
+		Group: l.opts.Limits.group(s.Container), Note: l.noteOf(s.Container)}
 	switch {
 	case i.Value == "":
 		return c, fmt.Errorf("%w: its value is empty; name a program, or a shell line", ErrCommand)

@@ -98,7 +98,7 @@ func (l LastingLauncher) Adopt(keep []msg.ContainerID, exited func(msg.Container
 	entries, _ := os.ReadDir(l.lasting.Dir) // after an error there are no entries
 	for _, e := range entries {
 		c := msg.ContainerID(e.Name())
-		if former[c] || c == reaper.OrphansDir {
+		if former[c] {
 			continue
 		}
 		tell, kept := func(host.Exit) {}, slices.Contains(keep, c)

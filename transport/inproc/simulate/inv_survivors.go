@@ -2,6 +2,7 @@ package simulate
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -57,8 +58,7 @@ func (x *survivors) of(executor msg.Node) *survivor {
 func (x *survivors) kill(executor msg.Node) *survivor {
 	s, a := x.of(executor), agentOf(executor)
 	for i, u := range x.space.uses[a] {
-		forgotten := !u.by.info.Framework.Checkpoint && u.by.starter != x.w.c.Agent(a) // see died
-		if u.by.node != executor || x.hangs[a] == 0 || forgotten {
+		if u.by.node != executor || x.hangs[a] == 0 || u.by.killed {
 			continue
 		}
 		if s == nil {
@@ -106,10 +106,19 @@ func (x *survivors) fault(f inproc.Fault, begins bool) {
 	}
 }
 
-// died: a restarted agent has no record of executors without Checkpoint, so package daemon makes it sick while they have processes.
-// The simulation has no daemon, so such processes end here.
-func (x *survivors) died(n msg.Node) {
-	x.end(n, func(s *survivor) bool { return s.noticed == 0 && !s.of.info.Framework.Checkpoint })
+// crash is called when the process of an agent has ended. The executors that cannot outlive it get SIGKILL.
+func (x *survivors) crash(a msg.Node) {
+	for _, n := range slices.Sorted(maps.Keys(x.w.players)) {
+		switch p := x.w.players[n]; {
+		case p.info.Agent != a:
+		case !p.info.Framework.Checkpoint:
+			x.kill(n)
+			p.killed = true
+		case !p.lasts() && x.hangs[a] > 0: // at other times, inproc.KillExecutor has the same effect
+			x.kill(n)
+			x.w.c.After(0, func() { x.w.c.Kill(n) })
+		}
+	}
 }
 
 func (x *survivors) stepped() error {

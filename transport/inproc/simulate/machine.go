@@ -13,7 +13,7 @@ type machine struct {
 	agent.Store
 	node      msg.Node
 	survivors *survivors
-	file      []byte // in which the host keeps the survivors
+	files     map[string][]byte // in which the host keeps the survivors
 }
 
 // WrapLauncher is called by package inproc.
@@ -29,11 +29,24 @@ func (l launcher) Start(s agent.Start, exited func(host.Exit)) error {
 	return l.AdoptingLauncher.Start(s, func(e host.Exit) { exited(l.withSurvivor(s.Container, e)) })
 }
 
+var _ host.SurvivorWatcher = launcher{}
+
+// TrackIn returns the processes that executors have left while the agent was away, unless Adopt reports them.
+func (l launcher) TrackIn(string) map[msg.ContainerID]string {
+	orphans := map[msg.ContainerID]string{}
+	for _, s := range l.m.survivors.all {
+		if s.of.info.Agent == l.m.node && !s.of.lasts() {
+			orphans[s.of.info.Container] = s.id
+		}
+	}
+	return orphans
+}
+
 // Adopt also reports the executors that have left a process while the agent was away.
 func (l launcher) Adopt(keep []msg.ContainerID, exited func(msg.ContainerID, host.Exit)) []msg.ContainerID {
 	found := l.AdoptingLauncher.Adopt(keep, func(c msg.ContainerID, e host.Exit) { exited(c, l.withSurvivor(c, e)) })
 	for _, c := range keep {
-		if s := l.m.survivors.of(executorNode(l.m.node, c)); s != nil && !slices.Contains(found, c) {
+		if s := l.m.survivors.of(executorNode(l.m.node, c)); s != nil && s.of.lasts() && !slices.Contains(found, c) {
 			found = append(found, c)
 			exited(c, host.Exit{Status: -1, Survivors: s.id})
 		}
@@ -48,8 +61,13 @@ func (l launcher) withSurvivor(c msg.ContainerID, e host.Exit) host.Exit {
 	return e
 }
 
-// SurvivorsFile is called by package host.
-func (l launcher) SurvivorsFile() *[]byte { return &l.m.file }
+// Files is called by package host.
+func (l launcher) Files() map[string][]byte { return l.m.files }
+
+// Survives reports whether a process still exists.
+func (l launcher) Survives(id string) bool {
+	return slices.ContainsFunc(l.m.survivors.all, func(s *survivor) bool { return s.id == id })
+}
 
 // WhenGone is called by package host.
 func (l launcher) WhenGone(id string, f func()) {

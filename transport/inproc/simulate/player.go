@@ -8,7 +8,6 @@ import (
 
 	"github.com/proffer-go/proffer/internal/builtin"
 	"github.com/proffer-go/proffer/offer"
-	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
@@ -33,15 +32,18 @@ type player struct {
 	node    msg.Node
 	d       framework.ExecutorDriver
 	running map[msg.TaskID]msg.TaskInfo
-	starter *agent.Machine // the run of its agent that started it
-	slow    bool           // see delayShutdown
+	killed  bool // by the crash of its agent; its function may still run
+	slow    bool // see delayShutdown
 }
 
 func newPlayer(w *world, i host.StartInfo) *player {
 	p := &player{w: w, info: i, node: executorNode(i.Agent, i.Container), running: map[msg.TaskID]msg.TaskInfo{}}
-	p.starter, w.players[p.node] = w.c.Agent(i.Agent), p
+	w.players[p.node] = p
 	return p
 }
+
+// lasts reports whether p can outlive its agent. Some cannot despite Checkpoint, like the commands of proffer run --pty.
+func (p *player) lasts() bool { return p.info.Framework.Checkpoint && p.node[len(p.node)-1]%3 > 0 }
 
 func (p *player) key(id msg.TaskID) taskKey { return taskKey{p.info.Framework.ID, id} }
 

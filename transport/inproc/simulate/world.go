@@ -104,7 +104,7 @@ func (w *world) newAgent(n msg.Node) {
 		x.wiped(n)
 	}
 	executors := host.Executors{"": func(i host.StartInfo) framework.Executor { return newPlayer(w, i) }}
-	w.machines[n] = &machine{Store: agent.NewMemory(), node: n, survivors: w.survivors}
+	w.machines[n] = &machine{Store: agent.NewMemory(), node: n, survivors: w.survivors, files: map[string][]byte{}}
 	w.c.AddAgentOn(w.machines[n], n, msg.AgentInfo{Resources: w.hands[n]}, executors, func(cfg *agent.Config) {
 		cfg.BootID = "boot-0"
 		for i := range int(w.hands[n].Quantity("gpus").Float()) {
@@ -168,6 +168,9 @@ func (w *world) fault(f inproc.Fault, begins bool) {
 // again after a while, as a service manager would do.
 func (w *world) gone(n msg.Node) {
 	w.say("%s is gone", n)
+	if w.isAgent(n) {
+		w.survivors.crash(n)
+	}
 	for _, x := range w.watchers {
 		x.died(n)
 	}

@@ -147,7 +147,7 @@ func (c *oneGPU) requireHeld(pid int, release func()) {
 	}, time.Minute, 20*time.Millisecond)
 	next := c.submitNext(pid)
 	c.do("wait " + c.do("submit", "true")) // the rest of the agent works
-	c.try("kill hog") // a new master would wait a minute for a proffer run that has ended
+	c.try("kill hog")                      // a new master would wait a minute for a proffer run that has ended
 	c.do("drain " + c.id)
 	require.Regexp(c.t, " draining .* 1/1 ", c.do("agents"))
 	release()

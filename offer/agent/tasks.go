@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -40,7 +39,11 @@ func (m *Machine) addAges(reports []msg.TaskReport) {
 			continue
 		}
 		t := f.tasks[r.Info.ID]
-		if since := cmp.Or(t.arrived, t.stream.forwarded.Time); since > 0 {
+		since := t.arrived
+		if last := t.stream.forwarded; since == 0 && !last.State.Terminal() { // the end of a survivor says nothing about its start
+			since = last.Time
+		}
+		if since > 0 {
 			reports[i].Age = max(m.now.Sub(since), 1)
 		}
 	}

@@ -117,6 +117,17 @@ func TestSurvivors(t *testing.T) {
 	require.NotZero(t, survived)
 }
 
+// A restarted agent reports a survivor to a new leader. The time since the last write counts, also that before the task's last update.
+//
+// docs/usage.md
+func TestUseOfASurvivorAfterAFailover(t *testing.T) {
+	long.Only(t, "runs a whole plan")
+	kinds := []inproc.Kind{inproc.Unkillable, inproc.Unkillable, inproc.Kill, inproc.Kill, inproc.KillExecutor, inproc.Depose, inproc.Reboot,
+		inproc.RecordUnsure}
+	p := simulate.NewPlan(simulate.Config{Seed: 197, Faults: 60, Kinds: kinds})
+	require.Nil(t, p.Run(t.Context(), simulate.Options{CheckEvery: 100}).Violation)
+}
+
 // Without faults, the stored use is what tasks have held.
 func TestUseWithoutFaults(t *testing.T) {
 	long.Only(t, "runs whole plans")

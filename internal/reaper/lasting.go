@@ -219,7 +219,7 @@ func (s state) write(dir string) error {
 	return errors.Join(err, f.Close())
 }
 
-// killGroup kills the remaining processes of the command's process group, and names those that survive. If the id of its first process
+// killGroup kills the remaining processes of the command's process group, and names the survivors. If the id of its first process
 // belongs to another process now, the group has ended.
 func (s state) killGroup() string {
 	if began := beganAt(s.Process); s.Boot != "" && s.Boot == boot() && (began == "" || began == s.Began) {

@@ -28,7 +28,7 @@ func identify(processes []relative) string {
 	return strings.Join(ids, ",") + ";" + boot() + ";" + strings.Join(starts, ",")
 }
 
-// killGroup kills the process group of a command that has lost its parent process. It waits for their end, and names those that survive.
+// killGroup kills the process group of a command that has lost its parent process. It waits for their end, and names the survivors.
 func killGroup(group int) string {
 	if syscall.Kill(-group, syscall.SIGKILL) == syscall.ESRCH {
 		return ""

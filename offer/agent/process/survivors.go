@@ -16,7 +16,7 @@ var _ host.SurvivorWatcher = (*Launcher)(nil)
 // Survives reports whether one of the processes that have survived SIGKILL still exists.
 func (*Launcher) Survives(processes string) bool { return reaper.Survive(processes) }
 
-// TrackIn notes in dir which processes the executors have that end with this program. It returns those that earlier runs have left.
+// TrackIn notes in dir which processes the executors have that end with this program. It returns the processes of earlier runs.
 func (l *Launcher) TrackIn(dir string) map[msg.ContainerID]string {
 	l.mu.Lock()
 	l.notes = dir

@@ -16,7 +16,7 @@ import (
 const maxSurvivors = 50
 
 // identify names processes, as "ID,ID;BOOT;START,START". The start times tell them from later processes with the same ids. It returns ""
-// if there is none.
+// for an empty list.
 func identify(processes []relative) string {
 	var ids, starts []string
 	for _, p := range processes[:min(len(processes), maxSurvivors)] {

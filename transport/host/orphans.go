@@ -11,7 +11,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// Some executors end with their agent. Their processes get SIGKILL when it crashes. The ones that are still there at its next start are
+// Some executors end with their agent. Their processes get SIGKILL when it crashes. Processes that still run at its next start are
 // orphans. They become survivors (docs/failures.md §8). The launcher knows the processes of each container. The checkpoint knows what a
 // container holds, but only for frameworks with Checkpoint. For the others, the host keeps notes.
 

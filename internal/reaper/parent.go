@@ -50,7 +50,7 @@ type guardian struct {
 	tell    func(report)
 	lasting *Lasting // nil: the command ends with the program that started it
 	state   state    // of a lasting command
-	note    note     // of another command
+	note    note     // of a command that is not lasting
 	once    sync.Once
 	used    Used // complete when guard returns
 

@@ -56,7 +56,7 @@ type Command struct {
 	// renamed to stdout.1 or stderr.1, which replaces the previous one. 0: no limit, and the output may go to other files.
 	MaxOutput int64
 	// Note is an absolute path, DIR/NAME. With it, the next run of this program finds the remaining processes of a command of Start under
-	// NAME in Orphans(DIR). Several commands may have the same. "": none.
+	// NAME in Orphans(DIR). Several commands may have the same Note. "": none.
 	Note string
 }
 

@@ -43,7 +43,7 @@ func BenchmarkTrace(b *testing.B) {
 			for b.Loop() {
 				var sum, longest, large time.Duration
 				largeJobs := 0
-				for i, wait := range replay(b, trace, halfLife) {
+				for i, wait := range replay(b, trace, *keepRoom, halfLife) {
 					sum, longest = sum+wait, max(longest, wait)
 					if trace.Jobs[i].Count > trace.Processors/2 {
 						large += wait
@@ -56,6 +56,30 @@ func BenchmarkTrace(b *testing.B) {
 			}
 		})
 	}
+}
+
+// Two users need the whole cluster, for four hours and for one. A half-life gives them equal time, with and without kept room.
+func TestHalfLifeSplitsTheTimeEvenly(t *testing.T) {
+	const window = 200 * time.Hour // each user has work for all of it
+	trace := &workload.Trace{Processors: 8}
+	for user, took := range []time.Duration{4 * time.Hour, time.Hour} {
+		for range window / took {
+			trace.Jobs = append(trace.Jobs, workload.Job{User: int64(user), Count: trace.Processors, Ran: took})
+		}
+	}
+	partOfFirstUser := func(keep, halfLife time.Duration) float64 {
+		var held time.Duration
+		for i, wait := range replay(t, trace, keep, halfLife) {
+			if j := trace.Jobs[i]; j.User == 0 && wait < window {
+				held += min(j.Ran, window-wait)
+			}
+		}
+		t.Logf("keep-room %v, half-life %v: %.0f h of %.0f h", keep, halfLife, held.Hours(), window.Hours())
+		return held.Hours() / window.Hours()
+	}
+	require.InDelta(t, .8, partOfFirstUser(0, 0), .02)
+	require.InDelta(t, .5, partOfFirstUser(0, day), .05)
+	require.InDelta(t, .5, partOfFirstUser(3*day, day), .05)
 }
 
 // replayer is a cluster with one agent, on which each user has a role and a scheduler.
@@ -75,12 +99,12 @@ type user struct {
 }
 
 // replay returns how long each job has waited.
-func replay(t testing.TB, trace *workload.Trace, halfLife time.Duration) []time.Duration {
+func replay(t testing.TB, trace *workload.Trace, keep, halfLife time.Duration) []time.Duration {
 	s := &replayer{Cluster: inproc.NewClusterOn(inproc.Config{Seed: 1}), t: t, jobs: trace.Jobs, users: map[int64]*user{},
 		waits: make([]time.Duration, len(trace.Jobs))}
 	defer s.Close()
 	rules := offer.DefaultRules(offer.V1)
-	rules.Coalesce, rules.ByPrincipal, rules.KeepWhole, rules.HalfLife = 3*time.Millisecond, true, *keepRoom, halfLife
+	rules.Coalesce, rules.ByPrincipal, rules.KeepWhole, rules.HalfLife = 3*time.Millisecond, true, keep, halfLife
 	rules.Interval = time.Minute // with the usual timers, most steps of the replay would change nothing
 	s.AddMaster(master.Config{Allocator: offer.Config{Rules: rules}, PingTimeout: 15 * time.Minute, HeartbeatInterval: day})
 	s.AddAgent("agent", msg.AgentInfo{Resources: cpus(trace.Processors)},

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/cgroup"
+	"github.com/proffer-go/proffer/internal/task/cgroup"
 	"github.com/proffer-go/proffer/resource"
 )
 

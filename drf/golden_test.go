@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/drf"
-	"github.com/proffer-go/proffer/internal/golden"
+	"github.com/proffer-go/proffer/internal/test/golden"
 )
 
 // The recorded sequences of the reference's own sorter, held against Strict.

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/proffer-go/proffer/drf"
-	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/internal/test/long"
 )
 
 // ordered collects a whole order.

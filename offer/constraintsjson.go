@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/proffer-go/proffer/internal/strictjson"
+	"github.com/proffer-go/proffer/internal/base/strictjson"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )

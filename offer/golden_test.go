@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/golden"
+	"github.com/proffer-go/proffer/internal/test/golden"
 	"github.com/proffer-go/proffer/offer/scenario"
 )
 

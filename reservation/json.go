@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/strictjson"
+	"github.com/proffer-go/proffer/internal/base/strictjson"
 	"github.com/proffer-go/proffer/resource"
 )
 

@@ -3,7 +3,7 @@ package resource
 import (
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/usertext"
+	"github.com/proffer-go/proffer/internal/base/usertext"
 	"github.com/proffer-go/proffer/role"
 )
 

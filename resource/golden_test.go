@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/golden"
+	"github.com/proffer-go/proffer/internal/test/golden"
 )
 
 // compareGolden compares one recorded file. want says how often each deliberate difference applies to it.

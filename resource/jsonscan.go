@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/proffer-go/proffer/internal/strictjson"
+	"github.com/proffer-go/proffer/internal/base/strictjson"
 )
 
 // scanner reads the fields of objects. Its errors are *ParseError.

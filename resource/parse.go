@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/usertext"
+	"github.com/proffer-go/proffer/internal/base/usertext"
 	"github.com/proffer-go/proffer/role"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/usertext"
+	"github.com/proffer-go/proffer/internal/base/usertext"
 )
 
 // ReadSource returns the text that a flag stands for: the flag itself, or for file:///path the result of read for /path

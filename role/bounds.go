@@ -3,7 +3,7 @@ package role
 import (
 	"fmt"
 
-	"github.com/proffer-go/proffer/internal/usertext"
+	"github.com/proffer-go/proffer/internal/base/usertext"
 )
 
 // The default bounds (docs/design.md §4).

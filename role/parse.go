@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/proffer-go/proffer/internal/usertext"
+	"github.com/proffer-go/proffer/internal/base/usertext"
 )
 
 // The errors of this package. Returned errors wrap them and repeat the text.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/builtin"
-	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 )
@@ -31,12 +31,12 @@ func TestTroubleOfAnAgentIsShown(t *testing.T) {
 		require.Zero(t, run([]string{"agents", "--master", c.args[2], "--credentials", filepath.Join(c.dir, "credentials")}, nil, &out, &out), out.String())
 		return c.states[id], out.String()
 	}
-	s, agents := end("unstarted", "echo no such directory >&2; : >"+builtin.UnstartedFile+"; exit 2")
-	require.True(t, builtin.FailedToStart(s))
+	s, agents := end("unstarted", "echo no such directory >&2; : >"+taskmeta.UnstartedFile+"; exit 2")
+	require.True(t, taskmeta.FailedToStart(s))
 	require.Regexp(t, "Trouble on .*: no such directory", agents)
 	require.Eventually(t, func() bool { return strings.Contains(c.agent.errs.String(), "no such directory") }, time.Minute, time.Millisecond)
 	s, agents = end("failed", "exit 2")
-	require.False(t, builtin.FailedToStart(s))
+	require.False(t, taskmeta.FailedToStart(s))
 	require.NotContains(t, agents, "Trouble")
 }
 
@@ -112,14 +112,14 @@ func TestUnstartedScriptAcrossARestart(t *testing.T) {
 	t.Parallel()
 	c := startLasting(t)
 	file := filepath.Join(c.dir, "pid")
-	c.launch(t, "t", "echo $$ >"+file+"; until test -e "+file+".end; do sleep 0.02; done; : >"+builtin.UnstartedFile+"; exit 2")
+	c.launch(t, "t", "echo $$ >"+file+"; until test -e "+file+".end; do sleep 0.02; done; : >"+taskmeta.UnstartedFile+"; exit 2")
 	pidIn(t, file)
 	require.NoError(t, c.agent.Process.Signal(syscall.SIGUSR2))
 	require.NoError(t, c.agent.Wait())
 	c.start(t)
 	require.NoError(t, os.WriteFile(file+".end", nil, 0o600))
 	c.until(t, func() bool { return c.states["t"].State.Terminal() })
-	require.True(t, builtin.FailedToStart(c.states["t"]), "%+v", c.states["t"])
+	require.True(t, taskmeta.FailedToStart(c.states["t"]), "%+v", c.states["t"])
 }
 
 // A task that asks for grace at its time limit gets it, also if the agent was restarted before the limit.
@@ -128,7 +128,7 @@ func TestGraceAtTheLimitOutlivesTheAgent(t *testing.T) {
 	c := startLasting(t)
 	o, file := c.offer(t), filepath.Join(c.dir, "pid")
 	c.accept(t, o, msg.Launch(msg.TaskInfo{ID: "t", Name: "t", Agent: o.Agent, Resources: resource.MustParse("cpus:1;mem:32"),
-		MaxCompletion: 2 * time.Second, Kill: msg.KillPolicy{Grace: time.Minute}, Labels: []resource.Label{{Key: builtin.GraceLabel}},
+		MaxCompletion: 2 * time.Second, Kill: msg.KillPolicy{Grace: time.Minute}, Labels: []resource.Label{{Key: taskmeta.GraceLabel}},
 		Command: &msg.CommandInfo{Shell: true, Value: "trap 'sleep 3; exit 5' TERM; echo $$ >" + file + "; sleep 100 & wait"}}))
 	pidIn(t, file)
 	require.NoError(t, c.agent.Process.Signal(syscall.SIGUSR2))

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/backup"
-	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/jobs/backup"
 )
 
 const backupUsage = `usage: proffer backup --registry SOURCE [flags] FILE

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/cli"
-	"github.com/proffer-go/proffer/internal/setup"
+	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/command/setup"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/master/acl"

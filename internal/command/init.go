@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/cli"
-	"github.com/proffer-go/proffer/internal/setup"
+	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/command/setup"
 )
 
 const initUsage = `usage: proffer init [flags] FOLDER

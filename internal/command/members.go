@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/runner"
+	"github.com/proffer-go/proffer/internal/jobs/runner"
 	"github.com/proffer-go/proffer/offer/master"
 )
 

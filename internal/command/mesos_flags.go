@@ -9,8 +9,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/cli"
-	"github.com/proffer-go/proffer/internal/usertext"
+	"github.com/proffer-go/proffer/internal/base/usertext"
+	"github.com/proffer-go/proffer/internal/command/cli"
 	"github.com/proffer-go/proffer/offer/registry"
 	"github.com/proffer-go/proffer/transport/daemon"
 )

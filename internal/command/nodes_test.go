@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/command/cli"
 )
 
 // startTwoAgents starts a cluster whose agents a and b have two cpus each.

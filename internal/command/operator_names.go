@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/runner"
+	"github.com/proffer-go/proffer/internal/jobs/runner"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"

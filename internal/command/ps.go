@@ -10,10 +10,10 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/proffer-go/proffer/internal/builtin"
-	"github.com/proffer-go/proffer/internal/cli"
-	"github.com/proffer-go/proffer/internal/runner"
-	"github.com/proffer-go/proffer/internal/runs"
+	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/jobs/runner"
+	"github.com/proffer-go/proffer/internal/jobs/runs"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -286,8 +286,8 @@ func frameworkRows(r master.FrameworksResult) map[offer.FrameworkID]taskRow {
 		run := runName(f.Info)
 		rows[f.Info.ID] = taskRow{Name: cmp.Or(run, f.Info.Name), User: f.Info.User, Resources: amountsByName{}, Since: timeOf(f.Registered),
 			Framework: f.Info.ID, FrameworkName: f.Info.Name, Run: run, short: short[f.Info.ID], roles: f.Info.Roles, principal: f.Info.Principal,
-			submitted: builtin.HasLabel(f.Info.Labels, runs.Label), avoids: runner.AvoidedBy(f.Info), removed: i < len(r.Completed),
-			Settings: runs.Settings{TimeLimit: builtin.TimeLimitOf(f.Info).Seconds()}}
+			submitted: taskmeta.HasLabel(f.Info.Labels, runs.Label), avoids: runner.AvoidedBy(f.Info), removed: i < len(r.Completed),
+			Settings: runs.Settings{TimeLimit: taskmeta.TimeLimitOf(f.Info).Seconds()}}
 	}
 	return rows
 }

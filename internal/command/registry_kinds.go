@@ -9,8 +9,8 @@ import (
 	"log/slog"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/backup"
-	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/jobs/backup"
 	"github.com/proffer-go/proffer/offer/registry"
 	"github.com/proffer-go/proffer/transport"
 )

@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/proffer-go/proffer/internal/httpclient"
+	"github.com/proffer-go/proffer/internal/protocol/httpclient"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/proffer-go/proffer/detect"
-	"github.com/proffer-go/proffer/internal/cli"
-	"github.com/proffer-go/proffer/internal/usertext"
+	"github.com/proffer-go/proffer/internal/base/usertext"
+	"github.com/proffer-go/proffer/internal/command/cli"
 	"github.com/proffer-go/proffer/resource"
 )
 

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/attach"
-	"github.com/proffer-go/proffer/internal/cli"
-	"github.com/proffer-go/proffer/internal/runner"
+	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/jobs/runner"
+	"github.com/proffer-go/proffer/internal/task/attach"
 )
 
 // attachOptions has the flags --pty and --stdin of proffer run.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/proffer-go/proffer/internal/cli"
-	"github.com/proffer-go/proffer/internal/runner"
-	"github.com/proffer-go/proffer/internal/taskenv"
+	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/jobs/runner"
+	"github.com/proffer-go/proffer/internal/task/taskenv"
 )
 
 // ownVariables returns the variables of --env-all.

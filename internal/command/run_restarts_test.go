@@ -17,7 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/internal/test/long"
 )
 
 var restarts = flag.Int("restarts", 6, "how often the tests with random restarts end an agent, in each way")

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/builtin"
-	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 )
 
 // signalFlag declares --signal, which sets name.
@@ -15,8 +15,8 @@ func signalFlag(f *cli.Flags, name *string) {
 		"Its other processes get SIGTERM when that has ended (default: all processes get SIGTERM at once)"
 	f.Func("signal", usage, func(text string) error {
 		*name = strings.TrimPrefix(strings.ToUpper(text), "SIG")
-		if !slices.Contains(builtin.Signals, *name) {
-			return fmt.Errorf("want one of %s", strings.Join(builtin.Signals, ", "))
+		if !slices.Contains(taskmeta.Signals, *name) {
+			return fmt.Errorf("want one of %s", strings.Join(taskmeta.Signals, ", "))
 		}
 		return nil
 	})

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/command/cli"
 	"github.com/proffer-go/proffer/transport/daemon"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )

@@ -16,7 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/command/cli"
 )
 
 // systemd hears when a service is ready: an agent is before it has found its master, and a standby before it leads. Else systemd would end

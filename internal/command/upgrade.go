@@ -6,7 +6,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/command/cli"
 )
 
 // endAtUpgrade makes SIGUSR2 end c.Ctx. The signal asks an agent to end, but to leave its lasting tasks running.

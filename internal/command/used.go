@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/accounting"
-	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/jobs/accounting"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer/master"
 )
 
@@ -17,11 +17,11 @@ type usedColumns struct {
 	PeakMem    *float64  `json:"peak_mem,omitempty"` // MiB
 	CPUSeconds *float64  `json:"cpu_seconds,omitempty"`
 
-	used builtin.Used
+	used taskmeta.Used
 }
 
 func usedColumnsOf(t *master.TaskReport) (c usedColumns) {
-	used, known := builtin.UsedBy(t.Forwarded)
+	used, known := taskmeta.UsedBy(t.Forwarded)
 	if !known {
 		return c
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/cli"
-	"github.com/proffer-go/proffer/internal/setup"
+	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/command/setup"
 	"github.com/proffer-go/proffer/role"
 )
 

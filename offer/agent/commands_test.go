@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 )
@@ -55,7 +55,7 @@ func TestTheEndOfACommandSaysWhetherItWasDelivered(t *testing.T) {
 		}
 		require.Len(rt, ends, 1)
 		s := ends[0].Status
-		proof := s.State == msg.TaskDropped || s.Reason == msg.ReasonTaskKilledDuringLaunch || builtin.HasLabel(s.Labels, builtin.UnstartedLabel)
+		proof := s.State == msg.TaskDropped || s.Reason == msg.ReasonTaskKilledDuringLaunch || taskmeta.HasLabel(s.Labels, taskmeta.UnstartedLabel)
 		require.Equal(rt, progress < 2, proof, "%+v", s)
 	})
 }

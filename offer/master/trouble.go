@@ -1,7 +1,7 @@
 package master
 
 import (
-	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 )
@@ -21,7 +21,7 @@ const (
 // noteTrouble is called with each new status of a task, before the task gets it.
 func (a *agent) noteTrouble(t *task, s msg.TaskStatus) {
 	switch {
-	case builtin.FailedToStart(s):
+	case taskmeta.FailedToStart(s):
 		a.trouble = trouble{unknownTrouble + ": " + msg.CutText(s.Message, maxTrouble), t.Framework, t.User}
 	case (s.State == msg.TaskRunning || s.State == msg.TaskFinished) && t.Forwarded.State != msg.TaskRunning:
 		a.trouble = trouble{}

@@ -3,7 +3,7 @@ package offertest_test
 import (
 	"testing"
 
-	"github.com/proffer-go/proffer/internal/exampletest"
+	"github.com/proffer-go/proffer/internal/test/exampletest"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	_ "github.com/proffer-go/proffer/internal/long" // fewer cases
+	_ "github.com/proffer-go/proffer/internal/test/long" // fewer cases
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/resource"

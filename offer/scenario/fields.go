@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/strictjson"
-	"github.com/proffer-go/proffer/internal/usertext"
+	"github.com/proffer-go/proffer/internal/base/strictjson"
+	"github.com/proffer-go/proffer/internal/base/usertext"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/reservation"
 	"github.com/proffer-go/proffer/resource"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/strictjson"
-	"github.com/proffer-go/proffer/internal/usertext"
+	"github.com/proffer-go/proffer/internal/base/strictjson"
+	"github.com/proffer-go/proffer/internal/base/usertext"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role/quota"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -241,7 +241,7 @@ func (f *feed) frameworkRows(q query) list[frameworkRow] {
 	}, func(i msg.FrameworkInfo) frameworkRow {
 		r := frameworkRow{ID: string(i.ID), Name: i.Name, User: i.User, State: b.frameworks[i.ID].State.String(), Roles: []clientRow{},
 			Held: cmp.Or(b.held[i.ID], nothing).all.numbers(), Tasks: tasks[i.ID], Offers: offers[i.ID],
-			Registered: millis(b.frameworks[i.ID].Registered), TimeLimit: builtin.TimeLimitOf(i).Seconds()}
+			Registered: millis(b.frameworks[i.ID].Registered), TimeLimit: taskmeta.TimeLimitOf(i).Seconds()}
 		for _, name := range i.Roles {
 			r.Roles = append(r.Roles, f.client(clientKey{i.ID, name}))
 		}

@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -81,7 +81,7 @@ func (f *feed) whyNot(ctx context.Context, q query) (any, error) {
 	}
 	for i, id := range agents {
 		row := &d.Verdicts.Rows[i]
-		row.Reason = builtin.ReasonForUsers(row.Reason, offer.FrameworkID(d.Chosen.Framework), id, f.frameworkInfo)
+		row.Reason = taskmeta.ReasonForUsers(row.Reason, offer.FrameworkID(d.Chosen.Framework), id, f.frameworkInfo)
 	}
 	return d, nil
 }

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/nvidia"
+	"github.com/proffer-go/proffer/internal/task/nvidia"
 	"github.com/proffer-go/proffer/resource"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/nvidia"
+	"github.com/proffer-go/proffer/internal/task/nvidia"
 	"github.com/proffer-go/proffer/resource"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/detect"
-	"github.com/proffer-go/proffer/internal/nvidia"
+	"github.com/proffer-go/proffer/internal/task/nvidia"
 	"github.com/proffer-go/proffer/resource"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/runs"
+	"github.com/proffer-go/proffer/internal/jobs/runs"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/awake"
-	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/base/awake"
+	"github.com/proffer-go/proffer/internal/task/reaper"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/proffer-go/proffer/internal/attach"
-	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/internal/task/attach"
 	"github.com/proffer-go/proffer/offer/agent/process"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
@@ -76,7 +76,7 @@ func (a *agentNode) offerImages() error {
 	}
 	if err == nil {
 		a.Apptainer = append([]string{program}, a.Apptainer[1:]...)
-		own := resource.Attribute{Name: builtin.ImagesAttribute, Kind: resource.KindText, Text: builtin.ImagesValue}
+		own := resource.Attribute{Name: taskmeta.ImagesAttribute, Kind: resource.KindText, Text: taskmeta.ImagesValue}
 		a.share.attributes, err = resource.NewAttributes(append(slices.Collect(a.share.attributes.All()), own)...)
 	}
 	if err != nil {

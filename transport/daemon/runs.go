@@ -3,7 +3,7 @@ package daemon
 import (
 	"context"
 
-	"github.com/proffer-go/proffer/internal/runs"
+	"github.com/proffer-go/proffer/internal/jobs/runs"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry"
 )

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/builtin"
-	"github.com/proffer-go/proffer/internal/sandbox"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/internal/task/sandbox"
 	"github.com/proffer-go/proffer/offer/agent"
 )
 
@@ -18,7 +18,7 @@ import (
 // keptAttempts is how many ended attempts of one command of a service keep their sandboxes.
 const keptAttempts = 3
 
-// removalNote is a note with the principal of a sandbox and, in a second line, its builtin.SeriesLabel. It is left out if the user's
+// removalNote is a note with the principal of a sandbox and, in a second line, its taskmeta.SeriesLabel. It is left out if the user's
 // note says as much.
 const removalNote = "removal"
 
@@ -26,7 +26,7 @@ const removalNote = "removal"
 func (n *AgentNode) noteForRemoval(s agent.Start) error {
 	series := ""
 	for _, l := range s.Task.Labels {
-		if l.Key == builtin.SeriesLabel && l.Value != nil {
+		if l.Key == taskmeta.SeriesLabel && l.Value != nil {
 			series = string(s.Framework.ID) + "/" + *l.Value
 		}
 	}

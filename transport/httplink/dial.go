@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/httpclient"
+	"github.com/proffer-go/proffer/internal/protocol/httpclient"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
 )

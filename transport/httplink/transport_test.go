@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/long"
-	"github.com/proffer-go/proffer/internal/readonly"
+	"github.com/proffer-go/proffer/internal/protocol/readonly"
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
 	"github.com/proffer-go/proffer/transport/httplink"

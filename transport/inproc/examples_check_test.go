@@ -3,7 +3,7 @@ package inproc_test
 import (
 	"testing"
 
-	"github.com/proffer-go/proffer/internal/exampletest"
+	"github.com/proffer-go/proffer/internal/test/exampletest"
 	"github.com/proffer-go/proffer/offer/offertest"
 	"github.com/proffer-go/proffer/transport/inproc"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/output"
+	"github.com/proffer-go/proffer/internal/task/output"
 )
 
 // The pause between two reads of a file doubles while there is no new output.

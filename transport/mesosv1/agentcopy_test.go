@@ -17,8 +17,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/long"
-	"github.com/proffer-go/proffer/internal/output"
+	"github.com/proffer-go/proffer/internal/task/output"
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 

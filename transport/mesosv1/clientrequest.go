@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/httpclient"
+	"github.com/proffer-go/proffer/internal/protocol/httpclient"
 )
 
 // defaultTimeout is the default of Client.Timeout and AgentClient.Timeout.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/proffer-go/proffer/internal/usertext"
+	"github.com/proffer-go/proffer/internal/base/usertext"
 )
 
 // ErrCredentials means that a file of credentials is invalid. The errors that wrap it never show a secret.

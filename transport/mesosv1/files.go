@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	workdir "github.com/proffer-go/proffer/internal/sandbox"
+	workdir "github.com/proffer-go/proffer/internal/task/sandbox"
 )
 
 // Errors of Sandboxes.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/command/cli"
 )
 
 // smallTrace is four jobs on 5 processors: one that runs, a large one that waits for it, a short one that may go before that,

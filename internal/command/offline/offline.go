@@ -7,7 +7,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/command/cli"
 )
 
 // Commands are the commands of this package.

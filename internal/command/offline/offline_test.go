@@ -4,7 +4,7 @@ import (
 	"context"
 	"io"
 
-	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/command/cli"
 )
 
 // run runs a command in this process, and returns its exit status.

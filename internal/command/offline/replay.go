@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/drf"
-	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/command/cli"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/replay"
 )

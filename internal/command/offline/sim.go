@@ -13,7 +13,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/cli"
+	"github.com/proffer-go/proffer/internal/command/cli"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/scenario"
 )

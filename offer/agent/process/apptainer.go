@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/builtin"
-	"github.com/proffer-go/proffer/internal/reaper"
-	"github.com/proffer-go/proffer/internal/sandbox"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/internal/task/reaper"
+	"github.com/proffer-go/proffer/internal/task/sandbox"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 )
@@ -57,7 +57,7 @@ func (l *Launcher) inImage(c *reaper.Command, m image, own []msg.EnvVar, has res
 	// Apptainer passes its variables on, but the image's variables override them. A copy with this prefix overrides the image's.
 	for _, v := range slices.Clone(c.Env) {
 		name, value, _ := strings.Cut(v, "=")
-		if !builtin.ShellDrops(name) && !notCopied.MatchString(name) && (name != "PATH" || valueOf(own, name) != "") {
+		if !taskmeta.ShellDrops(name) && !notCopied.MatchString(name) && (name != "PATH" || valueOf(own, name) != "") {
 			setVariable(c, "APPTAINERENV_"+name, value)
 		}
 	}

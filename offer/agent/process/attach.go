@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"os"
 
-	"github.com/proffer-go/proffer/internal/attach"
-	"github.com/proffer-go/proffer/internal/builtin"
-	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/internal/task/attach"
+	"github.com/proffer-go/proffer/internal/task/reaper"
 	"github.com/proffer-go/proffer/offer/agent"
 )
 
@@ -19,7 +19,7 @@ func (l *Launcher) ServeAttach(w http.ResponseWriter, r *http.Request, principal
 
 // isAttached reports whether the command of s has a client. Its input and output pass through this program, so it cannot outlive it.
 func isAttached(s agent.Start) bool {
-	_, setup := builtin.Unwrap(s.Task)
+	_, setup := taskmeta.Unwrap(s.Task)
 	return setup.Attach != ""
 }
 

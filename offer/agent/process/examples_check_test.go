@@ -5,7 +5,7 @@ package process_test
 import (
 	"testing"
 
-	"github.com/proffer-go/proffer/internal/exampletest"
+	"github.com/proffer-go/proffer/internal/test/exampletest"
 	"github.com/proffer-go/proffer/offer/offertest"
 )
 

@@ -9,9 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/builtin"
-	"github.com/proffer-go/proffer/internal/cgroup"
-	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/internal/task/builtin"
+	"github.com/proffer-go/proffer/internal/task/cgroup"
+	"github.com/proffer-go/proffer/internal/task/reaper"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
@@ -52,7 +53,7 @@ type task struct {
 	ctx    context.Context // ends with the task, or when a signal arrives before the process has started
 	cancel context.CancelFunc
 	info   msg.TaskInfo
-	setup  builtin.Setup
+	setup  taskmeta.Setup
 	image  image
 	dir    string
 	proc   process // nil: not started yet
@@ -99,7 +100,7 @@ func (x *executor) do(e builtin.Effect) {
 	switch e := e.(type) {
 	case builtin.Start:
 		t := &task{info: e.Task, dir: x.directory(e.Task.ID)}
-		t.info.Command, t.setup = builtin.Unwrap(e.Task)
+		t.info.Command, t.setup = taskmeta.Unwrap(e.Task)
 		t.ctx, t.cancel = context.WithCancel(context.Background())
 		x.tasks[e.Task.ID] = t
 		x.working.Go(func() { x.run(t) })
@@ -151,8 +152,8 @@ func (x *executor) run(t *task) {
 			case errors.Is(err, reaper.ErrMayHaveRun): // NotStarted would let its scheduler launch it again
 				x.traces[id] = traces{remark: "; " + err.Error()}
 				m.Exited(now, id, builtin.Exit{Status: -1})
-			case errors.Is(err, reaper.ErrNotFound): // as the shell of builtin.Setup would end
-				x.traces[id] = traces{remark: ": " + err.Error(), labels: []resource.Label{{Key: builtin.UnstartedLabel}}}
+			case errors.Is(err, reaper.ErrNotFound): // as the shell of taskmeta.Setup would end
+				x.traces[id] = traces{remark: ": " + err.Error(), labels: []resource.Label{{Key: taskmeta.UnstartedLabel}}}
 				m.Exited(now, id, builtin.Exit{Status: 127})
 			default:
 				m.NotStarted(now, id, err.Error())

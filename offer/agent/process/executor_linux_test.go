@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 )
@@ -38,5 +38,5 @@ func TestParentThatDiesDuringTheStart(t *testing.T) {
 	x.working.Wait()
 	require.Equal(t, msg.TaskFailed, s.last.State)
 	require.Contains(t, s.last.Message, "its parent process ended during the start")
-	require.False(t, builtin.FailedToStart(s.last))
+	require.False(t, taskmeta.FailedToStart(s.last))
 }

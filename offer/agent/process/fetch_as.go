@@ -6,7 +6,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/task/reaper"
 )
 
 // reading is a file that another program reads for this one.

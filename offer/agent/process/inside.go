@@ -7,9 +7,9 @@ import (
 	"os"
 	"slices"
 
-	"github.com/proffer-go/proffer/internal/builtin"
-	"github.com/proffer-go/proffer/internal/readonly"
-	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/protocol/readonly"
+	"github.com/proffer-go/proffer/internal/task/builtin"
+	"github.com/proffer-go/proffer/internal/task/reaper"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/proffer-go/proffer/internal/attach"
-	"github.com/proffer-go/proffer/internal/cgroup"
-	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/task/attach"
+	"github.com/proffer-go/proffer/internal/task/cgroup"
+	"github.com/proffer-go/proffer/internal/task/reaper"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"

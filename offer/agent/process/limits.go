@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/proffer-go/proffer/internal/cgroup"
+	"github.com/proffer-go/proffer/internal/task/cgroup"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/cgroup"
-	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/task/cgroup"
+	"github.com/proffer-go/proffer/internal/task/reaper"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/host"

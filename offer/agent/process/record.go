@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/builtin"
-	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/internal/task/reaper"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
@@ -24,7 +24,7 @@ type record struct {
 	Killing                              bool       // the framework can handle TASK_KILLING
 	Recovery, Shutdown, KillGrace, Limit time.Duration
 	Force                                offer.Time `json:",omitempty"` // when SIGKILL is due; 0: the task was not asked to end
-	GraceAtLimit                         bool       `json:",omitempty"` // the task has builtin.GraceLabel
+	GraceAtLimit                         bool       `json:",omitempty"` // the task has taskmeta.GraceLabel
 	Overdue                              bool       `json:",omitempty"` // it was asked to end because of Limit
 	Sandbox                              string     `json:",omitempty"` // "": an older release has written the record
 }
@@ -33,7 +33,7 @@ type record struct {
 func (r record) task() msg.TaskInfo {
 	t := msg.TaskInfo{ID: r.Task, Kill: msg.KillPolicy{Grace: r.KillGrace}, MaxCompletion: r.Limit}
 	if r.GraceAtLimit {
-		t.Labels = []resource.Label{{Key: builtin.GraceLabel}}
+		t.Labels = []resource.Label{{Key: taskmeta.GraceLabel}}
 	}
 	return t
 }

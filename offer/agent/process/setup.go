@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/builtin"
-	"github.com/proffer-go/proffer/internal/mpi"
-	"github.com/proffer-go/proffer/internal/reaper"
-	"github.com/proffer-go/proffer/internal/sandbox"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/internal/task/mpi"
+	"github.com/proffer-go/proffer/internal/task/reaper"
+	"github.com/proffer-go/proffer/internal/task/sandbox"
 )
 
 // scriptDir is the directory in a sandbox for the script of a command.
@@ -20,7 +20,7 @@ const scriptDir = ".proffer-script"
 // applySetup gives a task's command its directory, umask, signal and script. For MPI, a member takes its place.
 func applySetup(c *reaper.Command, t *task) (err error) {
 	c.WorkDir, c.Umask, c.Signal = t.setup.Dir, t.setup.Umask, t.setup.Signal
-	if c.Signal != "" && !slices.Contains(builtin.Signals, c.Signal) {
+	if c.Signal != "" && !slices.Contains(taskmeta.Signals, c.Signal) {
 		return fmt.Errorf("%w: this agent cannot send the signal %q; upgrade it", ErrCommand, c.Signal)
 	}
 	if c.WorkDir != "" {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/task/builtin"
 )
 
 // Shutdown asks all tasks to end, and sends SIGTERM to executors that are programs. It starts no new tasks. It waits until the agent knows

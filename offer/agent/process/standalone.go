@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/task/builtin"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"

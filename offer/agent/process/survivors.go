@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/builtin"
-	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/internal/task/reaper"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/transport/host"
@@ -45,7 +45,7 @@ func (x *executor) noteSurvivors(id msg.TaskID, processes string) {
 		return
 	}
 	found := x.traces[id]
-	found.labels = append(found.labels, resource.Label{Key: builtin.SurvivorsLabel, Value: &processes})
+	found.labels = append(found.labels, resource.Label{Key: taskmeta.SurvivorsLabel, Value: &processes})
 	x.traces[id], x.survivors = found, strings.TrimSpace(x.survivors+" "+processes)
 }
 

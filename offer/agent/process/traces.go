@@ -10,10 +10,10 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/proffer-go/proffer/internal/builtin"
-	"github.com/proffer-go/proffer/internal/cgroup"
-	"github.com/proffer-go/proffer/internal/output"
-	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/internal/task/cgroup"
+	"github.com/proffer-go/proffer/internal/task/output"
+	"github.com/proffer-go/proffer/internal/task/reaper"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 )
@@ -30,14 +30,14 @@ func readTraces(t *task, exit reaper.Exit, hadImage bool) (found traces) {
 	if t.dir == "" { // an older release has started it
 		return found
 	}
-	if builtin.IsBrief(t.info) {
+	if taskmeta.IsBrief(t.info) {
 		found.labels = emptyFiles(t.dir)
 	}
 	if p, ok := t.proc.(interface{ Used() reaper.Used }); ok && p.Used() != (reaper.Used{}) {
-		found.labels = append(found.labels, builtin.Used(p.Used()).Label())
+		found.labels = append(found.labels, taskmeta.Used(p.Used()).Label())
 	}
 	if lostOutput(t.dir, found.labels) {
-		found.labels = append(found.labels, resource.Label{Key: builtin.LostOutputLabel})
+		found.labels = append(found.labels, resource.Label{Key: taskmeta.LostOutputLabel})
 	}
 	if exit.Status <= 0 {
 		return found
@@ -47,8 +47,8 @@ func readTraces(t *task, exit reaper.Exit, hadImage bool) (found traces) {
 			found.remark = ": Apptainer: " + strings.TrimSpace(cause)
 		}
 	}
-	if _, err := os.Lstat(filepath.Join(t.dir, builtin.UnstartedFile)); err == nil {
-		found.labels = append(found.labels, resource.Label{Key: builtin.UnstartedLabel})
+	if _, err := os.Lstat(filepath.Join(t.dir, taskmeta.UnstartedFile)); err == nil {
+		found.labels = append(found.labels, resource.Label{Key: taskmeta.UnstartedLabel})
 		if cause := firstError(t.dir); cause != "" {
 			found.remark = ": " + cause
 		}
@@ -61,7 +61,7 @@ func (t traces) addTo(s *msg.TaskStatus) {
 	s.Message += t.remark
 }
 
-// emptyFiles returns a builtin.EmptyLabel for each output file in dir that is empty, and was never full.
+// emptyFiles returns a taskmeta.EmptyLabel for each output file in dir that is empty, and was never full.
 func emptyFiles(dir string) (labels []resource.Label) {
 	for _, name := range []string{"stdout", "stderr"} {
 		file := filepath.Join(dir, name)
@@ -69,7 +69,7 @@ func emptyFiles(dir string) (labels []resource.Label) {
 			continue
 		}
 		if _, err := os.Lstat(file + ".1"); errors.Is(err, fs.ErrNotExist) {
-			labels = append(labels, resource.Label{Key: builtin.EmptyLabel, Value: &name})
+			labels = append(labels, resource.Label{Key: taskmeta.EmptyLabel, Value: &name})
 		}
 	}
 	return labels
@@ -79,7 +79,7 @@ func emptyFiles(dir string) (labels []resource.Label) {
 func lostOutput(dir string, labels []resource.Label) bool {
 	open := func(name string) (*os.File, error) { return openInSandbox(dir, name) }
 	return slices.ContainsFunc([]string{"stdout", "stderr"}, func(name string) bool {
-		return !builtin.IsEmpty(msg.TaskStatus{Labels: labels}, name) && output.HasDropped(open, name)
+		return !taskmeta.IsEmpty(msg.TaskStatus{Labels: labels}, name) && output.HasDropped(open, name)
 	})
 }
 

@@ -25,8 +25,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/ulikunitz/xz"
 
-	"github.com/proffer-go/proffer/internal/long"
-	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/task/reaper"
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/msg"
 )
 

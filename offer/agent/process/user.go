@@ -12,8 +12,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/reaper"
-	"github.com/proffer-go/proffer/internal/sandbox"
+	"github.com/proffer-go/proffer/internal/task/reaper"
+	"github.com/proffer-go/proffer/internal/task/sandbox"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/resource"
 )

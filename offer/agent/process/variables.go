@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/task/reaper"
 )
 
 func variable(c reaper.Command, name string) string {

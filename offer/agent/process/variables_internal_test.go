@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/reaper"
+	"github.com/proffer-go/proffer/internal/task/reaper"
 )
 
 func TestWarningOfMIGInstances(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/long"
-	"github.com/proffer-go/proffer/internal/mutant"
+	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/internal/test/mutant"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/offer/queue/queuetest"
 )

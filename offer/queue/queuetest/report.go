@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/shrink"
+	"github.com/proffer-go/proffer/internal/test/shrink"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/resource"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/proffer-go/proffer/internal/usertext"
+	"github.com/proffer-go/proffer/internal/base/usertext"
 )
 
 // table is a CSV file with a header, as spreadsheets and people write it.

@@ -20,7 +20,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/usertext"
+	"github.com/proffer-go/proffer/internal/base/usertext"
 )
 
 // ErrTrace is wrapped by every error about an invalid trace. The error names the line.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/long"
-	"github.com/proffer-go/proffer/internal/mutant"
+	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/internal/test/mutant"
 )
 
 // Every fault of testdata/mutants is found: a soak, built with it, finds a seed that breaks an invariant. Without a fault it

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/builtin"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -122,7 +122,7 @@ func (p *player) end(id msg.TaskID, s msg.TaskState) {
 	if t.Command != nil { // as the executor of real commands does
 		defer p.d.Stop()
 		if left := p.w.survivors.kill(p.node); left != nil {
-			status.Labels = []resource.Label{{Key: builtin.SurvivorsLabel, Value: new(left.id)}}
+			status.Labels = []resource.Label{{Key: taskmeta.SurvivorsLabel, Value: new(left.id)}}
 		}
 	}
 	for _, x := range p.w.watchers {

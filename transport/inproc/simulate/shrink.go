@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/proffer-go/proffer/internal/shrink"
+	"github.com/proffer-go/proffer/internal/test/shrink"
 	"github.com/proffer-go/proffer/transport/inproc"
 )
 

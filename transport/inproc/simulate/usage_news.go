@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/accounting"
+	"github.com/proffer-go/proffer/internal/jobs/accounting"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"

@@ -3,7 +3,7 @@ package simulate
 import (
 	"time"
 
-	"github.com/proffer-go/proffer/internal/accounting"
+	"github.com/proffer-go/proffer/internal/jobs/accounting"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry"
@@ -11,7 +11,7 @@ import (
 	"github.com/proffer-go/proffer/transport/inproc"
 )
 
-// This file loads and stores the meters of the masters, as internal/runs does in real time. The store has the faults of the registry.
+// This file loads and stores the meters of the masters, as internal/jobs/runs does in real time. The store has the faults of the registry.
 
 const writeInterval = 2 * time.Minute
 

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/internal/test/long"
 )
 
 // site has a server and its clients. They call the handler directly, without sockets.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/proffer-go/proffer/internal/exampletest"
+	"github.com/proffer-go/proffer/internal/test/exampletest"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
 )

@@ -23,8 +23,8 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 
-	"github.com/proffer-go/proffer/internal/backup"
-	"github.com/proffer-go/proffer/internal/sandbox"
+	"github.com/proffer-go/proffer/internal/jobs/backup"
+	"github.com/proffer-go/proffer/internal/task/sandbox"
 	"github.com/proffer-go/proffer/offer/registry"
 	"github.com/proffer-go/proffer/offer/registry/etcdstore"
 )

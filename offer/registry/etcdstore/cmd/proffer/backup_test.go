@@ -19,8 +19,8 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 
-	"github.com/proffer-go/proffer/internal/backup"
-	"github.com/proffer-go/proffer/internal/long"
+	"github.com/proffer-go/proffer/internal/jobs/backup"
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/transport/daemon"
 )
 

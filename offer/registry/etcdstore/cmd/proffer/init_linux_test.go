@@ -20,9 +20,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/long"
-	"github.com/proffer-go/proffer/internal/setup"
-	"github.com/proffer-go/proffer/internal/ticket"
+	"github.com/proffer-go/proffer/internal/command/setup"
+	"github.com/proffer-go/proffer/internal/protocol/ticket"
+	"github.com/proffer-go/proffer/internal/test/long"
 )
 
 // lab is a cluster that runs from the files of proffer init. Machine n is 127.0.0.n; the first three are masters, the others agents.

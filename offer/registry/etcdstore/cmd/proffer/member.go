@@ -25,9 +25,9 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"github.com/proffer-go/proffer/internal/backup"
-	"github.com/proffer-go/proffer/internal/cli"
-	"github.com/proffer-go/proffer/internal/sandbox"
+	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/jobs/backup"
+	"github.com/proffer-go/proffer/internal/task/sandbox"
 )
 
 // member is a member of etcd in this process.

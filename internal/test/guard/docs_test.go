@@ -1,0 +1,180 @@
+package guard_test
+
+import (
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+var (
+	heading  = regexp.MustCompile(`(?m)^#+ (.+)$`)
+	rules    = regexp.MustCompile(`^(\d+)\. `)
+	citation = regexp.MustCompile(`docs/([a-z]+\.md)|§(\d+(?:\.\d+)*)`)
+)
+
+// TestCitations holds that each citation, such as "docs/roles.md §2, §4", leads to a numbered section of the manual, and that
+// a test cites each of these sections: the one that shows that its rules hold.
+func TestCitations(t *testing.T) {
+	t.Chdir(projectRoot)
+	sections := map[string]bool{} // whether a test cites it
+	for name, text := range manual(t) {
+		for _, h := range heading.FindAllStringSubmatch(text, -1) {
+			if n := rules.FindStringSubmatch(h[1]); n != nil {
+				sections[name+" §"+n[1]] = false
+			}
+		}
+	}
+	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			if d.Name() == ".git" || d.Name() == "docs" || path == "internal/test/released/testdata" {
+				return fs.SkipDir
+			}
+			return err
+		}
+		text, err := os.ReadFile(path)
+		if err != nil || path == "internal/test/guard/docs_test.go" || strings.HasSuffix(path, ".gz") {
+			return err
+		}
+		page := ""
+		for _, m := range citation.FindAllStringSubmatch(string(text), -1) {
+			if m[1] != "" {
+				page = m[1]
+				if _, err := os.Stat("docs/" + page); err != nil {
+					t.Errorf("%s cites docs/%s, which is not there", path, page)
+				}
+				continue
+			}
+			at := page + " §" + m[2]
+			if cited, known := sections[at]; !known {
+				t.Errorf("%s cites docs/%s, which is not there", path, at)
+			} else if !cited {
+				sections[at] = strings.HasSuffix(path, "_test.go")
+			}
+		}
+		return nil
+	})
+	require.NoError(t, err)
+	for _, at := range slices.Sorted(maps.Keys(sections)) {
+		if !sections[at] {
+			t.Errorf("docs/%s: no test cites it", at)
+		}
+	}
+}
+
+// TestEachFaultIsTested holds that each line of the table of faults is named by a test that cites the table.
+func TestEachFaultIsTested(t *testing.T) {
+	t.Chdir(projectRoot)
+	_, table, found := strings.Cut(manual(t)["failures.md"], "\n## 1. ")
+	require.True(t, found)
+	table, _, _ = strings.Cut(table, "\n## ")
+	faults := regexp.MustCompile(`(?m)^\| ([^|]+) \|`).FindAllStringSubmatch(table, -1)
+	require.Greater(t, len(faults), 10)
+	named := ""
+	for _, text := range testFiles(t) {
+		for _, line := range regexp.MustCompile(`(?m)^\s*// .*docs/failures\.md .*$`).FindAllString(text, -1) {
+			named += line + "\n"
+		}
+	}
+	for _, f := range faults[1:] {
+		if !strings.Contains(named, f[1]) {
+			t.Errorf("docs/failures.md §1: no test names the fault %q", f[1])
+		}
+	}
+}
+
+var link = regexp.MustCompile(`\]\(([^)#:]*)(#[^)]+)?\)`)
+
+// TestLinks holds that each link between files of the project leads somewhere.
+func TestLinks(t *testing.T) {
+	t.Chdir(projectRoot)
+	pages := manual(t)
+	readme, err := os.ReadFile("README.md")
+	require.NoError(t, err)
+	pages["../README.md"] = string(readme)
+	for name, text := range pages {
+		for _, l := range link.FindAllStringSubmatch(text, -1) {
+			to := filepath.Join("docs", name)
+			if l[1] != "" {
+				to = filepath.Join("docs", filepath.Dir(name), l[1])
+			}
+			_, err := os.Stat(to)
+			if !os.IsNotExist(err) && l[2] != "" {
+				there, err := os.ReadFile(to)
+				require.NoError(t, err)
+				if !slices.Contains(anchors(string(there)), l[2]) {
+					t.Errorf("docs/%s: %s has no heading for %s", name, to, l[2])
+				}
+			}
+			if err != nil {
+				t.Errorf("docs/%s: %s is not there", name, to)
+			}
+		}
+	}
+}
+
+// anchors are the names by which headings are linked to.
+func anchors(text string) (list []string) {
+	for _, h := range heading.FindAllStringSubmatch(text, -1) {
+		name := regexp.MustCompile(`[^\p{L}\p{N} _-]`).ReplaceAllString(strings.ToLower(h[1]), "")
+		list = append(list, "#"+strings.ReplaceAll(name, " ", "-"))
+	}
+	return list
+}
+
+// manual is the text of each page under docs.
+func manual(t *testing.T) map[string]string {
+	t.Helper()
+	files, err := filepath.Glob("docs/*.md")
+	require.NoError(t, err)
+	require.NotEmpty(t, files)
+	pages := map[string]string{}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		pages[filepath.Base(file)] = string(text)
+	}
+	return pages
+}
+
+// testFiles is the text of each file of tests.
+func testFiles(t *testing.T) map[string]string {
+	t.Helper()
+	files := map[string]string{}
+	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() || !strings.HasSuffix(path, "_test.go") || path == "internal/test/guard/docs_test.go" {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		files[path] = string(text)
+		return err
+	})
+	require.NoError(t, err)
+	return files
+}
+
+// TestEveryFileOfTheQueueIsOnItsMap holds that the tables of files in docs/queue-inside.md name each file of offer/queue once.
+func TestEveryFileOfTheQueueIsOnItsMap(t *testing.T) {
+	t.Chdir(projectRoot)
+	_, tables, found := strings.Cut(manual(t)["queue-inside.md"], "\n## The files\n")
+	require.True(t, found)
+	tables, _, _ = strings.Cut(tables, "\n## ")
+	var listed, present []string
+	for _, m := range regexp.MustCompile("`(\\w+\\.go)`").FindAllStringSubmatch(tables, -1) {
+		listed = append(listed, m[1])
+	}
+	files, err := filepath.Glob("offer/queue/*.go")
+	require.NoError(t, err)
+	for _, file := range files {
+		if !strings.HasSuffix(file, "_test.go") {
+			present = append(present, filepath.Base(file))
+		}
+	}
+	require.ElementsMatch(t, present, listed, "list A has the files of offer/queue, and list B the files in docs/queue-inside.md")
+}

@@ -1,0 +1,62 @@
+package long_test
+
+import (
+	"flag"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/test/long"
+)
+
+// Long tests run where they are asked for, and the reason why one is skipped names how.
+func TestSwitch(t *testing.T) {
+	if os.Getenv("LONG_TESTS_UNTIL") != "" {
+		require.Contains(t, runAlone(t, "TestSwitch", "LONG_TESTS_UNTIL="), "--- PASS: TestSwitch")
+		return
+	}
+	t.Setenv("PROFFER_TESTS", "")
+	require.Equal(t, 2, long.Or(t, 10, 2))
+	t.Run("skipped", func(t *testing.T) {
+		defer func() { require.True(t, t.Skipped()) }()
+		long.Only(t, "is an example")
+		t.Error("it runs")
+	})
+	t.Setenv("PROFFER_TESTS", "long")
+	require.Equal(t, 10, long.Or(t, 10, 2))
+	long.Only(t, "is an example")
+	require.Equal(t, 2, long.OrMore(t, 50, 2))
+	t.Setenv("PROFFER_TESTS", "long-and-more")
+	require.Equal(t, 10, long.Or(t, 10, 2))
+	require.Equal(t, 50, long.OrMore(t, 50, 2))
+	require.NotNil(t, flag.Lookup("rapid.checks"))
+}
+
+// After the deadline, long tests still run, but with few cases.
+func TestDeadline(t *testing.T) {
+	late := runAlone(t, "TestNumbers", "PROFFER_TESTS=long", "LONG_TESTS_UNTIL=1")
+	require.Contains(t, late, "2 cases, 20 checks")
+	require.Contains(t, late, "--- PASS")
+	early := runAlone(t, "TestNumbers", "PROFFER_TESTS=long", "LONG_TESTS_UNTIL=99999999999")
+	require.Contains(t, early, "10 cases, 100 checks")
+	require.Contains(t, early, "--- PASS")
+}
+
+// TestNumbers prints what TestDeadline reads.
+func TestNumbers(t *testing.T) {
+	long.Only(t, "is a part of TestDeadline")
+	t.Logf("%d cases, %s checks", long.Or(t, 10, 2), flag.Lookup("rapid.checks").Value)
+}
+
+// runAlone runs a test in a new process, because the deadline is read at the start.
+func runAlone(t *testing.T, test string, env ...string) string {
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^"+test+"$")
+	cmd.Env = append(slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "RAPID_CHECKS=") }), env...)
+	out, err := cmd.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	return string(out)
+}

@@ -472,3 +472,15 @@ func TestMisspeltUpdateOfAFramework(t *testing.T) {
 	_, err := DecodeCall(JSON, []byte(`{"type":"UPDATE_FRAMEWORK","update_framework":{"framework_info":{"user":"u","name":"n","failover_timeouts":60}}}`))
 	require.ErrorContains(t, err, "write failover_timeout")
 }
+
+func TestTimeLimitOfAHintArrives(t *testing.T) {
+	shapes := []offer.Shape{{Count: 1, TimeLimit: time.Hour}, {Count: 2, Service: true}}
+	sent := msg.SetHint{Role: "dev", Hint: &offer.Hint{Shapes: shapes, More: shapes, Uncut: true, CutIfMore: true}}
+	for _, content := range []string{JSON, Protobuf} {
+		text, err := EncodeCall(content, "F", sent)
+		require.NoError(t, err)
+		got, err := DecodeCall(content, text)
+		require.NoError(t, err)
+		require.Equal(t, sent, got.Body)
+	}
+}

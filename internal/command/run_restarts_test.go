@@ -5,7 +5,6 @@ package command
 import (
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -55,10 +54,11 @@ func TestCommandsAcrossRandomRestarts(t *testing.T) {
 			}
 			finish := runLab{t: t, url: words[1]}.start("ready", fmt.Sprintf("--array 1-%d", count), `i=$PROFFER_INDEX; echo $i >>`+dir+`/began; `+
 				`case $i in 1) echo ready >&2;; *0) sleep 0.15;; esac; test $((i % 2)) = 0 || echo $i; exit $((i % 3 == 0))`)
+			random := long.Rand(t)
 			for range *restarts {
-				next := min(len(began())+1+rand.IntN(between), count)
+				next := min(len(began())+1+random.IntN(between), count)
 				require.Eventually(t, func() bool { return len(began()) >= next }, time.Minute, time.Millisecond)
-				time.Sleep(rand.N(10 * time.Millisecond)) // any moment in the life of a command
+				time.Sleep(time.Duration(random.IntN(10_000)) * time.Microsecond) // any moment in the life of a command
 				require.NoError(t, c.agent.Process.Signal(end))
 				_ = c.agent.Wait()
 				c.start(t)

@@ -207,19 +207,24 @@ func TestRunInterrupted(t *testing.T) {
 		first, interrupt := context.WithCancel(t.Context())
 		second, leave := context.WithCancel(t.Context())
 		status := make(chan int)
-		go func() { status <- runUntil(first, second, []string{"--", "sh", "-c", c.line}, out, told) }()
+		go func() {
+			status <- runUntil(first, second, []string{"--grace", "5m", "--", "sh", "-c", c.line}, out, told)
+		}()
 		select {
 		case <-out.seen:
 		case s := <-status:
 			t.Fatalf("ended with status %d: %s", s, told)
 		}
-		start := time.Now()
 		interrupt()
 		if c.twice {
 			leave()
 		}
-		require.Equal(t, c.status, <-status, told.String())
-		require.Less(t, time.Since(start), 3*time.Second)
+		select {
+		case s := <-status:
+			require.Equal(t, c.status, s, told.String())
+		case <-time.After(2 * time.Minute):
+			t.Fatal("it waits for the grace period, or for the end of the command")
+		}
 		require.Equal(t, c.status == 4, strings.Contains(out.all.String(), "bye"))
 		leave()
 	}

@@ -5,7 +5,6 @@ package command
 import (
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -113,7 +112,7 @@ func TestUnstartedCommandsOfAnAgentThatLeaves(t *testing.T) {
 func TestCommandsStartOnceWhateverTheirAgentsDo(t *testing.T) {
 	long.Only(t, "restarts agents many times")
 	const count, between = 100, 30 // commands of a run, and at most between two faults
-	l := startArrayLab(t)
+	l, random := startArrayLab(t), long.Rand(t)
 	l.addAgent() // it stays healthy
 	agents, paths := make([]*lastingCluster, 2), []string{os.Getenv("PATH"), "/nonexistent"}
 	for i := range agents {
@@ -123,15 +122,15 @@ func TestCommandsStartOnceWhateverTheirAgentsDo(t *testing.T) {
 	for round := range 2 * *restarts {
 		finish := l.startArray([]string{"", "--here"}[round%2], count)
 		for range 2 { // so few, because a run names the causes of only its first failures
-			next := min(len(l.notes())+1+rand.IntN(between), count-between)
+			next := min(len(l.notes())+1+random.IntN(between), count-between)
 			require.Eventually(t, func() bool { return len(l.notes()) >= next }, time.Minute, time.Millisecond)
-			i, signals := rand.IntN(len(agents)), []syscall.Signal{syscall.SIGTERM, syscall.SIGUSR2, syscall.SIGKILL}
-			if a := agents[i]; rand.IntN(4) == 0 {
+			i, signals := random.IntN(len(agents)), []syscall.Signal{syscall.SIGTERM, syscall.SIGUSR2, syscall.SIGKILL}
+			if a := agents[i]; random.IntN(4) == 0 {
 				l.ask(msg.DrainAgent{Agent: offer.AgentID(a.id)})
 				undrain := []string{"undrain", "--master", l.url, a.id}
 				require.Eventually(t, func() bool { return run(undrain, nil, io.Discard, io.Discard) == 0 }, time.Minute, time.Millisecond)
 			} else {
-				require.NoError(t, a.agent.Process.Signal(signals[rand.IntN(len(signals))]))
+				require.NoError(t, a.agent.Process.Signal(signals[random.IntN(len(signals))]))
 				_ = a.agent.Wait()
 				t.Setenv("PATH", paths[i])
 				a.start(t)

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
@@ -89,7 +90,7 @@ func TestDraftsShowOneMoment(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		c, unit := newBusyCluster(rt), resource.MustParse("cpus:2").Quantities()
 		var checks []func()
-		for range 12 {
+		for range long.Or(t, 12, 5) {
 			c.change(rt)
 			for _, call := range []msg.OperatorCall{msg.GetState{}, msg.GetState{Only: &msg.TaskFilter{Name: "f1"}}, msg.GetTasks{}, msg.GetAgents{},
 				msg.GetFrameworks{}, msg.GetExecutors{}, msg.GetWaiting{Framework: c.frameworks[0], Unit: &unit}} {

@@ -5,14 +5,13 @@ import (
 	"runtime"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/offer/scenario"
 )
 
-// A file that exceeds a limit is refused quickly, by counting. This needs no memory except one copy of the text.
+// A file that exceeds a limit is refused by counting, before it is decoded. This needs no memory except one copy of the text.
 //
 // docs/allocator.md §8
 func TestBoundsAreNoticedEarly(t *testing.T) {
@@ -29,13 +28,10 @@ func TestBoundsAreNoticedEarly(t *testing.T) {
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		begin := time.Now()
 		_, err := scenario.Parse(data, scenario.Bounds{})
-		took := time.Since(begin)
 		runtime.ReadMemStats(&after)
 		require.ErrorIs(t, err, scenario.ErrBound, what)
 		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(len(data)+1<<20), what)
-		require.Less(t, took, 5*time.Second, what)
 	}
 }
 

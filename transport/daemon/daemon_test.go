@@ -3,7 +3,6 @@ package daemon_test
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -124,6 +123,7 @@ func (r *ownRegistry) Health(context.Context) error {
 
 // Masters on a user's registry are stopped in a random order. Each successor has the last weight, and the agent follows with its id.
 func TestFailoverOnOwnRegistry(t *testing.T) {
+	random := long.Rand(t)
 	shared := &ownRegistry{Memory: registry.NewMemory(), Election: inproc.NewElection()}
 	var masters []*daemon.Daemon
 	var addresses []string
@@ -145,7 +145,7 @@ func TestFailoverOnOwnRegistry(t *testing.T) {
 		weights := []role.Weight{{Role: "dev", Weight: float64(len(masters))}}
 		_, err := client.Ask(t.Context(), msg.UpdateWeights{Weights: weights})
 		require.NoError(t, err)
-		i := rand.IntN(len(masters)) * long.Or(t, 1, 0)
+		i := random.IntN(len(masters)) * long.Or(t, 1, 0)
 		led := masters[i].Status().State == daemon.Leading
 		require.NoError(t, masters[i].Stop(t.Context()))
 		if masters = slices.Delete(masters, i, i+1); led {
@@ -202,10 +202,11 @@ func TestErrorsNameFields(t *testing.T) {
 
 // A start that is cancelled leaves no files, whenever that happens.
 func TestCancelledStart(t *testing.T) {
+	random := long.Rand(t)
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
 	for range long.Or(t, 100, 10) {
-		ctx, cancel := context.WithTimeout(t.Context(), rand.N(20*time.Millisecond))
+		ctx, cancel := context.WithTimeout(t.Context(), time.Duration(random.IntN(20_000))*time.Microsecond)
 		d, err := daemon.StartLocal(ctx, daemon.LocalConfig{Agents: 3, Worker: daemon.Worker{Resources: small}})
 		if cancel(); err == nil {
 			require.NoError(t, d.Stop(ctx))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
@@ -254,7 +255,7 @@ func TestFaultMachineDestroyed(t *testing.T) {
 	id := c.Master().Agents()[0].Info.ID
 	c.Kill(executor(c))
 	c.Kill("agent-1")
-	c.Advance(24 * time.Hour)
+	c.Advance(time.Duration(long.Or(t, 24, 1)) * time.Hour)
 	require.Equal(t, "task-1 TASK_UNREACHABLE AGENT_REMOVED; agent lost", s.heard(), "nothing follows by itself")
 	require.NoError(t, c.Operate(msg.MarkAgentGone{Agent: id}))
 	c.Settle()
@@ -313,7 +314,7 @@ func TestFaultUpdateLost(t *testing.T) {
 			}
 			require.Empty(t, c.Master().Tasks(), "it is acknowledged")
 			n := len(s.status)
-			c.Advance(time.Hour)
+			c.Advance(time.Duration(long.Or(t, 60, 11)) * time.Minute)
 			require.Len(t, s.status, n, "and not repeated any more:\n%s", timeline)
 		})
 	}

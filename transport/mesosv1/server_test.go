@@ -12,6 +12,7 @@ import (
 	"net/http/httptest"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -315,18 +316,21 @@ func TestSlowReaderIsNotWaitedFor(t *testing.T) {
 	for err = nil; err == nil; {
 		err = port.Send(msg.Envelope{Link: link, Body: big})
 	}
-	go func() { // never too slow for one event
+	var read atomic.Int32 // MiB
+	go func() {           // never too slow for one event
 		for ; ; time.Sleep(100 * time.Millisecond) {
 			if _, err := io.CopyN(io.Discard, answer.Body, 1<<20); err != nil {
 				return
 			}
+			read.Add(1)
 		}
 	}()
 	port.Hang(link)
 	select {
 	case <-in.downs:
-	case <-time.After(4 * time.Second):
-		t.Fatal("it takes 64 MiB in 6 s")
+		require.Less(t, int(read.Load()), 48, "the link ends long before all 64 MiB are read")
+	case <-time.After(time.Minute):
+		t.Fatal("the link does not end")
 	}
 	require.NoError(t, port.Close())
 }

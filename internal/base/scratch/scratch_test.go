@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/proffer-go/proffer/internal/base/scratch"
+	_ "github.com/proffer-go/proffer/internal/test/long" // fixes the seed
 )
 
 // A list holds just what its map does, whatever its memory held before; ordered ones are in the order of their keys.

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/proffer-go/proffer/internal/base/usertext"
+	_ "github.com/proffer-go/proffer/internal/test/long" // fixes the seed
 )
 
 // docs/resources.md §3: the encodings that editors save in.

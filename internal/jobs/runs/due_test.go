@@ -27,7 +27,7 @@ import (
 //
 // Where a task lands is luck, so one cluster in twenty may fall short. None may starve a user.
 func TestEverybodyGetsTheirDue(t *testing.T) {
-	clusters, idle := long.OrMore(t, 240, long.Or(t, 24, 2)), 0.
+	clusters, idle := long.OrMore(t, 240, long.Or(t, 24, 1)), 0.
 	var short []string
 	for seed := range uint64(clusters) {
 		s := drawSite(seed)

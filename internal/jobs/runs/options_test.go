@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/jobs/runner"
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/offertest"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -76,40 +77,43 @@ func heapInUse() int {
 // stored size. The test fails for a new field until a case names it.
 func TestAWaitingRunTakesLittleMemory(t *testing.T) {
 	const queued, multiple = 1000 * 3 << 10, 8 // at most 1,000 commands of a run are in the queue
-	long := func(n int) string { return strings.Repeat("x", n) }
+	text := func(n int) string { return strings.Repeat("x", n) }
 	pairs := func(n, size int) (all []runner.Pair) {
 		for i := range n {
-			all = append(all, runner.Pair{Name: fmt.Sprint("a", i), Value: long(size)})
+			all = append(all, runner.Pair{Name: fmt.Sprint("a", i), Value: text(size)})
 		}
 		return all
 	}
 	const most = maxCommandSize - 100
 	cases := map[string]func(*runner.Spec, *Options){
-		"Name Role": func(s *runner.Spec, _ *Options) { s.Name, s.Role = long(maxNameBytes), "a/b/c/d" },
+		"Name Role": func(s *runner.Spec, _ *Options) { s.Name, s.Role = text(maxNameBytes), "a/b/c/d" },
 		"Time Grace Signal Port": func(s *runner.Spec, _ *Options) {
 			s.Time, s.Grace, s.Signal, s.Port = 1<<63-1, runner.MaxGrace, "USR1", 1
 		},
 		"AtOnce MaxFails":             func(s *runner.Spec, _ *Options) { s.AtOnce, s.MaxFails = 1<<31-1, 1<<31-1 },
 		"Priority Retries":            func(_ *runner.Spec, o *Options) { o.Priority, o.Retries = MaxPriority, MaxRetries },
 		"Restart":                     func(_ *runner.Spec, o *Options) { o.Restart = true },
-		"Command":                     func(s *runner.Spec, _ *Options) { s.Command = []string{long(most)} },
-		"Command with many arguments": func(s *runner.Spec, _ *Options) { s.Command = strings.Split(long(most/4), "") },
-		"Script":                      func(s *runner.Spec, _ *Options) { s.Script = long(most) },
-		"Image":                       func(s *runner.Spec, _ *Options) { s.Image = long(most) },
-		"Dir Umask OddNames":          func(s *runner.Spec, _ *Options) { s.Dir, s.Umask, s.OddNames = long(most), "022", true },
+		"Command":                     func(s *runner.Spec, _ *Options) { s.Command = []string{text(most)} },
+		"Command with many arguments": func(s *runner.Spec, _ *Options) { s.Command = strings.Split(text(most/4), "") },
+		"Script":                      func(s *runner.Spec, _ *Options) { s.Script = text(most) },
+		"Image":                       func(s *runner.Spec, _ *Options) { s.Image = text(most) },
+		"Dir Umask OddNames":          func(s *runner.Spec, _ *Options) { s.Dir, s.Umask, s.OddNames = text(most), "022", true },
 		"Env":                         func(s *runner.Spec, _ *Options) { s.Env = pairs(most/14, 1) },
 		"On":                          func(s *runner.Spec, _ *Options) { s.On = pairs(1000, 1) },
 		"On with long values":         func(s *runner.Spec, _ *Options) { s.On = pairs(60, 4096) },
 		"Nodes MPI":                   func(s *runner.Spec, _ *Options) { s.Nodes, s.MPI = runner.MaxNodes, true },
 		"Many":                        func(s *runner.Spec, _ *Options) { s.Many.Count = 1_000_000 },
 		"Many with lines": func(s *runner.Spec, _ *Options) {
-			s.Many.Count, s.Many.Items = 100_000, strings.Split(long(100_000), "")
+			s.Many.Count, s.Many.Items = 100_000, strings.Split(text(100_000), "")
 		},
 		"Needs": func(s *runner.Spec, _ *Options) { s.Needs = s.Needs.Add(manyNames("a", 253)) },
 	}
 	var named []string
 	for name, change := range cases {
 		named = append(named, strings.Fields(name)...)
+		if long.Or(t, 1, 0) == 0 && name != "Command" && name != "Many" {
+			continue
+		}
 		s, o := job("a", 1000, 99), Options{}
 		change(&s, &o)
 		w := newWorld(t, offertest.New(t, offertest.WithEvents(1)), 1)

@@ -4,7 +4,6 @@ package reaper_test
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -59,9 +58,7 @@ func TestCommandsDoNotAffectLaterOnes(t *testing.T) {
 	for name, start := range ways {
 		t.Run(name, func(t *testing.T) {
 			defer reaper.EndIdle()
-			seed := rand.Uint64()
-			t.Log("seed", seed)
-			random, helpers, reuses := rand.New(rand.NewPCG(seed, 0)), map[int]bool{}, 0
+			random, helpers, reuses := long.Rand(t), map[int]bool{}, 0
 			late := func(bool) {}
 			for i := 0; i < long.Or(t, 60, 8) || reuses == 0; i++ {
 				require.Less(t, i, 200, "no process is ever reused")

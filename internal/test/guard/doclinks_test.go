@@ -28,9 +28,15 @@ const (
 // publicDocs has the documentation that pkg.go.dev shows, by import path.
 type publicDocs map[string]*doc.Package
 
+// docsRead saves each later test the parsing of all files.
+var docsRead publicDocs
+
 func readPublicDocs(t *testing.T) publicDocs {
 	t.Helper()
 	t.Chdir(projectRoot)
+	if docsRead != nil {
+		return docsRead
+	}
 	all := publicDocs{}
 	require.NoError(t, filepath.WalkDir(".", func(dir string, d fs.DirEntry, err error) error {
 		if err != nil || !d.IsDir() {
@@ -46,7 +52,14 @@ func readPublicDocs(t *testing.T) publicDocs {
 		set := token.NewFileSet()
 		var files []*ast.File
 		for _, name := range names {
-			file, err := parser.ParseFile(set, name, nil, parser.ParseComments)
+			text, err := os.ReadFile(name)
+			if err != nil {
+				return err
+			}
+			if strings.HasSuffix(name, "_test.go") && !strings.Contains(string(text), "\nfunc Example") {
+				continue
+			}
+			file, err := parser.ParseFile(set, name, text, parser.ParseComments)
 			if err != nil {
 				return err
 			}
@@ -57,6 +70,7 @@ func readPublicDocs(t *testing.T) publicDocs {
 		return err
 	}))
 	require.Greater(t, len(all), 30)
+	docsRead = all
 	return all
 }
 

@@ -43,7 +43,7 @@ func TestCitations(t *testing.T) {
 			return err
 		}
 		page := ""
-		for _, m := range citation.FindAllStringSubmatch(string(text), -1) {
+		for _, m := range citations(string(text)) {
 			if m[1] != "" {
 				page = m[1]
 				if _, err := os.Stat("docs/" + page); err != nil {
@@ -68,6 +68,16 @@ func TestCitations(t *testing.T) {
 	}
 }
 
+// citations returns the matches of citation. It skips the other lines first, because the pattern is slow.
+func citations(text string) (matches [][]string) {
+	for line := range strings.Lines(text) {
+		if strings.Contains(line, "docs/") || strings.Contains(line, "§") {
+			matches = append(matches, citation.FindAllStringSubmatch(line, -1)...)
+		}
+	}
+	return matches
+}
+
 // TestEachFaultIsTested holds that each line of the table of faults is named by a test that cites the table.
 func TestEachFaultIsTested(t *testing.T) {
 	t.Chdir(projectRoot)
@@ -78,8 +88,10 @@ func TestEachFaultIsTested(t *testing.T) {
 	require.Greater(t, len(faults), 10)
 	named := ""
 	for _, text := range testFiles(t) {
-		for _, line := range regexp.MustCompile(`(?m)^\s*// .*docs/failures\.md .*$`).FindAllString(text, -1) {
-			named += line + "\n"
+		for line := range strings.Lines(text) {
+			if strings.HasPrefix(strings.TrimSpace(line), "// ") && strings.Contains(line, "docs/failures.md ") {
+				named += line
+			}
 		}
 	}
 	for _, f := range faults[1:] {

@@ -11,10 +11,9 @@ import (
 
 var (
 	block     = regexp.MustCompile("(?s)```go\n(.*?)```\n(?:\n```\n(.*?)```\n)?")
-	indent    = regexp.MustCompile(`(?m)^[\t ]+`)
 	output    = regexp.MustCompile(`(?s)// Output:[^\n]*\n(?:// [^\n]*\n)*`)
-	clause    = regexp.MustCompile(`(?m)^package \w+$`)
-	mainOf    = regexp.MustCompile(`(?m)^func (?:main|Example\w*)\(\) \{$`)
+	clause    = regexp.MustCompile(`^package \w+$`)
+	mainOf    = regexp.MustCompile(`^func (?:main|Example\w*)\(\) \{$`)
 	noComment = regexp.MustCompile(`(?m)^// ?`)
 )
 
@@ -37,9 +36,9 @@ func TestExamplesRun(t *testing.T) {
 	for name, text := range pages {
 		for _, b := range block.FindAllStringSubmatch(text, -1) {
 			count++
-			found := false
+			code, found := flat(b[1]), false
 			for _, s := range sources {
-				found = found || strings.Contains(s.code, flat(b[1])) && strings.Contains(s.output, b[2])
+				found = found || strings.Contains(s.code, code) && strings.Contains(s.output, b[2])
 			}
 			if !found {
 				t.Errorf("docs/%s: no file of tests has this code, with this output:\n%s\n%s", name, b[1], b[2])
@@ -51,7 +50,17 @@ func TestExamplesRun(t *testing.T) {
 
 // flat is code without its indentation, and with one name for every package and main function.
 func flat(code string) string {
-	return mainOf.ReplaceAllString(clause.ReplaceAllString(indent.ReplaceAllString(code, ""), "package x"), "func x() {")
+	lines := strings.Split(code, "\n")
+	for i, line := range lines {
+		lines[i] = strings.TrimLeft(line, "\t ")
+		switch {
+		case clause.MatchString(line):
+			lines[i] = "package x"
+		case mainOf.MatchString(line):
+			lines[i] = "func x() {"
+		}
+	}
+	return strings.Join(lines, "\n")
 }
 
 // TestReadme holds that the README begins with the commands that run a job and the tests, and that its programs are short.

@@ -53,11 +53,11 @@ func hiddenStatements(t *testing.T, name string, source any) (places []string) {
 
 func TestNoStatementHidesInAnIf(t *testing.T) {
 	var places []string
-	require.NoError(t, filepath.WalkDir("../../..", func(name string, entry fs.DirEntry, err error) error {
+	require.NoError(t, filepath.WalkDir(projectRoot, func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
-		case entry.Name() == "testdata" || entry.Name() == ".git":
+		case entry.IsDir() && (entry.Name() == "testdata" || entry.Name() == ".git"):
 			return fs.SkipDir
 		case strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go"):
 			places = append(places, hiddenStatements(t, name, nil)...)

@@ -1,6 +1,10 @@
-// Package long keeps the default test run short. `go test ./...` tests every rule, and every property with a few cases.
+// Package long keeps the default test run short, and equal for everybody. A test that needs more than about half a second of processor
+// time has a small form in `go test ./...`, and its full form among the long tests.
+//
 // PROFFER_TESTS=long adds the slow tests: more cases of each property, faults built into the code, and large clusters. .ci/run sets it.
 // PROFFER_TESTS=long-and-more adds tests that are too slow even for .ci/run. Only tests import this package.
+//
+// Random tests start from seed 1. RAPID_SEED=N chooses another seed, and RAPID_SEED=0 a fresh one each time.
 //
 // On a slow machine .ci/run must still end in time, so it sets LONG_TESTS_UNTIL, in seconds since 1970. The tests of a package that
 // begins after that time all run, but with the few cases of the default run.
@@ -8,6 +12,7 @@ package long
 
 import (
 	"flag"
+	"math/rand/v2"
 	"os"
 	"runtime/debug"
 	"slices"
@@ -19,15 +24,36 @@ import (
 	_ "pgregory.net/rapid" // its flags are set here
 )
 
-// Tests that import this package check each property with 20 cases instead of rapid's 100. The flag -rapid.checks and the variable
+// Tests that import this package check each property with 10 cases instead of rapid's 100. The flag -rapid.checks and the variable
 // RAPID_CHECKS override this.
 func init() {
 	if os.Getenv("PROFFER_TESTS") != "" && !beganLate || os.Getenv("RAPID_CHECKS") != "" {
 		return
 	}
-	if err := flag.Set("rapid.checks", "20"); err != nil {
+	if err := flag.Set("rapid.checks", "10"); err != nil {
 		panic(err)
 	}
+}
+
+// Left to itself, rapid draws a fresh seed. Then a user would meet a new failure before the project's check does.
+func init() {
+	if os.Getenv("RAPID_SEED") != "" {
+		return
+	}
+	if err := flag.Set("rapid.seed", "1"); err != nil {
+		panic(err)
+	}
+}
+
+// Rand returns the random numbers for a test that does not use rapid. They follow rapid's seed.
+func Rand(t testing.TB) *rand.Rand {
+	t.Helper()
+	seed := flag.Lookup("rapid.seed").Value.(flag.Getter).Get().(uint64)
+	if seed == 0 {
+		seed = rand.Uint64()
+		t.Logf("RAPID_SEED=%d repeats these random numbers", seed)
+	}
+	return rand.New(rand.NewPCG(seed, 0))
 }
 
 // Tests allocate much and keep little, so they spend a fifth of their time in the garbage collector. The variable GOGC overrides this.

@@ -39,7 +39,7 @@ func TestSwitch(t *testing.T) {
 // After the deadline, long tests still run, but with few cases.
 func TestDeadline(t *testing.T) {
 	late := runAlone(t, "TestNumbers", "PROFFER_TESTS=long", "LONG_TESTS_UNTIL=1")
-	require.Contains(t, late, "2 cases, 20 checks")
+	require.Contains(t, late, "2 cases, 10 checks")
 	require.Contains(t, late, "--- PASS")
 	early := runAlone(t, "TestNumbers", "PROFFER_TESTS=long", "LONG_TESTS_UNTIL=99999999999")
 	require.Contains(t, early, "10 cases, 100 checks")

@@ -11,12 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/internal/task/reaper"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
 // If a parent process dies during the start, nobody knows whether its command has run. So the status must not allow another launch.
 func TestParentThatDiesDuringTheStart(t *testing.T) {
+	reaper.EndIdle() // an earlier test's parent may have changed its user; then only CAP_SYS_PTRACE shows its directory
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	require.NoError(t, err)
 	s, x := &session{}, newExecutor(&Launcher{}, agent.Start{Command: true}, dir)

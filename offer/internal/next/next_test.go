@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/proffer-go/proffer/drf"
+	_ "github.com/proffer-go/proffer/internal/test/long" // fixes the seed
 	"github.com/proffer-go/proffer/offer/internal/amount"
 	"github.com/proffer-go/proffer/offer/internal/next"
 )

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	_ "github.com/proffer-go/proffer/internal/test/long" // fixes the seed
 	"github.com/proffer-go/proffer/offer/internal/amount"
 	"pgregory.net/rapid"
 

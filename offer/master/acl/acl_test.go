@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	_ "github.com/proffer-go/proffer/internal/test/long" // fixes the seed
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/master/acl"
 	"github.com/proffer-go/proffer/offer/msg"

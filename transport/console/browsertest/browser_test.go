@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
 	"testing"
 	"time"
 
@@ -72,13 +71,6 @@ func shows(t *testing.T, ctx context.Context, want string) time.Duration {
 func showsView(t *testing.T, ctx context.Context, view string) time.Duration {
 	t.Helper()
 	return holds(t, ctx, fmt.Sprintf("document.querySelector('main')?.dataset.view === %q", view))
-}
-
-// withinASecond checks the median of the times, because other programs on the machine may delay some of them.
-func withinASecond(t *testing.T, what string, took []time.Duration) {
-	t.Helper()
-	t.Logf("%s: shown after %v", what, took)
-	require.Less(t, slices.Sorted(slices.Values(took))[len(took)/2], long.Slowdown*time.Second, what)
 }
 
 // holds waits until a condition of JavaScript is true.

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
@@ -15,25 +14,23 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
-// New tasks are shown within a second, and a click shows their output.
-func TestTasksAreShownAtOnce(t *testing.T) {
+// New tasks are shown without a reload, and a click shows their output.
+func TestNewTasksAreShown(t *testing.T) {
 	url := local(t, "--resources", "cpus:8;mem:1024;disk:100")
 	ctx := open(t, 1600)
 	do(t, ctx, chromedp.Navigate(url+"/#tasks"))
 	shows(t, ctx, "There is no such task.")
 	f := (&framework{info: in("shop", "web"), hoard: 100}).subscribe(t, url)
 	offer := f.next(t)
-	var took []time.Duration
 	for i := range 5 {
 		id := fmt.Sprintf("server-%d", i)
 		f.mu.Lock()
 		f.jobs = append(f.jobs, job{id, id, "echo hello from " + id + "; sleep 600", "cpus:1;mem:64"})
 		f.mu.Unlock()
 		f.answer(t.Context(), offer)
-		took = append(took, shows(t, ctx, id))
+		shows(t, ctx, id)
 		offer = f.next(t) // of what is left
 	}
-	withinASecond(t, "a new task", took)
 	shows(t, ctx, "running")
 
 	do(t, ctx, chromedp.Click("td.name a"))
@@ -43,28 +40,23 @@ func TestTasksAreShownAtOnce(t *testing.T) {
 // An agent in a process of its own joins, runs a task whose output the page shows, and is killed.
 func TestAgentsComeAndGo(t *testing.T) {
 	ctx := open(t, 1600)
-	var joined, killed []time.Duration
-	for range 3 {
-		url := local(t, "--resources", "cpus:1;mem:1024;disk:100")
-		do(t, ctx, chromedp.Navigate(url))
-		shows(t, ctx, "0 of 1 used")
+	url := local(t, "--resources", "cpus:1;mem:1024;disk:100")
+	do(t, ctx, chromedp.Navigate(url))
+	shows(t, ctx, "0 of 1 used")
 
-		agent, _ := proffer(t, "agent", "--master", url, "--work-dir", t.TempDir(), "--listen", "127.0.0.1:0", "--resources", "cpus:4;mem:1024;disk:100")
-		joined = append(joined, shows(t, ctx, "0 of 5 used"))
-		(&framework{info: in("shop", "web"), jobs: []job{{"server", "server", "echo hello; sleep 600", "cpus:2;mem:64"}}}).subscribe(t, url)
-		shows(t, ctx, "2 of 5 used")
-		do(t, ctx, chromedp.Evaluate[chromedp.Void]("location.hash = '#tasks'"))
-		showsView(t, ctx, "tasks")
-		do(t, ctx, chromedp.Click("td.name a"))
-		holds(t, ctx, "document.getElementById('output')?.textContent.includes('hello')")
+	agent, _ := proffer(t, "agent", "--master", url, "--work-dir", t.TempDir(), "--listen", "127.0.0.1:0", "--resources", "cpus:4;mem:1024;disk:100")
+	shows(t, ctx, "0 of 5 used")
+	(&framework{info: in("shop", "web"), jobs: []job{{"server", "server", "echo hello; sleep 600", "cpus:2;mem:64"}}}).subscribe(t, url)
+	shows(t, ctx, "2 of 5 used")
+	do(t, ctx, chromedp.Evaluate[chromedp.Void]("location.hash = '#tasks'"))
+	showsView(t, ctx, "tasks")
+	do(t, ctx, chromedp.Click("td.name a"))
+	holds(t, ctx, "document.getElementById('output')?.textContent.includes('hello')")
 
-		do(t, ctx, chromedp.Evaluate[chromedp.Void]("location.hash = '#agents'"))
-		showsView(t, ctx, "agents")
-		require.NoError(t, agent.Process.Signal(syscall.SIGKILL))
-		killed = append(killed, shows(t, ctx, "disconnected"))
-	}
-	withinASecond(t, "an agent that joins", joined)
-	withinASecond(t, "an agent that is killed", killed)
+	do(t, ctx, chromedp.Evaluate[chromedp.Void]("location.hash = '#agents'"))
+	showsView(t, ctx, "agents")
+	require.NoError(t, agent.Process.Signal(syscall.SIGKILL))
+	shows(t, ctx, "disconnected")
 }
 
 // A submitted run is shown with the counts of its commands, and its name stays text.

@@ -3,7 +3,6 @@ package wire
 import (
 	"bytes"
 	"fmt"
-	"math/rand/v2"
 	"runtime"
 	"slices"
 	"strings"
@@ -53,6 +52,7 @@ func flood(path []protoreflect.FieldDescriptor, n int) map[string][]byte {
 
 // docs/http.md §5: whichever list of a call is too long, the call is refused before its items take memory.
 func TestEveryLongListIsRefused(t *testing.T) {
+	random := long.Rand(t)
 	for name, decode := range map[string]func(content string, b []byte) error{
 		"scheduler.Call": func(content string, b []byte) error { _, err := DecodeCall(content, b); return err },
 		"executor.Call":  func(content string, b []byte) error { _, err := DecodeExecutorCall(content, b); return err },
@@ -60,7 +60,7 @@ func TestEveryLongListIsRefused(t *testing.T) {
 	} {
 		paths := listsOf(TypeNamed(name), nil, map[protoreflect.FullName]bool{})
 		require.Greater(t, len(paths), 10)
-		rand.Shuffle(len(paths), func(i, j int) { paths[i], paths[j] = paths[j], paths[i] })
+		random.Shuffle(len(paths), func(i, j int) { paths[i], paths[j] = paths[j], paths[i] })
 		for _, path := range paths[:long.Or(t, len(paths), 1)] {
 			for content, body := range flood(path, MaxValues+1) {
 				var before, after runtime.MemStats

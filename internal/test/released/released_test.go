@@ -14,6 +14,9 @@
 //
 // testdata/de34c78 was written by that commit, from a cluster that ran a gang and a service: the registry with the runs, a backup of
 // it, the master's answers about the runs, and the checkpoint of one agent.
+//
+// testdata/8f45c7d was written by that commit: tapes; a registry with use, past shares and runs with retries, and the master's answers;
+// an agent's notes of a process, with zeros for the boot id; and a folder of proffer init, without its keys and certificates.
 package released_test
 
 import (

@@ -7,10 +7,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/offer/agent"
+	"github.com/proffer-go/proffer/offer/agent/dirstore"
 	"github.com/proffer-go/proffer/offer/agent/process"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
@@ -38,9 +40,13 @@ func TestNotesOfProcessesOpen(t *testing.T) {
 	living := fmt.Sprintf(" %d;%s;%s ", pid, words("/proc/sys/kernel/random/boot_id")[0], words(fmt.Sprintf("/proc/%d/stat", pid))[21])
 	require.NoError(t, os.WriteFile(notes[0], []byte(living), 0o600))
 
-	cfg := agent.Config{Node: "node1", WorkDir: dir, Info: msg.AgentInfo{Hostname: "node1", Resources: resource.MustParse("cpus:4")}}
+	cfg := agent.Config{Node: "node1", WorkDir: dir, Checkpoint: true,
+		Info: msg.AgentInfo{Hostname: "node1", Resources: resource.MustParse("cpus:4")}}
+	store, err := dirstore.Open(dir + "/checkpoint")
+	require.NoError(t, err)
+	t.Cleanup(func() { store.Close() })
 	links := inproc.NewLive(inproc.Config{})
-	a, err := host.OpenAgent(ctx, links, cfg, nil, host.WithLauncher(process.New(links, process.Options{})))
+	a, err := host.OpenAgent(ctx, links, cfg, nil, host.WithCheckpoint(store), host.WithLauncher(process.New(links, process.Options{})))
 	require.NoError(t, err)
 	ended := make(chan error, 1)
 	go func() { ended <- a.Run(t.Context()) }()
@@ -51,7 +57,9 @@ func TestNotesOfProcessesOpen(t *testing.T) {
 		}
 	})
 	var found []msg.Survivor
-	require.NoError(t, a.Do(ctx, func(m *agent.Machine) { found = m.Survivors() }))
+	require.Eventually(t, func() bool {
+		return a.Do(ctx, func(m *agent.Machine) { found = m.Survivors() }) == nil && len(found) > 0
+	}, time.Minute, time.Millisecond)
 	require.Len(t, found, 1)
 	require.Equal(t, msg.TaskID("server"), found[0].Task.Info.ID)
 	require.Equal(t, "cpus:2", found[0].Task.Info.Resources.String())

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/proffer-go/proffer/internal/protocol/readonly"
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/internal/task/builtin"
 	"github.com/proffer-go/proffer/internal/task/reaper"
 	"github.com/proffer-go/proffer/offer"
@@ -39,7 +40,7 @@ type insider struct {
 func (l *Launcher) startInside(s agent.Start, dir string) (process, error) {
 	r := record{Agent: s.Agent, Framework: s.Framework.ID, Container: s.Container, Task: s.Task.ID, Killing: s.Framework.Capabilities.TaskKillingState,
 		Recovery: s.RecoveryTimeout, Shutdown: s.ShutdownGrace, KillGrace: s.Task.Kill.Grace, Limit: s.Task.MaxCompletion,
-		GraceAtLimit: builtin.GraceAtLimit(s.Task) > 0, Sandbox: dir}
+		GraceAtLimit: taskmeta.GraceAtLimit(s.Task) > 0, Sandbox: dir}
 	err := l.makeDir(s.Container)
 	if err == nil {
 		err = l.lasting.write(r)
@@ -112,7 +113,7 @@ func (in *insider) Registered(_ framework.ExecutorDriver, _ msg.ExecutorInfo, _ 
 func (in *insider) begin(t *task, c reaper.Command) (p process, err error) {
 	s := in.start
 	l := reaper.Lasting{Dir: in.l.lasting.dir(s.Container), Patience: s.RecoveryTimeout, Grace: s.ShutdownGrace, Limit: t.info.MaxCompletion,
-		LimitGrace: builtin.GraceAtLimit(t.info)}
+		LimitGrace: taskmeta.GraceAtLimit(t.info)}
 	err = in.l.withOutput(t.ctx, c, func(c reaper.Command, stdout, stderr *os.File) error {
 		if p, err = reaper.StartLasting(c, l, stdout, stderr); err != nil {
 			return fmt.Errorf("%w: %w", ErrCommand, err)

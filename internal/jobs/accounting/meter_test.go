@@ -168,12 +168,19 @@ func TestPeak(t *testing.T) {
 	var p Peak
 	for _, u := range []taskmeta.Used{{Took: time.Hour, CPU: time.Minute, PeakMem: 3100 << 20}, {Took: 10 * time.Second,
 		CPU: 9 * time.Second}} {
+		u.FullPeak = true
 		read, known := taskmeta.UsedBy(msg.TaskStatus{Labels: []resource.Label{u.Label()}})
 		require.True(t, known)
 		p = p.With(read)
 	}
 	require.Equal(t, "took at most 1h0m0s; needed at most 3.1 GiB of 16 GiB, and 0.9 of 8 cpus",
 		p.Sentence(map[string]float64{"mem": 16384, "cpus": 8}))
+	full := taskmeta.Used{Took: time.Second, FullPeak: true}
+	for _, s := range []msg.TaskStatus{{Labels: []resource.Label{taskmeta.Used{Took: time.Second}.Label()}},
+		{Labels: []resource.Label{full.Label()}, Reason: msg.ReasonContainerLimitationMemory}} {
+		partial, _ := taskmeta.UsedBy(s)
+		require.Contains(t, p.With(partial).With(full).Sentence(nil), "needed at least 3.1 GiB")
+	}
 	for _, text := range []string{"", "ms=1", "ms=-1 cpu_ms=0 peak_kib=0", "ms=1 cpu_ms=9223372036854775807 peak_kib=0"} {
 		_, known := taskmeta.UsedBy(msg.TaskStatus{Labels: []resource.Label{{Key: taskmeta.UsedLabel, Value: &text}}})
 		require.False(t, known, text)

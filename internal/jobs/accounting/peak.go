@@ -11,21 +11,26 @@ import (
 
 // Peak is the most that one command of a run has used. The zero value means that nothing is known. It is stored.
 type Peak struct {
-	Took time.Duration `json:"took_ns"`
-	Mem  int64         `json:"mem_bytes"`
-	CPUs float64       `json:"cpus"` // on average over the time of a command
+	Took    time.Duration `json:"took_ns"`
+	Mem     int64         `json:"mem_bytes"`
+	CPUs    float64       `json:"cpus"`               // on average over the time of a command
+	FullMem bool          `json:"full_mem,omitempty"` // all commands had taskmeta.Used.FullPeak
 }
 
 // With returns p after one more command.
 func (p Peak) With(u taskmeta.Used) Peak {
 	cpus := math.Round(100*u.CPU.Seconds()/max(u.Took, time.Millisecond).Seconds()) / 100
-	return Peak{max(p.Took, u.Took), max(p.Mem, u.PeakMem), max(p.CPUs, cpus)}
+	return Peak{max(p.Took, u.Took), max(p.Mem, u.PeakMem), max(p.CPUs, cpus), u.FullPeak && (p.FullMem || p == Peak{})}
 }
 
 // Sentence compares p with the request of each command, whose mem is in MiB.
 func (p Peak) Sentence(needs map[string]float64) string {
-	return fmt.Sprintf("took at most %s; needed at most %s of %s, and %s of %s cpus", Duration(p.Took), Memory(float64(p.Mem)/(1<<20)),
-		Memory(needs["mem"]), short(p.CPUs, 2), short(needs["cpus"], 3))
+	format := "took at most %s; needed at most %s of %s, and %s of %s cpus"
+	if !p.FullMem {
+		format = "took at most %s; needed at least %s of %s, and at most %s of %s cpus. " +
+			"The memory is a lower bound: it may count only the largest process, or a command ran out of memory"
+	}
+	return fmt.Sprintf(format, Duration(p.Took), Memory(float64(p.Mem)/(1<<20)), Memory(needs["mem"]), short(p.CPUs, 2), short(needs["cpus"], 3))
 }
 
 // Memory writes MiB for people. It rounds up, because they choose their next request by it.

@@ -2,6 +2,7 @@ package taskmeta
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/proffer-go/proffer/offer/msg"
@@ -13,15 +14,23 @@ const UsedLabel = "proffer/used"
 
 const usedFormat = "ms=%d cpu_ms=%d peak_kib=%d" // a later release may append more
 
+const fullPeakWord = "full_peak=1"
+
 // Used is what a command has used. The zero value means that it is unknown.
 type Used struct {
 	Took, CPU time.Duration
 	PeakMem   int64 // bytes
+	// FullPeak says that PeakMem was enough for all processes together. Otherwise it is a lower bound. Older agents never set it.
+	FullPeak bool
 }
 
 // Label returns the UsedLabel.
 func (u Used) Label() resource.Label {
-	return resource.Label{Key: UsedLabel, Value: new(fmt.Sprintf(usedFormat, u.Took.Milliseconds(), u.CPU.Milliseconds(), u.PeakMem>>10))}
+	text := fmt.Sprintf(usedFormat, u.Took.Milliseconds(), u.CPU.Milliseconds(), u.PeakMem>>10)
+	if u.FullPeak {
+		text += " " + fullPeakWord
+	}
+	return resource.Label{Key: UsedLabel, Value: &text}
 }
 
 // UsedBy reads the UsedLabel of a status.
@@ -33,7 +42,8 @@ func UsedBy(s msg.TaskStatus) (_ Used, known bool) {
 		var took, cpu, peak int64
 		_, err := fmt.Sscanf(*l.Value, usedFormat, &took, &cpu, &peak)
 		if err == nil && min(took, cpu, peak) >= 0 && max(took, cpu, peak) < 1<<43 { // any executor may write it
-			return Used{time.Duration(took) * time.Millisecond, time.Duration(cpu) * time.Millisecond, peak << 10}, true
+			full := strings.Contains(*l.Value, fullPeakWord) && s.Reason != msg.ReasonContainerLimitationMemory
+			return Used{time.Duration(took) * time.Millisecond, time.Duration(cpu) * time.Millisecond, peak << 10, full}, true
 		}
 	}
 	return Used{}, false

@@ -6,4 +6,5 @@ import "time"
 type Used struct {
 	Took, CPU time.Duration
 	PeakMem   int64 // bytes
+	FullPeak  bool  `json:",omitempty"` // PeakMem counts all processes, and not only the largest one
 }

@@ -25,7 +25,7 @@ func (u *Used) finish(began time.Time, group string) {
 	u.Took = time.Since(began)
 	peak, cpu := cgroup.Used(group)
 	if peak > 0 {
-		u.PeakMem = peak
+		u.PeakMem, u.FullPeak = peak, true
 	}
 	u.CPU = max(u.CPU, cpu)
 }

@@ -2,6 +2,7 @@ package process
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,25 +20,46 @@ func variable(c reaper.Command, name string) string {
 	return ""
 }
 
-// ensureTemp creates a command's TMPDIR if this machine lacks it, or else removes the variable. The user has chosen that path, so a
-// process of the user creates it.
+// The scripts of ensureTemp succeed if the user can use the directory $1. Nobody has chosen the name of a spare directory, so it must not
+// be another user's.
+const (
+	makeTemp      = `mkdir -p -m 700 "$1" && test -w "$1" && test -x "$1"`
+	makeSpareTemp = makeTemp + ` && test -O "$1" && test ! -h "$1"`
+)
+
+// ensureTemp creates a command's TMPDIR if this machine lacks it. The user has chosen that path, so a process of the user creates it.
+// It is private, because its owner could replace the files of others. So other users with the same TMPDIR get a spare directory beside it.
+// If that fails too, the variable is removed.
 func ensureTemp(ctx context.Context, c *reaper.Command) {
 	dir := variable(*c, "TMPDIR")
 	if !filepath.IsAbs(dir) {
 		return
 	}
-	if info, err := os.Stat(dir); err == nil && info.IsDir() {
+	const openToAll = 0o333
+	if info, err := os.Stat(dir); err == nil && info.IsDir() && (c.User == nil || info.Mode()&openToAll == openToAll) {
 		return
 	}
-	p, err := reaper.Start(reaper.Command{Program: "mkdir", Args: []string{"mkdir", "-p", "-m", "700", dir},
-		Env: []string{"PATH=" + defaultPath},
-		Dir: c.Dir, User: c.User, Name: c.Name, Group: c.Group}, nil, nil)
-	if err == nil {
-		defer context.AfterFunc(ctx, func() { p.Signal(true) })()
+	if succeedsAsUser(ctx, c, makeTemp, dir) {
+		return
 	}
-	if err != nil || p.Wait().Status != 0 {
-		c.Env = slices.DeleteFunc(c.Env, func(v string) bool { return strings.HasPrefix(v, "TMPDIR=") })
+	c.Env = slices.DeleteFunc(c.Env, func(v string) bool { return strings.HasPrefix(v, "TMPDIR=") })
+	if c.User == nil {
+		return
 	}
+	if spare := fmt.Sprint(filepath.Clean(dir), "-", c.User.UID); succeedsAsUser(ctx, c, makeSpareTemp, spare) {
+		setVariable(c, "TMPDIR", spare)
+	}
+}
+
+// succeedsAsUser runs a script with one argument as the user of c.
+func succeedsAsUser(ctx context.Context, c *reaper.Command, script, arg string) bool {
+	p, err := reaper.Start(reaper.Command{Program: "/bin/sh", Args: []string{"sh", "-c", script, "sh", arg},
+		Env: []string{"PATH=" + defaultPath}, Dir: c.Dir, User: c.User, Name: c.Name, Group: c.Group}, nil, nil)
+	if err != nil {
+		return false
+	}
+	defer context.AfterFunc(ctx, func() { p.Signal(true) })()
+	return p.Wait() == reaper.Exit{}
 }
 
 // migWarning returns a line for the stderr of a command that has a MIG instance and another gpu, or "".

@@ -258,7 +258,8 @@ func (r *Run) avoidFor(c *Command) {
 			}
 		}
 	}
-	_ = r.s.Avoid(c.job, avoid) // an error: the queue has refused the job, or it has no room for more constraints; then any agent will do
+	err := r.s.Avoid(c.job, avoid) // an error: the queue has refused the job, or it has no room for more constraints; then any agent will do
+	c.leaving = err == nil && slices.Contains(avoid, c.Leave)
 }
 
 // usableAgents has the agents that could run the commands of a backlog, and whether they had room for one.

@@ -37,6 +37,9 @@ func (r *Run) Why() string {
 	if at < 0 {
 		return ""
 	}
+	if left := open[at].leaveUntil.Sub(r.s.now()); open[at].leaving && left > 0 {
+		return fmt.Sprintf("it avoids the agent of its last attempt, and waits up to %v more for another agent", (left + time.Second - 1).Truncate(time.Second))
+	}
 	why := r.s.Why(open[at].job)
 	if other := r.s.jobs[why.Job]; other != nil && other.run != r {
 		return "the free resources are kept for your run " + other.run.Unique

@@ -18,18 +18,19 @@ import (
 type attachOptions struct {
 	flags      *cli.Flags
 	pty, stdin *bool
+	shell      bool // the user has named no command
 }
 
-func attachFlags(f *cli.Flags) attachOptions {
-	return attachOptions{flags: f,
+func attachFlags(f *cli.Flags) *attachOptions {
+	return &attachOptions{flags: f,
 		pty: f.Bool("pty", false, "give the command a terminal, and connect yours to it. "+
-			"Without a command, your $SHELL runs. The output is not stored"),
+			"Without a command, your $SHELL runs, or else bash or sh. The output is not stored"),
 		stdin: f.Bool("stdin", false, "pass your standard input on to the command. The output is not stored"),
 	}
 }
 
 // client returns the client that the flags ask for, or nil. Call it before the other flags are read, because it may add the command.
-func (o attachOptions) client(c *cli.Call) (*attach.Client, error) {
+func (o *attachOptions) client(c *cli.Call) (*attach.Client, error) {
 	if !*o.pty && !*o.stdin {
 		return nil, nil
 	}
@@ -46,13 +47,13 @@ func (o attachOptions) client(c *cli.Call) (*attach.Client, error) {
 	if !ok {
 		return nil, errors.New("--pty: standard input is not a terminal; for a pipe or a file, use --stdin")
 	}
-	if len(c.Args) == 0 && !o.flags.Has("script") {
+	if o.shell = len(c.Args) == 0 && !o.flags.Has("script"); o.shell {
 		c.Args = []string{cmp.Or(os.Getenv("SHELL"), "/bin/sh")}
 	}
 	return client, nil
 }
 
-func (o attachOptions) checkOneCommand() error {
+func (o *attachOptions) checkOneCommand() error {
 	for _, name := range []string{"array", "each", "nodes"} {
 		if o.flags.Has(name) {
 			return fmt.Errorf("--%s does not work with --pty and --stdin, because only one command can have your input", name)
@@ -62,18 +63,36 @@ func (o attachOptions) checkOneCommand() error {
 }
 
 // complete prepares a run and its messages for the client. Call it after the other flags are read: a script may have added some.
-func (o attachOptions) complete(c *cli.Call, client *attach.Client, spec *runner.Spec) error {
+func (o *attachOptions) complete(c *cli.Call, client *attach.Client, spec *runner.Spec) error {
 	if client == nil {
 		return nil
 	}
 	if client.HasTerminal() {
 		c.Stderr = terminalMessages{c.Stderr, client}
-		kind := os.Getenv("TERM")
-		if kind != "" && !slices.ContainsFunc(spec.Env, func(v runner.Pair) bool { return v.Name == "TERM" }) {
-			spec.Env = append(spec.Env, runner.Pair{Name: "TERM", Value: strings.ToValidUTF8(kind, "")})
-		}
+		spec.Env = withTerminalVariables(spec.Env)
+	}
+	if o.shell {
+		spec.Command = []string{"/bin/sh", "-c", findShell, spec.Command[0]}
 	}
 	return o.checkOneCommand()
+}
+
+// findShell runs the shell $0. The agent may have it in another directory, or not at all.
+const findShell = `SHELL=$(command -v "$0" || command -v "${0##*/}" || command -v bash || echo /bin/sh); export SHELL; exec "$SHELL"`
+
+// withTerminalVariables adds the variables that describe the user's terminal, unless env has them.
+func withTerminalVariables(env []runner.Pair) []runner.Pair {
+	add := func(name, value string) {
+		if value != "" && !slices.ContainsFunc(env, func(v runner.Pair) bool { return v.Name == name }) {
+			env = append(env, runner.Pair{Name: name, Value: value})
+		}
+	}
+	add("TERM", strings.ToValidUTF8(os.Getenv("TERM"), ""))
+	locale := cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_CTYPE"), os.Getenv("LANG"))
+	if locale == "" || strings.Contains(strings.ToUpper(locale), "UTF") {
+		add("LANG", "C.UTF-8") // the agent may lack the user's own locale
+	}
+	return env
 }
 
 // terminalMessages writes messages to a terminal that may be in raw mode.

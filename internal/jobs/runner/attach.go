@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"time"
 
 	"github.com/proffer-go/proffer/internal/protocol/httpclient"
 	"github.com/proffer-go/proffer/internal/task/attach"
+	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
@@ -19,6 +21,37 @@ func digestOf(client *attach.Client) string {
 		return ""
 	}
 	return client.Digest()
+}
+
+func (s *Spec) hasTerminal() bool { return s.Attach != nil && s.Attach.HasTerminal() }
+
+// warnOfTimeLimit tells the user of a terminal when the time limit comes close. Call it when the command runs. A shell ignores SIGTERM,
+// so SIGKILL would come without notice.
+func (s *session) warnOfTimeLimit() {
+	limit := s.cfg.Time
+	if limit == 0 || s.timing || !s.cfg.hasTerminal() {
+		return
+	}
+	s.timing = true
+	for _, left := range []time.Duration{5 * time.Minute, 30 * time.Second} {
+		if left < limit {
+			s.driver.After(limit-left, func() { s.console.tell(fmt.Sprintf("the time limit ends the command in %v", left)) })
+		}
+	}
+	s.driver.After(limit, func() { s.warnOfEnd("the time limit is reached") })
+}
+
+// warnOfKill tells the user of a terminal that the grace period has begun.
+func (s *session) warnOfKill(c *Command) {
+	if c.Status.Reason == msg.ReasonAgentDraining {
+		s.warnOfEnd("an operator drains " + c.On.Hostname)
+	} else if !c.Killed {
+		s.warnOfEnd("the agent on " + c.On.Hostname + " stops")
+	}
+}
+
+func (s *session) warnOfEnd(cause string) {
+	s.console.tell(fmt.Sprintf("%s, so the command is killed within %v", cause, cmp.Or(s.cfg.Grace, defaultGrace).Round(time.Millisecond)))
 }
 
 // attachTo returns a follower that connects a client to a member's command, in place of reading its files.

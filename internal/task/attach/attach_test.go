@@ -8,16 +8,19 @@ import (
 	"errors"
 	"io"
 	"math/rand/v2"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
 	"os/signal"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/iotest"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -46,6 +49,11 @@ func newRig(t *testing.T) *rig {
 	return r
 }
 
+type plainCommand struct{ *exec.Cmd }
+
+func (c plainCommand) HangUp() { _ = c.Process.Signal(syscall.SIGHUP) }
+func (plainCommand) EndInput() {}
+
 // launch lets a line of ann wait for a client. The result has how it has ended.
 func (r *rig) launch(c *Client, line string) <-chan error {
 	ended := make(chan error, 1)
@@ -53,9 +61,9 @@ func (r *rig) launch(c *Client, line string) <-chan error {
 		s, err := r.Await(r.t.Context(), task, c.Digest(), "ann")
 		shell := exec.CommandContext(r.t.Context(), "sh", "-c", line)
 		if err == nil {
-			err = s.Start("", func(files [3]*os.File) (func(), error) {
+			err = s.Start("", func(files [3]*os.File, _ *os.File) (Command, error) {
 				shell.Stdin, shell.Stdout, shell.Stderr = files[0], files[1], files[2]
-				return func() { _ = shell.Process.Signal(syscall.SIGHUP) }, shell.Start()
+				return plainCommand{shell}, shell.Start()
 			})
 		}
 		if err == nil {
@@ -130,4 +138,53 @@ func TestBrokenInputHasNoEnd(t *testing.T) {
 	ended := r.launch(c, "read line")
 	require.ErrorIs(t, r.run(t.Context(), c, "ann", nil, io.Discard, io.Discard), cause)
 	require.ErrorContains(t, <-ended, "hangup")
+}
+
+// playAgent connects c to an agent in memory whose command has started, and returns the kinds of the frames of the next minute.
+func playAgent(t *testing.T, c *Client) (kinds []kind) {
+	ours, theirs := net.Pipe()
+	defer ours.Close()
+	upgrade := func(*http.Request) (*http.Response, error) {
+		return &http.Response{StatusCode: http.StatusSwitchingProtocols, Body: theirs}, nil
+	}
+	go func() { _ = c.Run(t.Context(), Agent{Do: upgrade}, task, nil, [2]io.Writer{}) }()
+	agent := newConn(ours, ours)
+	require.NoError(t, errors.Join(agent.send(started, nil), ours.SetDeadline(time.Now().Add(time.Minute-1))))
+	for {
+		k, _, err := agent.receive()
+		if err != nil {
+			return kinds
+		}
+		kinds = append(kinds, k)
+	}
+}
+
+func TestSignalSoonAfterTheEndOfTheInput(t *testing.T) {
+	for delay, complete := range map[time.Duration]bool{0: false, 50 * time.Millisecond: false, time.Second: true} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), delay)
+			defer cancel()
+			c := NewClient(strings.NewReader("part"))
+			c.Interrupted = ctx.Done()
+			require.Equal(t, complete, slices.Contains(playAgent(t, c), endOfInput), delay)
+		})
+	}
+}
+
+// Each side keeps a silent connection busy, because the other side may be of an older release.
+func TestHeartbeats(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		require.Contains(t, playAgent(t, NewClient(strings.NewReader(""))), heartbeat)
+
+		ours, theirs := net.Pipe()
+		client, s := newConn(ours, ours), newSession(newConn(theirs, theirs), nil)
+		defer s.Close()
+		defer s.Ended()
+		go s.copyOutput("")
+		for _, want := range []kind{started, heartbeat, heartbeat} {
+			require.NoError(t, ours.SetDeadline(time.Now().Add(30*time.Second)))
+			got, _, err := client.receive()
+			require.Equal(t, []any{want, nil}, []any{got, err})
+		}
+	})
 }

@@ -27,6 +27,9 @@ var ErrLost = errors.New("lost the connection to the agent")
 
 // Client is the side of proffer run, for one command. It may try several agents, until one starts the command.
 type Client struct {
+	// Interrupted is closed when a signal ends the run. From then on, the command gets no end of its input. Set it before Run.
+	Interrupted <-chan struct{}
+
 	secret   string
 	in       io.Reader
 	terminal *os.File                   // in, if the command gets a terminal
@@ -96,6 +99,7 @@ func (c *Client) Run(ctx context.Context, a Agent, t Task, over <-chan struct{},
 	if len(notice) > 0 {
 		_, _ = outs[1].Write(notice)
 	}
+	go conn.keepAlive(ctx.Done())
 	ahead := make(chan struct{}, window)
 	go func() {
 		if err := c.sendInput(ctx, conn, ahead); err != nil {
@@ -205,13 +209,29 @@ func (c *Client) sendInput(ctx context.Context, to *conn, ahead chan<- struct{})
 			return nil
 		}
 		if errors.Is(err, io.EOF) && !c.HasTerminal() {
-			_ = to.send(endOfInput, nil) // an error: receiveOutput notices it
+			if c.inputIsComplete() {
+				_ = to.send(endOfInput, nil) // an error: receiveOutput notices it
+			}
 			return nil
 		}
 		if err != nil {
 			return err
 		}
 	}
+}
+
+// inputIsComplete reports whether no signal comes with the end of the input. Ctrl-C also ends the writer of a pipe, and that end often
+// arrives before this program's own signal. It waits in steps, so that one stall of a busy machine cannot use up the whole wait.
+func (c *Client) inputIsComplete() bool {
+	const steps, step = 20, 5 * time.Millisecond
+	for i := 0; i < steps && c.Interrupted != nil; i++ {
+		select {
+		case <-c.Interrupted:
+			return false
+		case <-time.After(step):
+		}
+	}
+	return true
 }
 
 func receiveOutput(from *conn, outs [2]io.Writer, ahead <-chan struct{}) error {

@@ -16,6 +16,7 @@ import (
 	"errors"
 	"io"
 	"sync"
+	"time"
 )
 
 // Path is the route on an agent.
@@ -52,6 +53,12 @@ const (
 	taken       kind = 't' // one frame of input
 	endOfOutput kind = 'x' // the last frame
 )
+
+// From both sides, after started:
+const heartbeat kind = 'h'
+
+// heartbeatInterval is well below the time after which proxies close an idle connection. For nginx that is a minute.
+const heartbeatInterval = 15 * time.Second
 
 const (
 	headerSize = 3
@@ -95,6 +102,18 @@ func (c *conn) send(k kind, data []byte) error {
 	c.out = append(binary.BigEndian.AppendUint16(append(c.out[:0], byte(k)), uint16(len(data))), data...)
 	_, err := c.Write(c.out)
 	return err
+}
+
+// keepAlive sends heartbeats until done is closed.
+func (c *conn) keepAlive(done <-chan struct{}) {
+	for tick := time.Tick(heartbeatInterval); ; {
+		select {
+		case <-tick:
+			_ = c.send(heartbeat, nil) // an error: the receiving goroutine notices it
+		case <-done:
+			return
+		}
+	}
 }
 
 // receive returns the next frame. Its data is valid until the next call.

@@ -25,6 +25,7 @@ func openTerminal(s size) (control, tty *os.File, err error) {
 		return nil, tty, fmt.Errorf("its terminal: %w", err)
 	}
 	_ = unix.SetNonblock(fd, true) // it fails only for a closed file
+	setUTF8(fd)
 	control = os.NewFile(uintptr(fd), "terminal")
 	setSize(control, s)
 	return control, tty, nil

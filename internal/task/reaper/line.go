@@ -28,7 +28,8 @@ const (
 	stdoutFile = iota
 	stderrFile
 	ordersFile
-	lifeFile // only for a lasting command
+	lifeFile   // only for a lasting command
+	writerFile // the other end of stdinFile, if that is a pipe
 	maxFiles
 	stdinFile = lifeFile // only for other commands, and they may lack it
 )

@@ -36,8 +36,8 @@ var pool struct {
 	idle []*parent
 }
 
-// assign gives a job to a parent process. last is its lifeFile or stdinFile, or nil.
-func assign(j job, stdout, stderr, orders, last *os.File) (p *parent, err error) {
+// assign gives a job to a parent process. optional has its files after ordersFile; the last ones may be nil.
+func assign(j job, stdout, stderr, orders *os.File, optional ...*os.File) (p *parent, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("start its parent process: %w", err)
@@ -50,8 +50,10 @@ func assign(j job, stdout, stderr, orders, last *os.File) (p *parent, err error)
 		return nil, err
 	}
 	files, uid := []*os.File{stdout, stderr, orders}, os.Geteuid()
-	if last != nil {
-		files = append(files, last)
+	for _, f := range optional {
+		if f != nil {
+			files = append(files, f)
+		}
 	}
 	for i := range files {
 		if files[i] == nil {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"runtime"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/proffer-go/proffer/internal/base/awake"
@@ -34,9 +35,10 @@ type job struct {
 
 // The orders to a parent. Each is one byte and must never change, because a program may be newer than the parents that it adopts.
 const (
-	orderEnd    = 't' // SIGTERM
-	orderKill   = 'k' // SIGKILL
-	orderHangUp = 'h' // SIGHUP; never sent to an adopted parent
+	orderEnd      = 't' // SIGTERM
+	orderKill     = 'k' // SIGKILL
+	orderHangUp   = 'h' // SIGHUP; never sent to an adopted parent
+	orderEndInput = 'z' // close writerFile; never sent to an adopted parent
 )
 
 // report is a message of a parent. It begins with an empty one. For each job, the first one says that the command runs, or why not. The
@@ -66,17 +68,23 @@ func Self() (string, error) {
 
 // Start starts a command. Its output goes to the files; nil discards it.
 func Start(c Command, stdout, stderr *os.File) (*Process, error) {
-	return StartWithInput(c, nil, stdout, stderr)
+	return StartWithInput(c, nil, nil, stdout, stderr)
 }
 
 // StartWithInput is like Start, but the command reads stdin. nil: its input is empty.
-func StartWithInput(c Command, stdin, stdout, stderr *os.File) (*Process, error) {
+//
+// writer may be the other end of stdin, from os.Pipe. The parent process holds it open until EndInput, so that the command sees no end of
+// its input if this program crashes.
+func StartWithInput(c Command, stdin, writer, stdout, stderr *os.File) (*Process, error) {
 	theirs, orders, err := os.Pipe()
 	if err != nil {
 		return nil, fmt.Errorf("start its parent process: %w", err)
 	}
 	defer theirs.Close()
-	parent, err := assign(job{Command: c}, stdout, stderr, theirs, stdin)
+	parent, err := assign(job{Command: c}, stdout, stderr, theirs, stdin, writer)
+	if writer != nil { // sending has made it blocking, and then Close could not end a write
+		_ = syscall.SetNonblock(int(writer.Fd()), true)
+	}
 	if err != nil {
 		orders.Close()
 		return nil, err
@@ -125,11 +133,16 @@ func (p *Process) Signal(kill bool) {
 }
 
 // HangUp sends SIGHUP to all processes of the command. It does nothing if the command has ended.
-func (p *Process) HangUp() {
+func (p *Process) HangUp() { p.order(orderHangUp) }
+
+// EndInput closes the parent's copy of the writer of StartWithInput.
+func (p *Process) EndInput() { p.order(orderEndInput) }
+
+func (p *Process) order(o byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.closed {
-		_, _ = p.orders.Write([]byte{orderHangUp}) // an error: the command has just ended
+		_, _ = p.orders.Write([]byte{o}) // an error: the command has just ended
 	}
 }
 

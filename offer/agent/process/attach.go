@@ -44,15 +44,15 @@ func (x *executor) beginAttached(t *task, c reaper.Command) (process, error) {
 	var p *reaper.Process
 	err = x.l.withOutput(t.ctx, c, func(c reaper.Command, _, _ *os.File) error { // the files stay empty
 		c.MaxOutput, c.Terminal = 0, client.HasTerminal()
-		return client.Start(migWarning(c), func(files [3]*os.File) (hangUp func(), err error) {
+		return client.Start(migWarning(c), func(files [3]*os.File, writer *os.File) (_ attach.Command, err error) {
 			for _, f := range files { // an error: some systems have no modes and owners for pipes
 				_ = f.Chmod(0o600)         // a group may write to a new terminal
 				if u := c.User; u != nil { // the command may open them again, for example as /dev/stdin
 					_ = f.Chown(int(u.UID), int(u.GID))
 				}
 			}
-			p, err = reaper.StartWithInput(c, files[0], files[1], files[2])
-			return p.HangUp, err
+			p, err = reaper.StartWithInput(c, files[0], writer, files[1], files[2])
+			return p, err
 		})
 	})
 	if err != nil {

@@ -82,7 +82,9 @@ type (
 	// GetVersion asks for the version of the master.
 	GetVersion struct{}
 	// GetMetrics asks for the master's metrics.
-	GetMetrics struct{}
+	GetMetrics struct {
+		Gates bool `json:",omitempty"` // also count the blocked offers. Over HTTP, only GET /metrics has them
+	}
 	// GetState asks for tasks, executors, frameworks and agents, all at the same moment.
 	GetState struct {
 		Only *TaskFilter // nil: everything. Older masters ignore it, and answer with everything

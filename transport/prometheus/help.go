@@ -46,6 +46,8 @@ var helps = [][2]string{
 	{"framework_", "Resources that are * for the framework."},
 	{"allocator_unmet_guarantees", "Roles that have less than their guarantee."},
 	{"allocator_hold_", "The wait for agents after a failover: *."},
+	{"allocator_why_not", "Offers that the gate has blocked."},
+	{"allocator_framework_why_not", "Offers to a framework in a role that the gate has blocked."},
 	{"allocator_framework_", "The allocator's * of a framework in a role."},
 	{"allocator_role_", "The allocator's * of a role."},
 	{"allocator_", "The allocator's *."},

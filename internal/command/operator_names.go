@@ -91,7 +91,7 @@ func (o *operator) findAgent(name string) (agentRow, error) {
 func isAddress(host string) bool { return strings.Trim(host, "0123456789.") == "" }
 
 // findTasks returns the rows that NAME stands for: tasks with this name or id, or all rows of frameworks with it. A whole id beats a
-// name, so that nobody can hide a task behind a name. Rows that have ended, or are ending, count only if no other fits.
+// name, so that nobody can hide a task behind a name.
 func findTasks(rows []taskRow, name string) []taskRow {
 	byID := func(t taskRow) bool { return string(t.ID) == name || string(t.Framework) == name }
 	fits := func(t taskRow) bool {
@@ -100,9 +100,15 @@ func findTasks(rows []taskRow, name string) []taskRow {
 	if name == "" {
 		return nil
 	}
-	found := preferred(rows, byID, fits)
-	return preferred(found, func(t taskRow) bool { return !t.Ended && !t.removed }, func(t taskRow) bool { return !t.Ended },
-		func(taskRow) bool { return true })
+	return mostLikely(preferred(rows, byID, fits))
+}
+
+// mostLikely chooses among the rows of one name. The caller's own come first, even if they have ended: otherwise an admin's late kill
+// would hit another user. Then rows that have ended, or are ending, count only if no other fits.
+func mostLikely(rows []taskRow) []taskRow {
+	all := func(taskRow) bool { return true }
+	rows = preferred(rows, func(t taskRow) bool { return t.own }, all)
+	return preferred(rows, func(t taskRow) bool { return !t.Ended && !t.removed }, func(t taskRow) bool { return !t.Ended }, all)
 }
 
 // namesFramework reports whether name stands for the framework of a row.

@@ -197,7 +197,7 @@ func (o *operator) tasks(only msg.TaskFilter) ([]taskRow, error) {
 	}
 	all := taskRows(state, waiting)
 	for i, t := range all {
-		all[i].own = t.Run != "" && o.isCaller(t.principal, t.User)
+		all[i].own = (t.Run != "" || t.submitted) && o.isCaller(t.principal, t.User)
 	}
 	return all, nil
 }

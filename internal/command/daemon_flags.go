@@ -237,6 +237,7 @@ var flagOf = map[string]string{"Listen": "--listen", "Advertise": "--advertise",
 	"CertFile": "--tls-cert, --tls-key", "WorkDir": "--work-dir",
 	"Resources": "--resources", "Attributes": "--attributes", "RegistryDir": "--registry", "Registry": "--registry",
 	"Agents": "--agents", "Apptainer": "--apptainer", "HealthCheck": "--health-check",
+	"DefaultTime": "--default-time", "MaxTime": "--max-time",
 	"Accounts": "--credentials", "Admins": "--admins", "TicketKey": "--ticket-key", "TicketIssuer": "--ticket-issuer"}
 
 // inFlags makes an error of package daemon name a flag instead of a field.

@@ -126,6 +126,11 @@ func (s *Service) accept(h header, list string) (Receipt, error) {
 	if err := s.mayRun(o); err != nil {
 		return Receipt{}, refuse(http.StatusForbidden, "%v", err)
 	}
+	if !h.Restart {
+		if err := s.cfg.TimeLimits.Apply(&h.Spec.Spec); err != nil {
+			return Receipt{}, refuse(http.StatusBadRequest, "%v", err)
+		}
+	}
 	h.ListBytes, h.Submitted = len(list), s.now()
 	r := newRun(s.next, h)
 	r.Framework = newFrameworkID(r.header)

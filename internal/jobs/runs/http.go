@@ -53,7 +53,6 @@ type request struct {
 
 // routes is the API. Every request may be repeated.
 var routes = map[string]func(*Service, request) (any, error){
-	"GET /runs/leader": func(*Service, request) (any, error) { return true, nil },
 	"GET /runs": func(s *Service, q request) (any, error) {
 		return s.list(q.principal, q.query.Get("name"), q.query.Has("all"), q.last), nil
 	},
@@ -77,6 +76,14 @@ func (h *Host) Handler(next http.Handler) http.Handler {
 	for pattern, route := range routes {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { h.serve(w, r, route) })
 	}
+	// These need no Service, so that proffer run works while the store of runs fails.
+	for path, result := range map[string]any{Path + "/leader": true, timeLimitsPath: h.TimeLimits} {
+		mux.HandleFunc("GET "+path, func(w http.ResponseWriter, r *http.Request) {
+			if !h.sendToLeader(w, r) {
+				writeResult(w, result)
+			}
+		})
+	}
 	protected := http.NewCrossOriginProtection().Handler(mux)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path+"/", Path+"/") {
@@ -87,13 +94,21 @@ func (h *Host) Handler(next http.Handler) http.Handler {
 	})
 }
 
+// sendToLeader answers a request if this master does not lead, and reports that.
+func (h *Host) sendToLeader(w http.ResponseWriter, r *http.Request) bool {
+	if h.Master.Leading() {
+		return false
+	}
+	if leader := h.Leader(); leader != "" {
+		http.Redirect(w, r, "//"+leader+r.URL.RequestURI(), http.StatusTemporaryRedirect)
+	} else {
+		http.Error(w, "this master does not lead yet, and knows no other leader", http.StatusServiceUnavailable)
+	}
+	return true
+}
+
 func (h *Host) serve(w http.ResponseWriter, r *http.Request, route func(*Service, request) (any, error)) {
-	if !h.Master.Leading() {
-		if leader := h.Leader(); leader != "" {
-			http.Redirect(w, r, "//"+leader+r.URL.RequestURI(), http.StatusTemporaryRedirect)
-		} else {
-			http.Error(w, "this master does not lead yet, and knows no other leader", http.StatusServiceUnavailable)
-		}
+	if h.sendToLeader(w, r) {
 		return
 	}
 	q, err := readRequest(w, r)
@@ -122,6 +137,10 @@ func (h *Host) serve(w http.ResponseWriter, r *http.Request, route func(*Service
 		report.explain(ask)
 		result = report
 	}
+	writeResult(w, result)
+}
+
+func writeResult(w http.ResponseWriter, result any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Cache-Control", "no-store")

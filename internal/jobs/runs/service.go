@@ -52,9 +52,10 @@ type Config struct {
 	Authorize func(master.Request) error
 	Known     func(principal string) bool
 	// Full reports whether the store has no room for a new run of this size. It may be nil.
-	Full      func(bytes int) bool
-	MaxBytes  int  // limits the size of all runs together; 0: no limit
-	Temporary bool // the store ends with the process
+	Full       func(bytes int) bool
+	MaxBytes   int        // limits the size of all runs together; 0: no limit
+	Temporary  bool       // the store ends with the process
+	TimeLimits TimeLimits // for new runs, except services
 	// Log gets faults, and Events the beginning and the end of each run. They may be nil.
 	Log, Events *slog.Logger
 }

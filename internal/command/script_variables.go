@@ -48,7 +48,8 @@ func slurmVariables(script string) (warnings []string) {
 		}
 		var set []string // they count from the next line on, because X=${X:-1} reads X
 		for _, m := range slurmVariable.FindAllStringSubmatch(line, -1) {
-			if name := m[2]; m[1] == "" && m[3] == "=" {
+			name := m[2]
+			if m[1] == "" && m[3] == "=" {
 				set = append(set, name)
 			} else if !handled[name] && len(warnings) < most {
 				handled[name] = true

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/transport/internal/links"
 )
 
 // Handler accepts links to the open nodes. Put it behind an authenticating handler, such as mesosv1.Access. principal returns the
@@ -35,29 +36,26 @@ func (t *Transport) Handler(principal func(*http.Request) string) http.Handler {
 		who := ""
 		if principal != nil {
 			who = principal(r)
-			if err := checkOwner(from, who); err != nil {
+			if err := links.CheckOwner(from, who); err != nil {
 				refuse(http.StatusForbidden, err)
 				return
 			}
 		}
-		p := t.portOf(to)
-		if p == nil {
-			refuse(http.StatusNotFound, fmt.Errorf("no node is open here as %q; dial a node by its own name", to))
-			return
-		}
-		l, err := p.newLink(from, who, false)
-		if err != nil {
+		run, err := t.hub.Accept(from, to, who)
+		switch {
+		case errors.Is(err, links.ErrNoNode):
+			refuse(http.StatusNotFound, err)
+		case errors.Is(err, links.ErrTooMany):
+			refuse(http.StatusServiceUnavailable, fmt.Errorf("%w (Config.Links)", err))
+		case err != nil:
 			refuse(http.StatusServiceUnavailable, err)
-			return
-		}
-		l.run(func() error {
+		default:
 			conn, err := upgrade(w, version)
-			if err != nil {
-				return err
+			if err == nil {
+				defer context.AfterFunc(r.Context(), func() { conn.Close() })()
 			}
-			defer context.AfterFunc(r.Context(), func() { conn.Close() })()
-			return l.serve(conn)
-		})
+			_ = run(conn, err) // the Inbox gets the cause
+		}
 	})
 }
 
@@ -65,7 +63,7 @@ func (t *Transport) Handler(principal func(*http.Request) string) http.Handler {
 func readRequest(r *http.Request) (from, to msg.Node, version int, err error) {
 	query := r.URL.Query()
 	from, to = msg.Node(query.Get("from")), msg.Node(query.Get("to"))
-	if err := errors.Join(checkName(from), checkName(to)); err != nil {
+	if err := errors.Join(links.CheckName(from), links.CheckName(to)); err != nil {
 		return "", "", 0, err
 	}
 	oldest, err1 := strconv.Atoi(query.Get("oldest"))
@@ -73,7 +71,7 @@ func readRequest(r *http.Request) (from, to msg.Node, version int, err error) {
 	if err1 != nil || err2 != nil {
 		return "", "", 0, errors.New("oldest and newest must be numbers: the versions of the link protocol that the dialer speaks")
 	}
-	version, err = agree(oldest, newest, from, to)
+	version, err = links.Agree(oldest, newest, from, to)
 	return from, to, version, err
 }
 
@@ -84,7 +82,7 @@ func upgrade(w http.ResponseWriter, version int) (net.Conn, error) {
 		http.Error(w, "This HTTP server cannot upgrade connections.", http.StatusInternalServerError)
 		return nil, err
 	}
-	_ = conn.SetDeadline(time.Now().Add(connectTime)) // an error shows at the next use
+	_ = conn.SetDeadline(time.Now().Add(links.ConnectTime)) // an error shows at the next use
 	_, err = fmt.Fprintf(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n%s: %d\r\n\r\n", upgradeName, versionHeader, version)
 	if err == nil && buffered.Reader.Buffered() > 0 {
 		err = errors.New("the peer sent messages before the link was established")

@@ -14,7 +14,7 @@ import (
 
 	"github.com/proffer-go/proffer/internal/protocol/httpclient"
 	"github.com/proffer-go/proffer/offer/msg"
-	"github.com/proffer-go/proffer/transport"
+	"github.com/proffer-go/proffer/transport/internal/links"
 )
 
 // connect reaches a node by HTTP.
@@ -22,40 +22,35 @@ func (t *Transport) connect(ctx context.Context, from, to msg.Node) (io.ReadWrit
 	if err := t.holds.Check(string(to)); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, connectTime, fmt.Errorf("no answer in %v", connectTime))
+	ctx, cancel := context.WithTimeoutCause(ctx, links.ConnectTime, fmt.Errorf("no answer in %v", links.ConnectTime))
 	defer cancel()
 	r, err := t.request(ctx, from, to)
 	if err != nil {
-		return nil, permanentError{err}
+		return nil, links.Permanent(err)
 	}
 	answer, err := t.dialer.Load().RoundTrip(r)
 	if untrusted(err) {
-		return nil, permanentError{err}
+		return nil, links.Permanent(err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	conn, ok := answer.Body.(io.ReadWriteCloser)
-	version, _ := strconv.Atoi(answer.Header.Get(versionHeader))
-	if ok && oldestVersion <= version && version <= newestVersion {
+	if conn, upgraded := answer.Body.(io.ReadWriteCloser); upgraded {
+		version, _ := strconv.Atoi(answer.Header.Get(versionHeader))
+		if err := links.CheckVersion(version); err != nil {
+			conn.Close()
+			return nil, err
+		}
 		return conn, nil
 	}
 	defer answer.Body.Close()
-	if ok {
-		return nil, fmt.Errorf("%w: it chose version %d of the link protocol, which was not offered", ErrRefused, version)
-	}
 	// A node gives up only if the fault is in its own request or credentials. Other faults may be corrected while it runs.
 	switch answer.StatusCode {
 	case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusUpgradeRequired:
-		return nil, permanentError{t.refusal(to, answer)}
+		return nil, links.Permanent(t.refusal(to, answer))
 	}
 	return nil, t.refusal(to, answer)
 }
-
-// permanentError adds transport.ErrPermanent to an error, and keeps its text.
-type permanentError struct{ error }
-
-func (e permanentError) Unwrap() []error { return []error{e.error, transport.ErrPermanent} }
 
 // untrusted reports whether the peer's certificate is not trusted. One that has expired does not count: it may be renewed.
 func untrusted(err error) bool {
@@ -75,8 +70,8 @@ func (t *Transport) request(ctx context.Context, from, to msg.Node) (*http.Reque
 	r, err := t.newRequest(ctx, to, Path, url.Values{
 		"from":   {string(from)},
 		"to":     {string(to)},
-		"oldest": {strconv.Itoa(oldestVersion)},
-		"newest": {strconv.Itoa(newestVersion)},
+		"oldest": {strconv.Itoa(links.OldestVersion)},
+		"newest": {strconv.Itoa(links.NewestVersion)},
 	})
 	if err != nil {
 		return nil, err

@@ -5,7 +5,9 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"net/http"
 	"net/http/httptest"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -91,23 +93,33 @@ func (r readOnly) Open(ctx context.Context, self msg.Node, in transport.Inbox) (
 	return r.Transport.Open(readonly.Promise(ctx), self, in)
 }
 
+// pair returns a server that authenticates, and its client.
+func pair(t transporttest.TB) transporttest.Pair {
+	server := httplink.New(httplink.Config{DialContext: (&machines{}).dial})
+	s := httptest.NewServer(server.Handler(func(r *http.Request) string { name, _, _ := r.BasicAuth(); return name }))
+	t.Cleanup(s.Close)
+	network := &machines{servers: map[string]*httptest.Server{"head": s}}
+	client := httplink.New(httplink.Config{Principal: "ann", DialContext: network.dial})
+	return transporttest.Pair{Server: server, Client: client, Address: "head:5050", Principal: "ann"}
+}
+
 // docs/design.md §5
 func TestKeepsEveryPromise(t *testing.T) {
-	for name, open := range map[string]func() transport.Transport{
-		"Network": func() transport.Transport { return &machines{servers: map[string]*httptest.Server{}} },
-		"TLS":     func() transport.Transport { return &machines{tls: true, servers: map[string]*httptest.Server{}} },
-		"ReadOnly": func() transport.Transport {
-			return readOnly{httplink.New(httplink.Config{DialContext: (&machines{}).dial})}
-		},
-		"Local": func() transport.Transport {
-			return httplink.New(httplink.Config{DialContext: (&machines{}).dial})
-		},
+	local := func() transport.Transport { return httplink.New(httplink.Config{DialContext: (&machines{}).dial}) }
+	for name, h := range map[string]transporttest.Harness{
+		"Network":  {Pair: pair},
+		"TLS":      {Open: func() transport.Transport { return &machines{tls: true, servers: map[string]*httptest.Server{}} }},
+		"ReadOnly": {Open: func() transport.Transport { return readOnly{local()} }},
+		"Local":    {Open: local},
 	} {
-		t.Run(name, func(t *testing.T) {
-			if name != "Network" {
-				long.Only(t, "repeats the checks of Network")
-			}
-			transporttest.Run(t, transporttest.Harness{Open: open, Patience: time.Minute, Fill: 1_000_000})
-		})
+		h.Patience = time.Minute
+		for _, c := range transporttest.Checks() {
+			t.Run(name+"/"+c.Name, func(t *testing.T) {
+				if name != "Network" || slices.Contains([]string{"NeverBlocks", "LargestMessage", "BadMessage"}, c.Name) {
+					long.Only(t, "sends many MiB, or repeats a check of Network")
+				}
+				c.Run(t, h)
+			})
+		}
 	}
 }

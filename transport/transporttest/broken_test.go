@@ -2,8 +2,11 @@ package transporttest_test
 
 import (
 	"context"
+	"encoding/gob"
 	"errors"
+	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/proffer-go/proffer/offer/msg"
@@ -133,23 +136,45 @@ func (b *badInbox) Down(l msg.Link, cause error) {
 // badPort breaks promises about calls.
 type badPort struct {
 	transport.Port
-	of   *broken
-	self msg.Node
-	box  *badInbox
-	mu   sync.Mutex
-	sent map[msg.Link]int
-	all  sync.Mutex
+	of    *broken
+	self  msg.Node
+	box   *badInbox
+	mu    sync.Mutex
+	sent  map[msg.Link]int
+	all   sync.Mutex
+	dials atomic.Int32
 }
 
 func (p *badPort) Dial(peer msg.Node) (msg.Link, error) {
 	if peer == "" && p.of.fault == "zero node dialed" {
 		peer = "zero"
 	}
+	if p.of.fault == "dials once" && p.dials.Add(1) > 1 || p.of.fault == "agent unreachable" && peer == "agent" {
+		peer = "nowhere"
+	}
 	return p.Port.Dial(peer)
 }
 
 func (p *badPort) Send(e msg.Envelope) error {
 	switch p.of.fault {
+	case "gob":
+		if err := gob.NewEncoder(io.Discard).Encode(e.Body); err != nil {
+			return err
+		}
+	case "field dropped":
+		if m, ok := e.Body.(msg.RegisterAgent); ok {
+			m.Info.Attributes = msg.AgentInfo{}.Attributes
+			e.Body = m
+		}
+	case "one byte less":
+		if _, err := msg.Marshal(e.Body, msg.CodecBounds{Bytes: 16<<20 - 1}); err != nil {
+			p.Hang(e.Link)
+			return nil
+		}
+	case "error of encoding hidden":
+		if _, err := msg.Marshal(e.Body); err != nil {
+			return nil
+		}
 	case "re-entry":
 		p.box.Inbox.Deliver(e) // the receiver does not matter, only that it runs on this stack
 		return nil

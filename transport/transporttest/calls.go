@@ -9,8 +9,8 @@ import (
 )
 
 // noReentry checks docs/design.md §5, no re-entry. party.hear looks at the stack of every call.
-func noReentry(t TB, h Harness) {
-	tr := h.Open()
+func noReentry(t TB, h trial) {
+	tr := h.network(t)
 	a, b := open(t, h, tr, "a"), open(t, h, tr, "b", func(p *party) {
 		p.onMessage = func(l msg.Link, n uint64) { _ = p.sendOne(l, n) }
 	})
@@ -21,9 +21,9 @@ func noReentry(t TB, h Harness) {
 }
 
 // oneCallAtATime checks docs/design.md §5, no re-entry: there are many senders and one slow receiver.
-func oneCallAtATime(t TB, h Harness) {
+func oneCallAtATime(t TB, h trial) {
 	const senders, each = 4, 20
-	tr := h.Open()
+	tr := h.network(t)
 	b := open(t, h, tr, "b", func(p *party) { p.slow = 100 * time.Microsecond })
 	for _, node := range []msg.Node{"s1", "s2", "s3", "s4"} {
 		s := open(t, h, tr, node)
@@ -39,9 +39,9 @@ func oneCallAtATime(t TB, h Harness) {
 
 // neverBlocks checks docs/design.md §5, never blocks. The receiver does not read, so its link fills up. When the sender
 // hangs up, the receiver gets the queued messages and then the Down.
-func neverBlocks(t TB, h Harness) {
+func neverBlocks(t TB, h trial) {
 	hold := make(chan struct{})
-	tr := h.Open()
+	tr := h.network(t)
 	a := open(t, h, tr, "a")
 	b := open(t, h, tr, "b", func(p *party) { p.hold = hold })
 	la, lb := a.join(b)
@@ -81,9 +81,9 @@ func fill(p *party, l msg.Link, limit int) int {
 }
 
 // slowReaderAlone checks docs/design.md §5, never blocks: a slow reader does not delay other links.
-func slowReaderAlone(t TB, h Harness) {
+func slowReaderAlone(t TB, h trial) {
 	hold := make(chan struct{})
-	tr := h.Open()
+	tr := h.network(t)
 	a, c := open(t, h, tr, "a"), open(t, h, tr, "c")
 	b := open(t, h, tr, "b", func(p *party) { p.hold = hold })
 	t.Cleanup(func() { close(hold) }) // runs before b is closed
@@ -98,15 +98,15 @@ func slowReaderAlone(t TB, h Harness) {
 }
 
 // identity checks docs/design.md §5, identity.
-func identity(t TB, h Harness) {
-	tr := h.Open()
+func identity(t TB, h trial) {
+	tr := h.network(t)
 	a, b := open(t, h, tr, "a"), open(t, h, tr, "b")
 	la, lb := a.join(b)
 	for _, x := range []struct {
 		at   *party
 		link msg.Link
 		peer msg.Node
-	}{{a, la, "b"}, {b, lb, "a"}} {
+	}{{a, la, b.node}, {b, lb, a.node}} {
 		for _, c := range x.at.heard() {
 			if c.what != "up" || c.link != x.link {
 				continue
@@ -114,7 +114,11 @@ func identity(t TB, h Harness) {
 			if c.peer != x.peer {
 				t.Errorf("%s: Up names %q, the peer is %q", x.at.node, c.peer, x.peer)
 			}
-			if want := h.Principal(x.peer); c.principal != want {
+			want := h.Principal(x.peer)
+			if x.at.server && tr.Principal != "" {
+				want = tr.Principal
+			}
+			if c.principal != want {
 				t.Errorf("%s: Up of %q names principal %q, want %q", x.at.node, x.peer, c.principal, want)
 			}
 		}

@@ -11,9 +11,10 @@ import (
 )
 
 // nobody checks docs/design.md §5, identity: calls with the zero address fail.
-func nobody(t TB, h Harness) {
-	tr := h.Open()
-	p, err := tr.Open(context.Background(), "", newParty(t, h, "nobody"))
+func nobody(t TB, h trial) {
+	tr := h.network(t)
+	side, _ := tr.place("a")
+	p, err := side.Open(context.Background(), "", newParty(t, h, "nobody"))
 	if !errors.Is(err, transport.ErrNobody) {
 		t.Errorf("open of the zero node returned %v, want ErrNobody", err)
 	}
@@ -31,10 +32,11 @@ func nobody(t TB, h Harness) {
 }
 
 // inUse checks Transport.Open: it returns ErrInUse while the node is open, and succeeds after Close.
-func inUse(t TB, h Harness) {
-	tr := h.Open()
+func inUse(t TB, h trial) {
+	tr := h.network(t)
 	a := open(t, h, tr, "a")
-	again, err := tr.Open(context.Background(), "a", newParty(t, h, "a"))
+	side, node := tr.place("a")
+	again, err := side.Open(context.Background(), node, newParty(t, h, node))
 	if !errors.Is(err, transport.ErrInUse) {
 		t.Errorf("second open returned %v, want ErrInUse", err)
 	}
@@ -51,8 +53,8 @@ func inUse(t TB, h Harness) {
 }
 
 // noLink checks Port.Send on an unknown link and on one that has ended.
-func noLink(t TB, h Harness) {
-	tr := h.Open()
+func noLink(t TB, h trial) {
+	tr := h.network(t)
 	a, b := open(t, h, tr, "a"), open(t, h, tr, "b")
 	l, _ := a.join(b)
 	if err := a.sendOne(l+1_000_000, 0); !errors.Is(err, transport.ErrNoLink) {
@@ -71,16 +73,11 @@ func noLink(t TB, h Harness) {
 }
 
 // openContext checks Transport.Open: the port stays open when ctx ends.
-func openContext(t TB, h Harness) {
-	tr := h.Open()
+func openContext(t TB, h trial) {
+	tr := h.network(t)
 	ctx, cancel := context.WithCancel(context.Background())
-	a := newParty(t, h, "a")
-	port, err := tr.Open(ctx, "a", a)
-	if err != nil {
-		t.Fatalf("open: %v", err)
-	}
-	a.port = port
-	t.Cleanup(func() { port.Close() })
+	defer cancel()
+	a := open(t, h, tr, "a", func(p *party) { p.opening = ctx })
 	b := open(t, h, tr, "b")
 	cancel()
 	quiet(h, a, b)
@@ -90,8 +87,8 @@ func openContext(t TB, h Harness) {
 }
 
 // closeEndsLinks checks docs/design.md §5, close: the peers get one Down for each link.
-func closeEndsLinks(t TB, h Harness) {
-	tr := h.Open()
+func closeEndsLinks(t TB, h trial) {
+	tr := h.network(t)
 	a, b, c := open(t, h, tr, "a"), open(t, h, tr, "b"), open(t, h, tr, "c")
 	_, atB := a.join(b)
 	_, atC := a.join(c)
@@ -102,16 +99,16 @@ func closeEndsLinks(t TB, h Harness) {
 	b.await("down", atB, 1)
 	b.await("down", again, 1)
 	c.await("down", atC, 1)
-	l := b.dial("a")
+	l := b.dial(a.node)
 	b.await("down", l, 1)
 	quiet(h, b, c)
 }
 
 // closeSilence checks docs/design.md §5, close: Close waits for the running call of the Inbox, and there are no later
 // calls.
-func closeSilence(t TB, h Harness) {
+func closeSilence(t TB, h trial) {
 	for range 5 {
-		tr := h.Open()
+		tr := h.network(t)
 		a := open(t, h, tr, "a")
 		b := open(t, h, tr, "b", func(p *party) { p.slow = 200 * time.Microsecond })
 		la, lb := a.join(b)
@@ -131,8 +128,8 @@ func closeSilence(t TB, h Harness) {
 }
 
 // closeErrors checks docs/design.md §5, close.
-func closeErrors(t TB, h Harness) {
-	tr := h.Open()
+func closeErrors(t TB, h trial) {
+	tr := h.network(t)
 	a, b := open(t, h, tr, "a"), open(t, h, tr, "b")
 	l, _ := a.join(b)
 	for range 2 {
@@ -143,7 +140,7 @@ func closeErrors(t TB, h Harness) {
 	if err := a.sendOne(l, 0); !errors.Is(err, transport.ErrClosed) {
 		t.Errorf("send after Close returned %v, want ErrClosed", err)
 	}
-	if _, err := a.port.Dial("b"); !errors.Is(err, transport.ErrClosed) {
+	if _, err := a.port.Dial(b.node); !errors.Is(err, transport.ErrClosed) {
 		t.Errorf("dial after Close returned %v, want ErrClosed", err)
 	}
 	a.port.Hang(l) // no effect, no panic
@@ -151,10 +148,10 @@ func closeErrors(t TB, h Harness) {
 }
 
 // closeLeavesNothing checks docs/design.md §5, close: all goroutines of the transport end.
-func closeLeavesNothing(t TB, h Harness) {
+func closeLeavesNothing(t TB, h trial) {
 	before := stacks()
-	func() {
-		tr := h.Open()
+	scoped(t, func(t TB) {
+		tr := h.network(t)
 		ports := []*party{open(t, h, tr, "a"), open(t, h, tr, "b"), open(t, h, tr, "c")}
 		for _, p := range ports {
 			for _, q := range ports {
@@ -170,7 +167,7 @@ func closeLeavesNothing(t TB, h Harness) {
 				t.Errorf("close: %v", err)
 			}
 		}
-	}()
+	})
 	var left string
 	for end := time.Now().Add(h.Patience); time.Now().Before(end); time.Sleep(h.Quiet) {
 		if left = leftOver(before); left == "" {

@@ -7,8 +7,8 @@ import (
 )
 
 // dialUp checks docs/design.md §5, links.
-func dialUp(t TB, h Harness) {
-	tr := h.Open()
+func dialUp(t TB, h trial) {
+	tr := h.network(t)
 	a, b := open(t, h, tr, "a"), open(t, h, tr, "b")
 	one, _ := a.join(b)
 	two, _ := a.join(b)
@@ -32,8 +32,8 @@ func dialUp(t TB, h Harness) {
 }
 
 // dialDown checks docs/design.md §5, links.
-func dialDown(t TB, h Harness) {
-	a := open(t, h, h.Open(), "a")
+func dialDown(t TB, h trial) {
+	a := open(t, h, h.network(t), "a")
 	l := a.dial("nobody-is-open-here")
 	a.await("down", l, 1)
 	quiet(h, a)
@@ -43,8 +43,8 @@ func dialDown(t TB, h Harness) {
 }
 
 // downOnce checks docs/design.md §5, links. Either side hangs up, or both at once.
-func downOnce(t TB, h Harness) {
-	tr := h.Open()
+func downOnce(t TB, h trial) {
+	tr := h.network(t)
 	a, b := open(t, h, tr, "a"), open(t, h, tr, "b")
 	for who := range 3 {
 		la, lb := a.join(b)
@@ -67,9 +67,9 @@ func downOnce(t TB, h Harness) {
 }
 
 // order checks docs/design.md §5, order, with several links and in both directions at once.
-func order(t TB, h Harness) {
+func order(t TB, h trial) {
 	const links, each = 3, 300
-	tr := h.Open()
+	tr := h.network(t)
 	a, b := open(t, h, tr, "a"), open(t, h, tr, "b")
 	var la, lb [links]msg.Link
 	for i := range la {
@@ -101,9 +101,9 @@ func ascending(t TB, who string, ns []uint64) {
 }
 
 // atMostOnce checks docs/design.md §5, at most once.
-func atMostOnce(t TB, h Harness) {
+func atMostOnce(t TB, h trial) {
 	const each = 300
-	tr := h.Open()
+	tr := h.network(t)
 	a, b := open(t, h, tr, "a"), open(t, h, tr, "b")
 	la, lb := a.join(b)
 	a.send(la, 0, each)
@@ -120,8 +120,8 @@ func atMostOnce(t TB, h Harness) {
 }
 
 // lossOnlyWithLink checks docs/design.md §5, at most once. The receiver hangs up in the middle.
-func lossOnlyWithLink(t TB, h Harness) {
-	tr := h.Open()
+func lossOnlyWithLink(t TB, h trial) {
+	tr := h.network(t)
 	a := open(t, h, tr, "a")
 	b := open(t, h, tr, "b", func(p *party) {
 		p.onMessage = func(l msg.Link, n uint64) {
@@ -158,9 +158,9 @@ func prefix(t TB, ns []uint64) {
 }
 
 // hangAfterSends checks docs/design.md §5 and Port.Hang.
-func hangAfterSends(t TB, h Harness) {
+func hangAfterSends(t TB, h trial) {
 	const each = 500
-	tr := h.Open()
+	tr := h.network(t)
 	a, b := open(t, h, tr, "a"), open(t, h, tr, "b")
 	la, lb := a.join(b)
 	a.send(la, 0, each)
@@ -175,8 +175,9 @@ func hangAfterSends(t TB, h Harness) {
 }
 
 // sendFromInbox checks the calls that a Port allows within an Inbox call.
-func sendFromInbox(t TB, h Harness) {
-	tr := h.Open()
+func sendFromInbox(t TB, h trial) {
+	tr := h.network(t)
+	c := open(t, h, tr, "c")
 	a := open(t, h, tr, "a", func(p *party) {
 		p.onMessage = func(l msg.Link, n uint64) {
 			if n < 20 {
@@ -184,7 +185,10 @@ func sendFromInbox(t TB, h Harness) {
 				return
 			}
 			p.port.Hang(l)
-			if _, err := p.port.Dial("c"); err != nil {
+			if p.server {
+				return
+			}
+			if _, err := p.port.Dial(c.node); err != nil {
 				p.t.Errorf("dial within Deliver: %v", err)
 			}
 		}
@@ -197,12 +201,13 @@ func sendFromInbox(t TB, h Harness) {
 			}
 		}
 	})
-	c := open(t, h, tr, "c")
 	la, lb := a.join(b)
 	a.await("down", la, 1)
 	b.await("down", lb, 1)
-	c.await("up", 0, 1)
-	a.await("up", 0, 2)
+	if !a.server {
+		c.await("up", 0, 1)
+		a.await("up", 0, 2)
+	}
 	if got := fmt.Sprint(b.numbers(lb)); got != "[1 3 5 7 9 11 13 15 17 19]" {
 		t.Errorf("b received %s in a ping-pong exchange that counts to 20", got)
 	}

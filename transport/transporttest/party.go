@@ -26,10 +26,12 @@ type heard struct {
 
 // party is a node of the suite. Its Inbox records all calls, and reports calls that are never allowed.
 type party struct {
-	t    TB
-	h    Harness
-	node msg.Node
-	port transport.Port
+	t       TB
+	h       trial
+	node    msg.Node
+	port    transport.Port
+	opening context.Context // for Open
+	server  bool            // the node is on the server of a Pair, so it cannot reach others by a dial
 
 	busy   atomic.Int32
 	closed atomic.Bool // Close has returned
@@ -40,6 +42,8 @@ type party struct {
 	log       []heard        // all calls without repeated messages
 	seen      map[heard]bool // messages that have arrived
 	repeats   []heard        // repeated messages: only the check AtMostOnce reports them
+	other     msg.Message    // the last message without a number
+	cause     error          // of the last Down
 	counts    map[tally]int
 	onUp      func(l msg.Link)
 	onMessage func(l msg.Link, number uint64)
@@ -53,18 +57,20 @@ type tally struct {
 }
 
 // newParty returns a party without a port.
-func newParty(t TB, h Harness, node msg.Node) *party {
-	return &party{t: t, h: h, node: node, news: make(chan struct{}, 1), counts: map[tally]int{}, seen: map[heard]bool{}}
+func newParty(t TB, h trial, node msg.Node) *party {
+	return &party{t: t, h: h, node: node, opening: context.Background(), news: make(chan struct{}, 1), counts: map[tally]int{}, seen: map[heard]bool{}}
 }
 
 // open returns a party with an open port, and closes it after the test.
-func open(t TB, h Harness, tr transport.Transport, node msg.Node, with ...func(*party)) *party {
+func open(t TB, h trial, n network, part msg.Node, with ...func(*party)) *party {
 	t.Helper()
+	tr, node := n.place(part)
 	p := newParty(t, h, node)
+	p.server = part == n.served
 	for _, w := range with {
 		w(p)
 	}
-	port, err := tr.Open(context.Background(), node, p)
+	port, err := tr.Open(p.opening, node, p)
 	if err != nil {
 		t.Fatalf("open %q: %v", node, err)
 	}
@@ -83,6 +89,11 @@ func (p *party) Up(l msg.Link, peer msg.Node, principal string) {
 
 func (p *party) Deliver(e msg.Envelope) {
 	n := numberOf(e.Body)
+	if n == noNumber {
+		p.mu.Lock()
+		p.other = e.Body
+		p.mu.Unlock()
+	}
 	first := p.hear(heard{what: "message", link: e.Link, number: n})
 	if p.hold != nil {
 		<-p.hold
@@ -94,6 +105,9 @@ func (p *party) Deliver(e msg.Envelope) {
 }
 
 func (p *party) Down(l msg.Link, cause error) {
+	p.mu.Lock()
+	p.cause = cause
+	p.mu.Unlock()
 	p.hear(heard{what: "down", link: l})
 	if cause == nil {
 		p.t.Errorf("%s: Down of link %d has no cause", p.node, l)
@@ -187,19 +201,35 @@ func (p *party) numbers(l msg.Link) []uint64 {
 // await waits until p has n calls of a kind on a link. Link 0 means all links.
 func (p *party) await(what string, l msg.Link, n int) {
 	p.t.Helper()
+	if err := p.until(l, func() bool { return p.counts[tally{what, l}] >= n }); err != nil {
+		p.t.Fatalf("%s: %d times %q on link %d expected, %d heard: %v", p.node, n, what, l, p.count(what, l), err)
+	}
+}
+
+// until waits until done, which is called with the lock, returns true. It gives up when link l ends, unless l is 0.
+func (p *party) until(l msg.Link, done func() bool) error {
 	late := time.NewTimer(p.h.Patience)
 	defer late.Stop()
-	for p.count(what, l) < n {
+	for {
+		p.mu.Lock()
+		ok, ended, cause := done(), l != 0 && p.counts[tally{"down", l}] > 0, p.cause
+		p.mu.Unlock()
+		switch {
+		case ok:
+			return nil
+		case ended:
+			return fmt.Errorf("the link is down: %v", cause)
+		}
 		select {
 		case <-p.news:
 		case <-late.C:
-			p.t.Fatalf("%s: %d times %q on link %d expected, %d heard in %v", p.node, n, what, l, p.count(what, l), p.h.Patience)
+			return fmt.Errorf("Harness.Patience of %v is over", p.h.Patience)
 		}
 	}
 }
 
 // quiet waits until none of ps has had a call for a while.
-func quiet(h Harness, ps ...*party) {
+func quiet(h trial, ps ...*party) {
 	for {
 		before := total(ps)
 		time.Sleep(h.Quiet)
@@ -217,9 +247,13 @@ func total(ps []*party) (n int) {
 	return n
 }
 
-// join dials from p to q and returns the link's number on both sides.
+// join dials from p to q and returns the link's number on both sides. If p is a server, q dials.
 func (p *party) join(q *party) (mine, theirs msg.Link) {
 	p.t.Helper()
+	if p.server {
+		theirs, mine = q.join(p)
+		return mine, theirs
+	}
 	ups := q.count("up", 0)
 	mine = p.dial(q.node)
 	p.await("up", mine, 1)
@@ -288,11 +322,13 @@ func message(n uint64) msg.Message {
 	return msg.ExecutorMessage{Data: binary.BigEndian.AppendUint64(nil, n)}
 }
 
-// numberOf returns the number in a message of message. For other messages it returns the largest number, which no check
-// sends.
+// noNumber is a number that no check sends.
+const noNumber = ^uint64(0)
+
+// numberOf returns the number in a message of message, and noNumber for other messages.
 func numberOf(m msg.Message) uint64 {
 	if e, ok := m.(msg.ExecutorMessage); ok && len(e.Data) == 8 {
 		return binary.BigEndian.Uint64(e.Data)
 	}
-	return ^uint64(0)
+	return noNumber
 }

@@ -4,6 +4,8 @@
 //		transporttest.Run(t, transporttest.Harness{Open: func() transport.Transport { return mine.New() }})
 //	}
 //
+// If it crosses a network, set [Harness.Pair] instead of Open. Nodes of one transport may never touch that network.
+//
 // [RunElections] does the same for elections ([docs/design.md §5], [docs/failures.md §7]). The suites use real goroutines. In a bubble of
 // testing/synctest, their waiting takes no real time.
 //
@@ -29,10 +31,10 @@ type TB interface {
 	Cleanup(func())
 }
 
-// Harness opens the transports to test.
+// Harness opens the transports to test. Set Open, Pair or both.
 type Harness struct {
 	// Open returns a new transport that delivers messages by itself. All its goroutines must end when all its ports are
-	// closed.
+	// closed. All nodes of a check are opened on it.
 	Open func() transport.Transport
 	// Principal returns the principal that the transport authenticates for a node. nil means no principals.
 	Principal func(msg.Node) string
@@ -41,22 +43,25 @@ type Harness struct {
 	// Patience is how long the suite waits for an event. 0: 10 s.
 	Patience time.Duration
 	// Fill is the number of small messages after which Send must have returned ErrFull, if the receiver does not read.
-	// 0: 200,000.
+	// 0: 1,000,000.
 	Fill int
+	// Pair starts a new server, and returns it with a client. It must stop all that it has started in t.Cleanup. Each check runs in
+	// both directions, but only the client opens links.
+	Pair func(t TB) Pair
 }
 
 // Check tests one promise.
 type Check struct {
 	Name    string // for t.Run
 	Promise string // one sentence
-	run     func(t TB, h Harness)
+	run     func(t TB, h trial)
 }
 
 // Run tests the promise, and fails t if it is broken.
 func (c Check) Run(t TB, h Harness) {
 	t.Helper()
-	if h.Open == nil {
-		t.Fatalf("transporttest: Harness.Open is nil; give it a func that makes a fresh transport")
+	if h.Open == nil && h.Pair == nil {
+		t.Fatalf("transporttest: Harness.Open and Harness.Pair are nil; set one to a func that makes fresh transports")
 	}
 	if h.Principal == nil {
 		h.Principal = func(msg.Node) string { return "" }
@@ -68,9 +73,13 @@ func (c Check) Run(t TB, h Harness) {
 		h.Patience = 10 * time.Second
 	}
 	if h.Fill <= 0 {
-		h.Fill = 200_000
+		h.Fill = 1_000_000
 	}
-	check(t, func(t TB) { c.run(t, h) })
+	check(t, func(t TB) {
+		for _, x := range h.trials() {
+			scoped(t, func(t TB) { c.run(t, x) })
+		}
+	})
 }
 
 // Run runs every check as a subtest.
@@ -104,5 +113,9 @@ func Checks() []Check {
 		{"CloseSilence", "the Inbox is not called after Close returned", closeSilence},
 		{"CloseErrors", "calls after Close answer ErrClosed, Close itself any number of times", closeErrors},
 		{"CloseLeavesNothing", "Close leaves no goroutine", closeLeavesNothing},
+		{"EveryMessage", "every type of message arrives unchanged", everyMessage},
+		{"LargestMessage", "a message of the largest size arrives unchanged", largestMessage},
+		{"BadMessage", "Send refuses a message that it cannot carry, and the link stays open", badMessage},
+		{"Cluster", "a master, an agent, an executor and a scheduler finish their tasks, although links break", cluster},
 	}
 }

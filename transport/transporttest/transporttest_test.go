@@ -6,12 +6,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/transport"
+	"github.com/proffer-go/proffer/transport/inproc"
 	"github.com/proffer-go/proffer/transport/transporttest"
 )
 
@@ -92,6 +94,10 @@ func TestEveryCheckFailsABrokenTransport(t *testing.T) {
 		"CloseSilence":       {"close does not wait"},
 		"CloseErrors":        {"no error after close"},
 		"CloseLeavesNothing": {"goroutine left"},
+		"EveryMessage":       {"gob", "field dropped"},
+		"LargestMessage":     {"one byte less"},
+		"BadMessage":         {"error of encoding hidden"},
+		"Cluster":            {"gob", "dials once", "agent unreachable"},
 	}
 	for _, c := range transporttest.Checks() {
 		require.NotEmpty(t, faults[c.Name], "check %s has no transport that breaks it", c.Name)
@@ -106,6 +112,11 @@ func TestEveryCheckFailsABrokenTransport(t *testing.T) {
 				if name == "OpenContext" { // another goroutine closes the port, and may be late
 					h.Quiet, h.Patience = 300*time.Millisecond, time.Second
 				}
+				if name == "Cluster" { // in virtual time, so that a slow machine is not taken for the fault
+					h.Patience = time.Minute
+					synctest.Test(t, func(t *testing.T) { require.NotEmpty(t, record(c, h)) })
+					return
+				}
 				require.NotEmpty(t, record(c, h), "the check lets a transport pass that breaks: %s", c.Promise)
 			})
 		}
@@ -119,7 +130,9 @@ func TestABrokenPromiseIsSaidOnce(t *testing.T) {
 		Open: func() transport.Transport { return newBroken("all doubled") }}
 	var said []string
 	for _, c := range transporttest.Checks() {
-		said = append(said, record(c, h)...)
+		if c.Name != "Cluster" { // it needs all promises
+			said = append(said, record(c, h)...)
+		}
 	}
 	require.Equal(t, []string{"message 0 arrived twice (and 299 more like it)"}, said)
 
@@ -133,4 +146,14 @@ func TestABrokenPromiseIsSaidOnce(t *testing.T) {
 func TestNoCheckFailsASoundTransport(t *testing.T) {
 	transporttest.Run(t, transporttest.Harness{Quiet: 10 * time.Millisecond, Fill: 20_000,
 		Open: func() transport.Transport { return newBroken("none") }})
+}
+
+// The nodes of the cluster retry at random times. That must not fail a sound transport, even if it is slower than the retries.
+func TestClusterPassesWithAnyLatency(t *testing.T) {
+	for seed := range uint64(long.Or(t, 300, 10)) {
+		synctest.Test(t, func(t *testing.T) {
+			cfg := inproc.Config{Seed: seed, Jitter: time.Millisecond << (seed % 10)}
+			checkNamed(t, "Cluster").Run(t, transporttest.Harness{Patience: time.Minute, Open: func() transport.Transport { return inproc.NewLive(cfg) }})
+		})
+	}
 }

@@ -1,11 +1,11 @@
-package httplink
+package links
 
 import (
 	"errors"
 	"net"
 )
 
-// join runs a link to a port of the same Transport, and makes its other end. If the node that dials changes no message, the two
+// join runs a link to a port of the same Hub, and makes its other end. If the node that dials changes no message, the two
 // ends take the messages from each other's queues. Encoding them would be a large part of an agent's work for a small command.
 func (l *link) join(other *port) error {
 	twin, err := other.newLink(l.port.self, "", false)
@@ -33,7 +33,7 @@ func (l *link) takeFrom(twin *link) error {
 		case hung:
 			return ErrHung
 		case over:
-			return errors.New("httplink: the peer has gone")
+			return errors.New("the peer has gone")
 		}
 		select {
 		case <-l.ctx.Done():

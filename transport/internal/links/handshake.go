@@ -1,4 +1,4 @@
-package httplink
+package links
 
 import (
 	"errors"
@@ -13,23 +13,20 @@ import (
 
 // The versions of the protocol that this program speaks. A change of the frames, or of msg.CodecVersion, is a new version.
 const (
-	oldestVersion = 1
-	newestVersion = 1
+	OldestVersion = 1
+	NewestVersion = 1
 )
 
-const (
-	upgradeName   = "proffer-link"         // in the Upgrade header
-	versionHeader = "Proffer-Link-Version" // of the answer: the version that both speak
-	maxName       = 1024                   // bytes
-)
+// MaxName is the length of the longest name of a node, in bytes.
+const MaxName = 1024
 
-// checkName refuses names that cannot be nodes.
-func checkName(node msg.Node) error {
+// CheckName refuses names that cannot be nodes.
+func CheckName(node msg.Node) error {
 	switch {
 	case node == "":
 		return fmt.Errorf("%w; name the node", transport.ErrNobody)
-	case len(node) > maxName:
-		return fmt.Errorf("the node's name has %d bytes; %d are allowed", len(node), maxName)
+	case len(node) > MaxName:
+		return fmt.Errorf("the node's name has %d bytes; %d are allowed", len(node), MaxName)
 	case !utf8.ValidString(string(node)):
 		return fmt.Errorf("the node's name %q is not UTF-8", node)
 	}
@@ -39,8 +36,8 @@ func checkName(node msg.Node) error {
 	return nil
 }
 
-// checkOwner refuses a name that does not belong to principal.
-func checkOwner(node msg.Node, principal string) error {
+// CheckOwner refuses a name that does not belong to principal.
+func CheckOwner(node msg.Node, principal string) error {
 	if principal == "" {
 		return errors.New("a principal is needed to link nodes; send its name and secret")
 	}
@@ -53,15 +50,30 @@ func checkOwner(node msg.Node, principal string) error {
 	return nil
 }
 
-// agree chooses the newest version that this program and its peer speak.
-func agree(oldest, newest int, peer, self msg.Node) (int, error) {
+// Agree chooses the newest version that this program and its peer speak.
+func Agree(oldest, newest int, peer, self msg.Node) (int, error) {
 	old := self
 	switch {
-	case newest < oldestVersion:
+	case newest < OldestVersion:
 		old = peer
-	case oldest <= newestVersion:
-		return min(newest, newestVersion), nil
+	case oldest <= NewestVersion:
+		return min(newest, NewestVersion), nil
 	}
 	return 0, fmt.Errorf("%q speaks versions %d to %d of the link protocol, and %q speaks %d to %d; update Proffer at %q",
-		peer, oldest, newest, self, oldestVersion, newestVersion, old)
+		peer, oldest, newest, self, OldestVersion, NewestVersion, old)
 }
+
+// CheckVersion refuses a version that the dialer has not offered.
+func CheckVersion(chosen int) error {
+	if chosen < OldestVersion || chosen > NewestVersion {
+		return fmt.Errorf("%w: it chose version %d of the link protocol, which was not offered", ErrRefused, chosen)
+	}
+	return nil
+}
+
+// Permanent adds transport.ErrPermanent to an error, and keeps its text.
+func Permanent(err error) error { return permanentError{err} }
+
+type permanentError struct{ error }
+
+func (e permanentError) Unwrap() []error { return []error{e.error, transport.ErrPermanent} }

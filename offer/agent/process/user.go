@@ -28,15 +28,14 @@ func (l *Launcher) identify(named, frameworks string) (*reaper.User, *user.User,
 	}
 	me := os.Geteuid()
 	name := cmp.Or(named, strconv.Itoa(me))
-	u, err := user.Lookup(name)
-	if err != nil {
-		u, err = user.LookupId(name)
-	}
+	u, err := lookupUser(name)
 	switch {
 	case err != nil && name == strconv.Itoa(me) && !l.opts.SwitchUser: // in containers the user often has no entry
 		return nil, &user.User{HomeDir: "/"}, nil
-	case err != nil:
+	case errors.Is(err, errUnknownUser):
 		return nil, nil, fmt.Errorf("%w: its user %q is not known here; create that user on the agent's machine, or name another one", ErrCommand, name)
+	case err != nil:
+		return nil, nil, fmt.Errorf("%w: its user %q: %w", ErrCommand, name, err)
 	case l.opts.SwitchUser && u.Username != name: // access control lists have the users' names
 		return nil, nil, fmt.Errorf("%w: its user %q is called %q here; use that name", ErrCommand, name, u.Username)
 	case l.opts.SwitchUser && isBelow(u.Uid, l.opts.MinUID):
@@ -49,7 +48,7 @@ func (l *Launcher) identify(named, frameworks string) (*reaper.User, *user.User,
 		return nil, nil, fmt.Errorf("%w: its user is %q, and the agent, which runs as user %d, must be root to run commands as others; name no user",
 			ErrCommand, name, me)
 	}
-	groups, err := u.GroupIds()
+	groups, err := groupsOf(u)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: its user %q: %w", ErrCommand, name, err)
 	}

@@ -87,6 +87,15 @@ func (l launch) serve(port net.Listener, rank int, command []string, slots int) 
 	}
 	stop := catchStop()
 	go (&server{secret: l.Secret, rank: rank, run: run, end: func() { finish(0, nil) }, signal: stop.give}).serve(port)
+	for other := range l.Peers {
+		if (rank == 0) != (other == 0) {
+			go func() {
+				if err := l.meet(stop, other); err != nil { // MPICH would wait for that member for ever
+					finish(0, err)
+				}
+			}()
+		}
+	}
 	if rank == 0 {
 		dir, err := l.makeDir()
 		if err != nil {
@@ -104,9 +113,22 @@ func (l launch) serve(port net.Listener, rank int, command []string, slots int) 
 	return first.status, first.err
 }
 
+// meet returns an error if another member stays out of reach. It hangs up before it has sent its line, so nothing runs.
+func (l launch) meet(ctx context.Context, rank int) error {
+	if s, err := l.call(ctx, rank, runLine, ":"); err == nil {
+		s.Close()
+	} else if ctx.Err() == nil {
+		return err
+	}
+	return nil
+}
+
 func listen(address string) (net.Listener, error) {
+	host, port, _ := net.SplitHostPort(address)
+	if net.ParseIP(host) == nil && host != "localhost" { // on the machine itself, its name often stands for a loopback address
+		address = ":" + port
+	}
 	l, err := net.Listen("tcp", address)
-	_, port, _ := net.SplitHostPort(address)
 	if errors.Is(err, syscall.EADDRNOTAVAIL) { // the agent is behind address translation
 		return net.Listen("tcp", ":"+port)
 	}

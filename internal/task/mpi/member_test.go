@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -224,4 +225,24 @@ func TestSIGKILLLeavesNoFilesOutsideTheSandboxAndNoSecretInIt(t *testing.T) {
 	p.end()
 	left, _ := filepath.Glob(filepath.Join(g.temp, "*"))
 	require.Empty(t, left)
+}
+
+func TestMemberDoesNotResolveItsOwnName(t *testing.T) {
+	for address, all := range map[string]bool{"node1.invalid:0": true, "localhost:0": false, "127.0.0.1:0": false} {
+		l, err := listen(address)
+		require.NoError(t, err)
+		l.Close()
+		require.Equal(t, all, l.Addr().(*net.TCPAddr).IP.IsUnspecified(), address)
+	}
+}
+
+func TestMemberEndsIfItCannotMeetMember0(t *testing.T) {
+	port := loopback(t)
+	port.Close() // an open one would hold virtual time up
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		_, err := launch{"s", []string{"127.0.0.1:99999", ""}}.serve(port, 1, nil, 1)
+		require.ErrorContains(t, err, "cannot reach member 0")
+		require.Equal(t, startTime, time.Since(began))
+	})
 }

@@ -387,7 +387,7 @@ func TestRowsOfAbsentAgents(t *testing.T) {
 	s := r.m.Snapshot()
 	require.Empty(t, s.Recovered)
 	require.Len(t, s.Gone, 3)
-	require.Equal(t, []master.UnreachableRow{{ID: "a", Since: s.Unreachable[0].Since, Deactivated: true, Drain: drain}}, s.Unreachable)
+	require.Equal(t, []master.UnreachableRow{{ID: "a", Hostname: "a.example", Since: s.Unreachable[0].Since, Deactivated: true, Drain: drain}}, s.Unreachable)
 	got := read[master.AgentsResult](r, msg.GetAgents{})
 	require.Equal(t, []any{s.Recovered, s.Unreachable, s.Gone}, []any{got.Recovered, got.Unreachable, got.Gone})
 }

@@ -19,6 +19,7 @@ type Contents struct {
 	Quota        []quota.Config
 	Weights      []role.Weight
 	Capabilities []string
+	AgentNames   []AgentName
 }
 
 // Add adds one operation of a Load. The error wraps ErrCorrupt, or ErrCapability if only a newer master can lead.
@@ -34,6 +35,8 @@ func (c *Contents) Add(op Op) error {
 		c.Agents = append(c.Agents, r)
 	case Unreachable:
 		c.Unreachable = append(c.Unreachable, r)
+	case AgentName:
+		c.AgentNames = append(c.AgentNames, r)
 	case Gone:
 		c.Gone = append(c.Gone, r)
 	case Machine:

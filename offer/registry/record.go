@@ -37,6 +37,11 @@ type (
 		Deactivated bool
 		Drain       *Drain
 	}
+	// AgentName is the host name of an unreachable agent. It must not be empty, or have a slash or an @.
+	AgentName struct {
+		ID       offer.AgentID
+		Hostname string
+	}
 	// Gone is an agent that an operator has marked as gone for ever.
 	Gone struct {
 		ID    offer.AgentID
@@ -167,6 +172,10 @@ func (Master) Key() string { return keyMaster }
 // Key returns agents/<id>.
 func (a Agent) Key() string { return AgentKey(a.Info.ID) }
 
+// Key returns machines//<id>@<host name>. Earlier releases refuse unknown keys and fields. They take this record for a machine that is
+// up, and ignore it.
+func (n AgentName) Key() string { return inMachines + "/" + string(n.ID) + "@" + n.Hostname }
+
 // Key returns unreachable/<id>.
 func (u Unreachable) Key() string { return UnreachableKey(u.ID) }
 
@@ -191,6 +200,7 @@ func (c Capability) Key() string { return CapabilityKey(c.Name) }
 func (Master) isRecord()      {}
 func (Agent) isRecord()       {}
 func (Unreachable) isRecord() {}
+func (AgentName) isRecord()   {}
 func (Gone) isRecord()        {}
 func (Machine) isRecord()     {}
 func (Schedule) isRecord()    {}

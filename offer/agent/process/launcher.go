@@ -71,6 +71,7 @@ type Launcher struct {
 	spare    []msg.ContainerID             // those whose directories others may get, the oldest first
 	ending   bool                          // Shutdown was called
 	leaving  bool                          // Leave was called
+	agent    msg.Node                      // of SetAgent; "": unknown
 	notes    string                        // the directory of TrackIn; "": none
 }
 

@@ -95,9 +95,7 @@ func TestViewersSeeWhatTheyMay(t *testing.T) {
 		text := look(t, c, principal, "overview")
 		require.Contains(t, text, `"role":"open"`)
 		require.Equal(t, whole, strings.Contains(text, "secret"), "%s: %s", principal, text)
-		for _, view := range []string{"offers", "why"} {
-			require.Equal(t, whole, !strings.Contains(look(t, c, principal, view), "refused"), "%s %s", principal, view)
-		}
+		require.Equal(t, whole, !strings.Contains(look(t, c, principal, "offers"), "refused"), principal)
 		w := httptest.NewRecorder()
 		c.ServeHTTP(w, as(principal, httptest.NewRequest(http.MethodGet, "/console/whatif?change=weight&role=open&weight=3", nil)))
 		require.Equal(t, whole, w.Code == http.StatusOK, w.Body.String())

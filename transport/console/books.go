@@ -1,6 +1,8 @@
 package console
 
 import (
+	"cmp"
+
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -13,7 +15,7 @@ const maxEnded = 1000
 // books is the part of the cluster's state that one viewer may see. It starts with a read of the master, and is updated by events.
 type books struct {
 	agents     map[offer.AgentID]master.AgentReport
-	away       map[offer.AgentID]string // reasons for agents that are not registered
+	away       map[offer.AgentID]awayAgent
 	frameworks map[offer.FrameworkID]master.FrameworkReport
 	tasks      map[taskKey]*master.TaskReport // rows are read-only
 	ended      []*master.TaskReport           // the newest last
@@ -25,6 +27,9 @@ type books struct {
 	running       map[offer.AgentID]int      // tasks
 }
 
+// awayAgent is an agent that is not registered. host is "" if it is unknown.
+type awayAgent struct{ host, why string }
+
 type taskKey struct {
 	framework offer.FrameworkID
 	agent     offer.AgentID
@@ -35,7 +40,7 @@ type taskKey struct {
 func keyOf(t *master.TaskReport) taskKey { return taskKey{t.Framework, t.Agent, t.ID, t.Leftover} }
 
 func newBooks(s master.StateResult) *books {
-	b := &books{agents: map[offer.AgentID]master.AgentReport{}, away: map[offer.AgentID]string{}, frameworks: map[offer.FrameworkID]master.FrameworkReport{},
+	b := &books{agents: map[offer.AgentID]master.AgentReport{}, away: map[offer.AgentID]awayAgent{}, frameworks: map[offer.FrameworkID]master.FrameworkReport{},
 		tasks: map[taskKey]*master.TaskReport{}, executors: map[msg.ExecutorRef]master.ExecutorReport{}, offers: map[msg.OfferID]msg.Offer{},
 		used: map[offer.AgentID]*use{}, offered: map[offer.AgentID]*use{},
 		held: map[offer.FrameworkID]*use{}, running: map[offer.AgentID]int{}}
@@ -73,13 +78,13 @@ func newBooks(s master.StateResult) *books {
 func (b *books) setAway(recovered []master.RecoveredRow, unreachable []master.UnreachableRow, gone []master.GoneRow) {
 	clear(b.away)
 	for _, a := range recovered {
-		b.away[a.Info.ID] = awayRecovered
+		b.away[a.Info.ID] = awayAgent{a.Info.Hostname, awayRecovered}
 	}
 	for _, a := range unreachable {
-		b.away[a.ID] = awayUnreachable
+		b.away[a.ID] = awayAgent{a.Hostname, awayUnreachable}
 	}
 	for _, a := range gone {
-		b.away[a.ID] = awayGone
+		b.away[a.ID] = awayAgent{why: awayGone}
 	}
 }
 
@@ -89,6 +94,10 @@ const (
 	awayUnreachable = "out of contact"
 	awayGone        = "given up"
 )
+
+func (b *books) hostOf(id offer.AgentID) string {
+	return cmp.Or(b.agents[id].Info.Hostname, b.away[id].host)
+}
 
 // holds reports whether a task uses its resources.
 func holds(t *master.TaskReport) bool { return !t.State.Terminal() && t.Unreachable == 0 }
@@ -117,11 +126,11 @@ func (b *books) apply(e master.Event) {
 	case master.AgentsInherited:
 		b.setAway(e.Recovered, e.Unreachable, e.Gone)
 	case master.AgentRecovered:
-		b.away[e.Agent.Info.ID] = awayRecovered
+		b.away[e.Agent.Info.ID] = awayAgent{e.Agent.Info.Hostname, awayRecovered}
 	case master.AgentUnreachable:
-		b.away[e.Agent.ID] = awayUnreachable
+		b.away[e.Agent.ID] = awayAgent{e.Agent.Hostname, awayUnreachable}
 	case master.AgentGone:
-		b.away[e.Agent.ID] = awayGone
+		b.away[e.Agent.ID] = awayAgent{why: awayGone}
 	case master.AgentForgotten:
 		delete(b.away, e.Agent)
 	case master.FrameworkAdded:

@@ -144,3 +144,10 @@ func TestDocumentsStaySmall(t *testing.T) {
 		t.Logf("%s: %d bytes in %v", view, len(text), time.Since(began))
 	}
 }
+
+func TestUnreachableAgentKeepsItsName(t *testing.T) {
+	b := newBooks(master.StateResult{Agents: master.AgentsResult{Unreachable: []master.UnreachableRow{{ID: "a", Hostname: "gpu1"}}}})
+	b.apply(master.AgentUnreachable{Agent: master.UnreachableRow{ID: "b", Hostname: "gpu2"}})
+	require.Equal(t, []agentRow{{ID: "a", Host: "gpu1", State: awayUnreachable}, {ID: "b", Host: "gpu2", State: awayUnreachable}},
+		b.agentRows(query{text: "gpu", limit: 9}).Rows)
+}

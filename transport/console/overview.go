@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -30,11 +31,20 @@ type roleRow struct {
 	Frameworks int                `json:"frameworks"`
 	Declining  int                `json:"declining"` // frameworks without a hint that declined offers; they may wait for larger ones
 	Waiting    list[clientRow]    `json:"waiting"`   // the longest wait first
+	Users      list[userRow]      `json:"users"`     // of the role itself, the largest share first
+}
+
+// userRow has what the tasks of one user hold in a role.
+type userRow struct {
+	Name      string             `json:"name"`
+	Share     float64            `json:"share"`
+	Allocated map[string]float64 `json:"allocated"`
 }
 
 const (
 	maxRoles   = 500
-	maxClients = 5 // of a role
+	maxClients = 5  // of a role
+	maxUsers   = 20 // of a role
 	maxFailed  = 5
 )
 
@@ -55,17 +65,40 @@ func (f *feed) overview(sample int64) overview {
 			declining[k.role]++
 		}
 	}
-	o := overview{Sample: sample}
+	o, users := overview{Sample: sample}, f.books.usersByRole(total)
 	o.Roles = cut(rows, maxRoles, func(x, y offer.RoleReport) int { return compareInTree(x.Role, y.Role) }, func(r offer.RoleReport) roleRow {
 		row := roleRow{Role: string(r.Role), Depth: strings.Count(string(r.Role), "/"), Weight: r.Weight, Share: dominant(r.Allocated, total),
 			Offered: dominant(r.Allocated.Add(r.Offered), total), Fair: fair[r.Role], Allocated: quantities(r.Allocated),
 			Reserved: quantities(r.Reserved), Guarantee: quantities(r.Guarantee), Limit: limits(r.Limit), Frameworks: len(r.Frameworks),
 			Declining: declining[r.Role]}
 		row.Waiting = cut(waiting[r.Role], maxClients, compareClients, func(c clientRow) clientRow { return c })
+		row.Users = cut(users[r.Role], maxUsers, func(x, y userRow) int {
+			return cmp.Or(cmp.Compare(y.Share, x.Share), cmp.Compare(x.Name, y.Name))
+		}, func(u userRow) userRow { return u })
 		return row
 	})
 	o.Failed = f.books.taskRows(query{state: taskFailed, limit: maxFailed})
 	return o
+}
+
+// usersByRole returns the users whose tasks hold resources, in any order.
+func (b *books) usersByRole(total amounts) map[role.Name][]userRow {
+	type member struct {
+		role role.Name
+		name string
+	}
+	held := map[member]resource.Quantities{}
+	for _, t := range b.tasks {
+		if holds(t) {
+			m := member{t.Role, cmp.Or(b.frameworks[t.Framework].Info.Principal, t.User)}
+			held[m] = held[m].Add(t.Resources.ScalarQuantities())
+		}
+	}
+	rows := map[role.Name][]userRow{}
+	for m, q := range held {
+		rows[m.role] = append(rows[m.role], userRow{m.name, dominant(q, total), quantities(q)})
+	}
+	return rows
 }
 
 // dominant returns the dominant share of q: the largest share of any resource in total.

@@ -39,16 +39,16 @@ func (b *books) agentRows(q query) list[agentRow] {
 			found = append(found, entry{string(id), a.Info.Hostname, ""})
 		}
 	}
-	for id, why := range b.away {
-		if q.finds(string(id), why) {
-			found = append(found, entry{string(id), "", why})
+	for id, a := range b.away {
+		if q.finds(string(id), a.host, a.why) {
+			found = append(found, entry{string(id), a.host, a.why})
 		}
 	}
 	return cut(found, q.limit, func(x, y entry) int {
 		return cmp.Or(-cmp.Compare(x.away, y.away), cmp.Compare(x.host, y.host), compareIDs(x.id, y.id))
 	}, func(e entry) agentRow {
 		if e.away != "" {
-			return agentRow{ID: e.id, State: e.away}
+			return agentRow{ID: e.id, Host: e.host, State: e.away}
 		}
 		id := offer.AgentID(e.id)
 		a, s := b.agents[id], b.sums(id)
@@ -129,7 +129,7 @@ func (b *books) taskRows(q query) list[taskRow] {
 			q.agent != "" && string(t.Agent) != q.agent || q.role != "" && string(t.Role) != q.role || q.task != "" && string(t.ID) != q.task {
 			continue
 		}
-		if q.text == "" || q.finds(string(t.ID), t.Name, t.User, string(t.Role), b.frameworks[t.Framework].Info.Name, b.agents[t.Agent].Info.Hostname) {
+		if q.text == "" || q.finds(string(t.ID), t.Name, t.User, string(t.Role), b.frameworks[t.Framework].Info.Name, b.hostOf(t.Agent)) {
 			found = append(found, t)
 		}
 	}
@@ -149,7 +149,7 @@ func changed(t *master.TaskReport) offer.Time {
 
 func (b *books) taskRow(t *master.TaskReport) taskRow {
 	r := taskRow{ID: string(t.ID), Name: t.Name, Framework: string(t.Framework), By: b.frameworks[t.Framework].Info.Name, Role: string(t.Role),
-		Agent: string(t.Agent), Host: b.agents[t.Agent].Info.Hostname, State: t.State.String(), Group: groupOf(t), Resources: scalarsOf(t.Resources),
+		Agent: string(t.Agent), Host: b.hostOf(t.Agent), State: t.State.String(), Group: groupOf(t), Resources: scalarsOf(t.Resources),
 		Launched: millis(t.Launched), Changed: millis(changed(t)), User: t.User, Sets: setsOf(t.Resources), task: t}
 	if t.Forwarded.Task != "" {
 		r.Reason, r.Message, r.Healthy = string(t.Forwarded.Reason), t.Forwarded.Message, t.Forwarded.Healthy

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
@@ -38,15 +39,14 @@ type verdictRow struct {
 func (f *feed) whyNot(ctx context.Context, q query) (any, error) {
 	d := whyDoc{}
 	var agents []offer.AgentID
-	err := func() error {
+	var whole bool
+	func() {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if f.books == nil {
-			return nil
+			return
 		}
-		if !f.whole {
-			return errPartly
-		}
+		whole = f.whole
 		var clients []clientRow
 		for k := range f.roles.clients {
 			clients = append(clients, f.client(k))
@@ -63,15 +63,25 @@ func (f *feed) whyNot(ctx context.Context, q query) (any, error) {
 			d.Verdicts.Rows = append(d.Verdicts.Rows, verdictRow{Agent: a.ID, Host: a.Host})
 		}
 		d.Verdicts.Total = len(f.books.agents) + len(f.books.away)
-		return nil
 	}()
-	if err != nil || d.Chosen == nil {
+	if d.Chosen == nil {
 		d.Verdicts.Rows = []verdictRow{}
-		return d, err
+		return d, nil
 	}
-	err = f.node.Do(ctx, func(m *master.Machine) {
+	if !whole { // such a viewer learns what proffer why would say
+		_, err := f.node.Ask(ctx, f.principal, msg.GetWaiting{Framework: offer.FrameworkID(d.Chosen.Framework)})
+		if errors.Is(err, master.ErrUnauthorized) {
+			return d, errPartly
+		} else if err != nil {
+			return d, err
+		}
+	}
+	err := f.node.Do(ctx, func(m *master.Machine) {
 		for i, id := range agents {
 			v := m.Explain(offer.FrameworkID(d.Chosen.Framework), role.Name(d.Chosen.Role), id)
+			if !whole && v.Gate == offer.GateKept { // the allocator's sentence describes a task that may be hidden
+				v.Reason = "its free room is kept for another task"
+			}
 			row := &d.Verdicts.Rows[i]
 			row.Reason, row.Offer, row.Free = v.Reason, scalarsOf(v.Offer), v.Gate == 0
 		}

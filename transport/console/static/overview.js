@@ -5,18 +5,21 @@ import { chart } from "./chart.js";
 import { reason } from "./frameworks.js";
 import { bar, fill, legend, link, table } from "./parts.js";
 import { taskTable } from "./tasks.js";
-import { usagePlots } from "./usage.js";
+import { usagePlots, usageTeams } from "./usage.js";
 
 export function overview(page, hash, now, history, backlogs, used) {
   const { head, view } = page;
+  // A team has one colour in all plots. The order of the names changes less often than that of the shares.
+  const teams = [...new Set([...usageTeams(used), ...history?.roles ?? []].map((t) => t.name))].sort();
+  const colour = (team) => `line${teams.indexOf(team.name)}`;
   return [
     h("section", { "aria-labelledby": "full" }, h("h2", { id: "full" }, "How full it is"), usage(head), legend()),
     h("section", { "aria-labelledby": "counts" }, h("h2", { id: "counts", class: "unseen" }, "What there is"), counts(head)),
     h("section", { "aria-labelledby": "roles" }, h("h2", { id: "roles" }, "Roles"), roles(view.roles, now, backlogs)),
     history?.times.length > 1 && h("section", { class: "charts", "aria-label": "The last hour" },
       chart("Used, of the cluster", history.times, history.use.map((r) => ({ ...r, name: resourceName(r.name) })), now),
-      history.roles.length > 0 && chart("Shares of roles", history.times, history.roles, now)),
-    usagePlots(used),
+      history.roles.length > 0 && chart("Shares of roles", history.times, history.roles, now, colour)),
+    usagePlots(used, colour),
     view.failed.total > 0 && h("section", { "aria-labelledby": "failed" },
       h("h2", { id: "failed" }, "Tasks that failed last"), taskTable(view.failed.rows, now)),
   ].filter(Boolean);
@@ -44,7 +47,7 @@ function counts(head) {
 
 const roles = (list, now, backlogs) => table("Roles, their shares and who waits",
   [["Role", ""], ["Share of the cluster", "share"], ["Fair", "number"], ["Weight", "number wide"], ["Holds", "wide"], ["Guarantee", "wide"], ["Limit", "wide"], ["Who waits", "reason"]],
-  list.rows.map((r) => ({
+  list.rows.flatMap((r) => [{
     key: r.role,
     cells: [
       h("span", { class: `role depth${Math.min(r.depth, 6)}` }, r.depth > 0 ? r.role.slice(r.role.lastIndexOf("/") + 1) : r.role),
@@ -57,7 +60,19 @@ const roles = (list, now, backlogs) => table("Roles, their shares and who waits"
       Object.keys(r.limit).length ? amounts(r.limit) : "–",
       clients(r, now, backlogs),
     ],
-  })), "No framework has subscribed yet, and no role has quota.");
+  }, ...users(r)]), "No framework has subscribed yet, and no role has quota.");
+
+/** users returns the rows below a role: what each of its users holds. */
+function users({ role, depth, users: { rows, total } }) {
+  const row = (key, name, share, holds) => ({
+    key: `${role} ${key}`,
+    kind: "user",
+    cells: [h("span", { class: `note depth${Math.min(depth + 1, 6)}` }, name), share, "", "", holds, "", "", ""],
+  });
+  const tasks = (text, q) => h("a", { href: link("tasks", { role, q }) }, text);
+  const all = rows.map((u) => row(`user ${u.name}`, ["user ", tasks(u.name || "unnamed", u.name)], percent(u.share), amounts(u.allocated)));
+  return total > rows.length ? [...all, row("more", tasks(`and ${count(total - rows.length)} more users`), "", "")] : all;
+}
 
 function clients({ frameworks, declining, waiting }, now, backlogs) {
   if (waiting.total === 0 && declining > 0) return h("a", { class: "note", href: "#frameworks" }, `${count(declining)} ${noun(declining, "framework")} declined offers`);

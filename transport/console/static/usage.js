@@ -13,18 +13,26 @@ export async function readUsage(now) {
   return response.ok ? { dates, rows: (await response.json()).rows } : null;
 }
 
-/** usagePlots draws the cpus, and the gpus if any were used. A team has the same colour in both. */
-export function usagePlots(usage) {
-  if (!usage?.rows.length) return false;
-  const sum = (rows, kind) => rows.reduce((all, r) => all + r[kind], 0);
-  const used = kinds.filter(([kind]) => sum(usage.rows, kind) > 0);
+const sum = (rows, kind) => rows.reduce((all, r) => all + r[kind], 0);
+const usedKinds = (usage) => kinds.filter(([kind]) => sum(usage.rows, kind) > 0);
+
+/** usageTeams returns the teams of the plots, the largest first. */
+export function usageTeams(usage) {
+  if (!usage) return [];
+  const used = usedKinds(usage);
   const totals = used.map(([kind]) => sum(usage.rows, kind));
   const teams = [...Map.groupBy(usage.rows, (r) => r.role)]
     .map(([name, rows]) => ({ name, rows, part: Math.max(...used.map(([kind], i) => sum(rows, kind) / totals[i])) }))
     .sort((a, b) => b.part - a.part);
   if (teams.length > named + 1) teams.push({ name: "other teams", rows: teams.splice(named).flatMap((t) => t.rows) });
-  return h("section", { class: "charts", "data-key": "usage", "aria-label": "The last 30 days" }, used.map(([kind, title]) =>
-    plot(title, usage.dates, teams.map((t) => ({ name: t.name, total: sum(t.rows, kind), values: usage.dates.map((d) => sum(t.rows.filter((r) => r.day === d), kind)) })))));
+  return teams;
+}
+
+/** usagePlots draws the cpus, and the gpus if any were used. colour gives a team its class. */
+export function usagePlots(usage, colour) {
+  const teams = usageTeams(usage);
+  return teams.length > 0 && h("section", { class: "charts", "data-key": "usage", "aria-label": "The last 30 days" }, usedKinds(usage).map(([kind, title]) =>
+    plot(title, usage.dates, teams.map((t) => ({ name: t.name, colour: colour(t), total: sum(t.rows, kind), values: usage.dates.map((d) => sum(t.rows.filter((r) => r.day === d), kind)) })))));
 }
 
 const hours = (n) => (n > 0 && n < 0.1 ? "< 0.1" : amount("", n));
@@ -33,10 +41,10 @@ function plot(title, dates, teams) {
   const top = Math.max(...dates.map((_, d) => teams.reduce((all, t) => all + t.values[d], 0)));
   const bars = dates.map((date, d) => {
     let y = 100;
-    return teams.map((t, i) => {
+    return teams.map((t) => {
       const height = (t.values[d] / top) * 85; // the label is above the highest bar
       y -= height;
-      return height > 0 && svg("rect", { class: `line${i}`, x: d * 20 + 2, y, width: 16, height }, svg("title", {}, `${date}, ${t.name}: ${hours(t.values[d])}`));
+      return height > 0 && svg("rect", { class: t.colour, x: d * 20 + 2, y, width: 16, height }, svg("title", {}, `${date}, ${t.name}: ${hours(t.values[d])}`));
     });
   });
   return h("figure", { class: "chart" },
@@ -46,5 +54,5 @@ function plot(title, dates, teams) {
       svg("svg", { viewBox: "0 -1 600 102", preserveAspectRatio: "none", role: "img", "aria-label": `${title}: ${teams.map((t) => `${t.name} ${hours(t.total)}`).join(", ")}` },
         [15, 100].map((at) => svg("line", { class: "grid", x1: 0, x2: 600, y1: at, y2: at })), bars),
       h("span", { class: "from note" }, dates[0]), h("span", { class: "now note" }, "today")),
-    h("ul", {}, teams.map((t, i) => t.total > 0 && h("li", { "data-key": t.name, class: `line${i}` }, t.name, " ", h("b", {}, hours(t.total))))));
+    h("ul", {}, teams.map((t) => t.total > 0 && h("li", { "data-key": t.name, class: t.colour }, t.name, " ", h("b", {}, hours(t.total))))));
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
+	"os"
 	"runtime"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/detect"
 	"github.com/proffer-go/proffer/internal/task/nvidia"
 	"github.com/proffer-go/proffer/resource"
 )
@@ -111,4 +113,18 @@ func TestAgentWaitsForItsDriver(t *testing.T) {
 			require.Equal(t, c.want > 0, n.daemon.status.Load() != nil, name)
 		})
 	}
+}
+
+func TestDriverThatLoadsAtItsFirstUse(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux has this driver")
+	}
+	root := t.TempDir()
+	t.Setenv("PATH", root+":"+os.Getenv("PATH"))
+	require.NoError(t, os.WriteFile(root+"/nvidia-smi", []byte("#!/bin/sh\n"+`mkdir -p "${0%/*}/proc/driver/nvidia/gpus/0"`), 0o700))
+	d := systemDriver{&nvidia.Reader{Root: os.DirFS(root)}}
+	d.makeDevices(t.Context())
+	n, err := driverProber{detect.System().(systemProber), d}.GPUs(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, 1, n)
 }

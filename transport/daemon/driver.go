@@ -33,15 +33,42 @@ type driver interface {
 }
 
 // systemDriver is the driver of this machine.
-type systemDriver struct{}
+type systemDriver struct{ reader *nvidia.Reader }
 
-func (systemDriver) cards() ([]nvidia.Card, error) { return nvidia.Cards(os.DirFS("/")) }
+func newSystemDriver() driver { return systemDriver{&nvidia.Reader{Root: os.DirFS("/")}} }
+
+func (d systemDriver) cards() ([]nvidia.Card, error) { return d.reader.Cards() }
+
+// systemProber is what detect.System returns on every system.
+type systemProber interface {
+	detect.Prober
+	detect.CgroupProber
+	detect.FactProber
+}
+
+// driverProber counts the gpus with a driver that has opened them already.
+type driverProber struct {
+	systemProber
+	driver driver
+}
+
+func (p driverProber) GPUs(ctx context.Context) (int, error) {
+	if all, err := p.driver.cards(); err == nil {
+		return len(nvidia.Usable(all)), nil
+	}
+	return p.systemProber.GPUs(ctx) // it explains the failure
+}
 
 func lacksDevice(c nvidia.Card) bool { return errors.Is(c.Err, fs.ErrNotExist) }
 
-// makeDevices lets nvidia-smi create missing device files. On some systems they appear only when a program uses the driver.
+// isComplete reports whether the driver lists cards, and each has its device file.
+func isComplete(all []nvidia.Card) bool {
+	return len(all) > 0 && !slices.ContainsFunc(all, lacksDevice)
+}
+
+// makeDevices lets nvidia-smi load the driver, and create missing device files. On some systems both appear only at their first use.
 func (d systemDriver) makeDevices(ctx context.Context) {
-	if all, _ := d.cards(); slices.ContainsFunc(all, lacksDevice) {
+	if all, _ := d.cards(); !isComplete(all) {
 		ctx, cancel := context.WithTimeout(ctx, bootPatience)
 		defer cancel()
 		_ = exec.CommandContext(ctx, "nvidia-smi", "-L").Run() // an error: the cards still lack them
@@ -55,18 +82,21 @@ func (c *nodes) awaitDriver(ctx context.Context, d driver, w Worker) error {
 	}
 	optional, told := !needsDriver(w), false
 	listed, usable, until := -1, -1, time.Now().Add(devicesPatience)
+	var retry time.Time // of makeDevices
 	for {
 		all, err := d.cards()
+		if listed < 0 && !isComplete(all) && (len(all) > 0 || !optional) {
+			c.daemon.report(Status{State: AwaitingGPUs}) // before makeDevices, which may outlast the patience of systemd
+		}
 		if n := len(nvidia.Usable(all)); len(all) != listed || n != usable {
 			d.makeDevices(ctx)
 			if told {
 				until = time.Now().Add(bootPatience)
 			}
-			listed, usable = len(all), n
+			listed, usable, retry = len(all), n, time.Now().Add(bootPatience)
 			continue
 		}
-		complete := listed > 0 && !slices.ContainsFunc(all, lacksDevice)
-		if complete || usable > 0 && !time.Now().Before(until) || optional && listed == 0 {
+		if isComplete(all) || usable > 0 && !time.Now().Before(until) || optional && listed == 0 {
 			return nil
 		}
 		if !told {
@@ -76,6 +106,10 @@ func (c *nodes) awaitDriver(ctx context.Context, d driver, w Worker) error {
 			}
 			c.Log.Warn("the agent waits for its gpus; on a machine without Nvidia's cards, remove --detect gpus", "why", err)
 			c.daemon.report(Status{State: AwaitingGPUs})
+		}
+		if !time.Now().Before(retry) { // the driver may have been installed meanwhile
+			d.makeDevices(ctx)
+			retry = time.Now().Add(bootPatience)
 		}
 		select {
 		case <-ctx.Done():

@@ -30,13 +30,22 @@ var ErrExcluded = errors.New("the driver excludes it")
 
 // Cards returns the cards in the order of the PCI bus. root is the root directory of the machine. Without the driver the error wraps
 // fs.ErrNotExist. So does the error of a card without a device file.
-func Cards(root fs.FS) (all []Card, err error) {
-	entries, err := fs.ReadDir(root, cardsDir) // sorted; all addresses have the same length
+func Cards(root fs.FS) ([]Card, error) { return (&Reader{Root: root}).Cards() }
+
+// A Reader reads the cards repeatedly, but opens a usable device only once. Without nvidia-persistenced, each open takes seconds.
+type Reader struct {
+	Root   fs.FS
+	opened []string // minor numbers
+}
+
+// Cards is like the function [Cards].
+func (r *Reader) Cards() (all []Card, err error) {
+	entries, err := fs.ReadDir(r.Root, cardsDir) // sorted; all addresses have the same length
 	if err != nil {
 		return nil, fmt.Errorf("no NVIDIA driver found: %w", err)
 	}
 	for _, e := range entries {
-		all = append(all, readCard(root, e.Name()))
+		all = append(all, r.readCard(e.Name()))
 	}
 	return all, nil
 }
@@ -51,8 +60,8 @@ var (
 	minorForm = regexp.MustCompile(`^[0-9]{1,3}$`)
 )
 
-func readCard(root fs.FS, bus string) Card {
-	fields := readFields(root, path.Join(cardsDir, bus, "information"))
+func (r *Reader) readCard(bus string) Card {
+	fields := readFields(r.Root, path.Join(cardsDir, bus, "information"))
 	c := Card{Bus: bus, UUID: uuidForm.FindString(fields["GPU UUID"])}
 	if model := fields["Model"]; model != "Unknown" {
 		c.Model = model
@@ -60,8 +69,10 @@ func readCard(root fs.FS, bus string) Card {
 	switch minor := fields["Device Minor"]; {
 	case fields["GPU Excluded"] == "Yes", fields["Blacklisted"] == "Yes": // the second is the word of older drivers
 		c.Err = ErrExcluded
-	case minorForm.MatchString(minor):
-		c.Err = tryOpen(root, "dev/nvidia"+minor)
+	case minorForm.MatchString(minor) && !slices.Contains(r.opened, minor):
+		if c.Err = tryOpen(r.Root, "dev/nvidia"+minor); c.Err == nil {
+			r.opened = append(r.opened, minor)
+		}
 	}
 	return c
 }

@@ -41,3 +41,24 @@ func TestShortModel(t *testing.T) {
 		require.Equal(t, want, Card{Model: model}.ShortModel())
 	}
 }
+
+type countingFS struct {
+	fs.FS
+	opens map[string]int
+}
+
+func (c countingFS) Open(name string) (fs.File, error) {
+	c.opens[name]++
+	return c.FS.Open(name)
+}
+
+func TestReaderOpensAUsableDeviceOnce(t *testing.T) {
+	root := countingFS{os.DirFS("testdata/machine"), map[string]int{}}
+	r := Reader{Root: root}
+	for range 3 {
+		all, _ := r.Cards()
+		require.Len(t, Usable(all), 2)
+	}
+	require.Equal(t, 1, max(root.opens["dev/nvidia0"], root.opens["dev/nvidia2"], root.opens["dev/nvidia3"]))
+	require.Equal(t, 3, root.opens["dev/nvidia1"], "a missing device may still appear")
+}

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"go.etcd.io/etcd/client/pkg/v3/transport"
@@ -268,9 +269,22 @@ func (o *options) memberConfig(dir string, insecure bool) (*embed.Config, types.
 	return cfg, all, nil
 }
 
+// isTranslated reports whether this machine lacks an address by which others reach it.
+func isTranslated(ip net.IP) bool {
+	if !ip.IsGlobalUnicast() {
+		return false
+	}
+	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: ip})
+	if err == nil {
+		l.Close()
+	}
+	return errors.Is(err, syscall.EADDRNOTAVAIL)
+}
+
 // bindable returns the address on which the member with the URL u listens: its IP address, or all addresses if u has a host name.
+// With HTTPS it also takes all addresses if a router translates that of u.
 func bindable(u url.URL) url.URL {
-	if net.ParseIP(u.Hostname()) == nil && u.Hostname() != "localhost" {
+	if ip := net.ParseIP(u.Hostname()); ip == nil && u.Hostname() != "localhost" || u.Scheme == "https" && isTranslated(ip) {
 		u.Host = net.JoinHostPort("::", u.Port())
 	}
 	return u

@@ -40,7 +40,8 @@ func serverFlags(f *cli.Flags, cfg *daemon.Server, address, usage string) *serve
 	f.StringVar(&s.credentials, "credentials", "", "`FILE` with the users of the cluster and their passwords: NAME SECRET on each line, or "+
 		`{"credentials":[{"principal":"NAME","secret":"SECRET"}]}`+", or the hashes that proffer user writes. SIGHUP reads it again")
 	f.StringVar(&s.admins, "admins", "", "`NAME,…` of users who may see and change everything. It turns on built-in rules: "+
-		"others read and end only their own runs, and commands run as the Unix user with their principal's name")
+		"others read and end only their own runs, and commands run as the Unix user with their principal's name. "+
+		"file:///PATH names a file with that list, which SIGHUP reads again")
 	f.StringVar(&s.acls, "acls", "", "`FILE` with access control lists in the format of Mesos, or their JSON: "+
 		"what each principal of --credentials may do and read (default: everything). SIGHUP reads it again")
 	f.StringVar(&cfg.CertFile, "tls-cert", "",
@@ -60,8 +61,6 @@ func (s *serverOptions) check(c *cli.Call) (err error) {
 		return errors.New("--tls-key needs --tls-cert")
 	case s.admins != "" && s.acls != "":
 		return errors.New("--admins turns on the built-in rules, and --acls names other rules; remove one")
-	case s.admins != "" && slices.Contains(commaList(s.admins), ""):
-		return errors.New("--admins: want names between commas, such as ops,ann")
 	case s.acls != "" && s.credentials == "" && s.TicketIssuer == "":
 		return errors.New("--acls needs --credentials: without authentication a client could claim to be any principal")
 	}
@@ -74,8 +73,8 @@ func (s *serverOptions) check(c *cli.Call) (err error) {
 	if s.Authorize, err = s.readRules(); err != nil {
 		return err
 	}
-	if s.admins != "" {
-		s.Admins = commaList(s.admins)
+	if s.Admins, err = s.readAdmins(); err != nil {
+		return err
 	}
 	for _, name := range []string{"tls-ca", "etcd-cert", "etcd-cacert"} {
 		if file := flagValue(s.flags, name); file != "" {
@@ -109,6 +108,23 @@ func readUsers(file string) (credentials []mesosv1.Credential, accounts []daemon
 		credentials, err = mesosv1.ReadCredentials(file)
 	}
 	return credentials, accounts, err
+}
+
+// readAdmins reads --admins.
+func (s *serverOptions) readAdmins() (names []string, err error) {
+	list := s.admins
+	if list == "" {
+		return nil, nil
+	}
+	if path, isFile := strings.CutPrefix(list, "file://"); isFile {
+		if list, err = readValue(path); err != nil {
+			return nil, fmt.Errorf("--admins: %w", err)
+		}
+	}
+	if names = commaList(list); slices.ContainsFunc(names, func(n string) bool { return n == "" || strings.ContainsAny(n, "\r\n") }) {
+		return nil, errors.New("--admins: want names between commas, such as ops,ann")
+	}
+	return names, nil
 }
 
 // readRules reads --acls.

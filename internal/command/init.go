@@ -23,7 +23,8 @@ outside FOLDER. Keep FOLDER secret, and back it up: it has the key that signs th
 
 FOLDER/machines has a folder for each machine, which becomes its /etc/proffer. FOLDER/users has a file for each user.
 
-Run it again to add agents or admins, and once a year to renew the certificates. It never overwrites a file that you have edited.
+Run it again to add or remove agents, to add admins, and once a year to renew the certificates. It never overwrites a file that you
+have edited.
 
 `
 
@@ -34,6 +35,7 @@ func initFlags(f *cli.Flags) (check, run cli.Action) {
 	var o setup.Options
 	masters := repeated(f, "master", "`HOST[:PORT]` at which all others reach the master, or three of them between commas")
 	agents := repeated(f, "agents", "`HOST[:PORT],…` at which users reach the agents")
+	remove := repeated(f, "remove", "`HOST,…` of agents that leave the cluster; their files are deleted, and the masters refuse them")
 	admins := repeated(f, "admin", "`NAME` of a user who may see and change everything")
 	f.IntVar(&o.EtcdPort, "etcd-port", 0, fmt.Sprintf("`PORT` at which several masters reach each other (default %d)", setup.EtcdPort))
 	f.BoolVar(&o.GPUs, "gpus", false, "the machines of --agents offer their gpus; they wait until they find a driver")
@@ -48,6 +50,9 @@ func initFlags(f *cli.Flags) (check, run cli.Action) {
 		o.Admins = commaList(*admins...)
 		if o.Masters, err = readAddresses("master", *masters, setup.MasterPort); err == nil {
 			o.Agents, err = readAddresses("agents", *agents, setup.AgentPort)
+		}
+		if err == nil {
+			o.Remove, err = readAddresses("remove", *remove, setup.AgentPort)
 		}
 		return err
 	}
@@ -64,6 +69,10 @@ func initFlags(f *cli.Flags) (check, run cli.Action) {
 		}
 		if r.Etcd {
 			fmt.Fprintln(c.Stdout, "The masters need the build of proffer with etcd.")
+		}
+		for _, a := range o.Remove {
+			fmt.Fprintf(c.Stdout, "%s can join until all masters have the change. If you still own that machine, type there: "+
+				"systemctl disable --now proffer-agent; rm /etc/proffer/agent*\n", a.Host)
 		}
 		if len(r.Changed) == 0 {
 			fmt.Fprintln(c.Stdout, "No file of a machine has changed.")
@@ -118,7 +127,8 @@ func printRollout(w io.Writer, dir string, machines []string) {
 		host = `"[$m]"` // scp needs it for IPv6
 	}
 	fmt.Fprintf(w, `
-Copy the files to the machines, and apply them. Tasks keep running.
+Copy the files to the machines, and apply them. Tasks keep running. But an agent restarts if its flags or its unit have changed,
+and that ends commands with --pty or --stdin.
 
   for m in %s; do
     ssh root@$m mkdir -p /etc/proffer &&

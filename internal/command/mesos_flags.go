@@ -113,11 +113,16 @@ func readFileURL(g *flag.Flag, value string) (string, error) {
 	wants, _ := flag.UnquoteUsage(g)
 	isDir := wants == "DIR" || wants == "REGISTRY" || g.Name == "work_dir"
 	switch info, err := os.Stat(path); {
-	case !ok || wants == "RESOURCES" || wants == "ATTRIBUTES": // the daemon reads these
+	case !ok || wants == "RESOURCES" || wants == "ATTRIBUTES" || g.Name == "admins": // the daemon reads these
 		return value, nil
 	case wants == "FILE" || g.Name == "credential" || isDir && (err != nil || info.IsDir()):
 		return path, nil
 	}
+	return readValue(path)
+}
+
+// readValue returns the text of a file, as the value of a flag.
+func readValue(path string) (string, error) {
 	content, err := cli.ReadFile(path)
 	if err == nil {
 		content, err = usertext.Decode(content)

@@ -24,6 +24,9 @@ func (r *remote) agentClient(hostname, ip string, port int, secure bool) (*mesos
 	switch {
 	case secure:
 		cfg, scheme = checkEither(cmp.Or(r.tls, &tls.Config{}), ip, hostname), "https://"
+		if r.warn != nil {
+			tellExpiry(cfg, hostname, r.warn)
+		}
 	case r.tls != nil && r.credential.Principal != "":
 		return nil, errors.New("the agent speaks plain HTTP, which would show the password to others; start it with --tls-cert")
 	}

@@ -103,13 +103,17 @@ func (s *service) serve(d *daemon.Daemon, err error) error {
 	}
 }
 
-// reload reads the credentials, the access lists and an agent's authorities again. It uses all files or none.
+// reload reads the credentials, the admins, the access lists and an agent's authorities again. It uses all files or none.
 func (s *service) reload(d *daemon.Daemon) error {
 	credentials, accounts, err := readUsers(s.credentials)
 	if err != nil {
 		return fmt.Errorf("--credentials: %w", err)
 	}
 	authorize, err := s.readRules()
+	if err != nil {
+		return err
+	}
+	admins, err := s.readAdmins()
 	if err != nil {
 		return err
 	}
@@ -129,6 +133,7 @@ func (s *service) reload(d *daemon.Daemon) error {
 	if err != nil {
 		return err
 	}
+	d.SetAdmins(admins)
 	d.SetAuthorities(authorities)
 	if i := slices.IndexFunc(known, func(c mesosv1.Credential) bool { return c.Principal == s.principal }); i >= 0 {
 		d.SetSecret(known[i].Secret)

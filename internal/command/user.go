@@ -27,8 +27,15 @@ on; an admin can end them with proffer kill.
 
 `
 
+const userPasswordUsage = `usage: proffer user password FOLDER NAME
+
+Writes FOLDER/users/NAME with a new random password, and prints how to roll the change out. The user keeps all roles and rights.
+
+`
+
 var userCommand = cli.Command{Name: "user", Summary: "add, remove and list the users of a folder of proffer init", Commands: []cli.Command{
 	{Name: "add", Summary: "add a user, or give roles to one", Usage: userAddUsage, Args: cli.ArgsAnywhere, Flags: userAddFlags},
+	{Name: "password", Summary: "replace a user's password", Usage: userPasswordUsage, Args: cli.ArgsAnywhere, Flags: userPasswordFlags},
 	{Name: "remove", Summary: "remove a user", Usage: userRemoveUsage, Args: cli.ArgsAnywhere, Flags: userRemoveFlags},
 	{Name: "list", Summary: "list the users", Usage: "usage: proffer user list FOLDER\n\nLists the users in the FOLDER of proffer init.\n\n",
 		Args: cli.ArgsAnywhere, Flags: userListFlags},
@@ -70,6 +77,17 @@ func userAddFlags(f *cli.Flags) (check, run cli.Action) {
 	}
 }
 
+func userPasswordFlags(*cli.Flags) (check, run cli.Action) {
+	return wantArguments("FOLDER", "NAME"), func(c *cli.Call) error {
+		r, err := setup.ReplacePassword(c.Args[0], c.Args[1])
+		if err == nil {
+			fmt.Fprintf(c.Stdout, "%s has a new password. The old one works until all masters have the change.\n", c.Args[1])
+			printSteps(c, r)
+		}
+		return err
+	}
+}
+
 func userRemoveFlags(*cli.Flags) (check, run cli.Action) {
 	return wantArguments("FOLDER", "NAME"), func(c *cli.Call) error {
 		r, err := setup.RemoveUser(c.Args[0], c.Args[1])
@@ -97,10 +115,11 @@ func (u userRow) cells() []string {
 
 func userListFlags(*cli.Flags) (check, run cli.Action) {
 	return wantArguments("FOLDER"), func(c *cli.Call) error {
-		users, err := setup.Users(c.Args[0])
+		users, warnings, err := setup.Users(c.Args[0])
 		if err != nil {
 			return err
 		}
+		printSteps(c, setup.Result{Warnings: warnings})
 		var rows []userRow
 		for _, u := range users {
 			rows = append(rows, userRow(u))

@@ -94,7 +94,7 @@ func (f *folder) certify(by *authority, host, name string, renew bool) {
 	file, keyFile := onMachine(host, name+".pem"), onMachine(host, name+"-key.pem")
 	old := f.read(file)
 	if old != nil && !by.hasSigned(old) {
-		f.Warnings = append(f.Warnings, f.path(file)+" was edited, so it stays and is not renewed. Remove it to get a new one")
+		f.warn("%s was edited, so it stays and is not renewed. Remove it to get a new one", f.path(file))
 		return
 	}
 	keyText, key := f.key(keyFile, newTLSKey)

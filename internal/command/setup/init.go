@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"net"
 	"net/netip"
 	"os"
@@ -40,8 +41,10 @@ type agent struct {
 	GPUs bool   `json:"gpus,omitempty"`
 }
 
+const agentPrefix = "agent@"
+
 // principal returns the name with which an agent logs in. No user can have it.
-func (a agent) principal() string { return "agent@" + strings.ReplaceAll(a.Host, ":", "_") }
+func (a agent) principal() string { return agentPrefix + strings.ReplaceAll(a.Host, ":", "_") }
 
 // hostName matches names whose last label is not a number, because that would be a mistyped IP address.
 var hostName = regexp.MustCompile(`^([a-z0-9][a-z0-9_-]{0,62}\.){0,8}([0-9][0-9_-]{0,30})?[a-z][a-z0-9_-]{0,62}$`)
@@ -101,9 +104,10 @@ func (s *state) check() error {
 	return failed
 }
 
-// Options say what Init adds. A folder that exists needs none.
+// Options say what Init changes. A folder that exists needs none.
 type Options struct {
 	Masters, Agents []Address
+	Remove          []Address // agents; only their hosts count
 	Admins          []string
 	EtcdPort        int  // 0: the default
 	GPUs            bool // these Agents offer their gpus
@@ -117,7 +121,7 @@ func Init(dir string, o Options, now time.Time) (Result, error) {
 		return Result{}, err
 	}
 	r, err := change(dir, now, func(f *folder) error {
-		if err := f.addMachines(o); err != nil {
+		if err := cmp.Or(f.removeAgents(o), f.addMachines(o)); err != nil {
 			return err
 		}
 		authority := f.authority("ca")
@@ -154,6 +158,31 @@ func makeFolder(dir string) (created bool, err error) {
 		err = fmt.Errorf("%s has other files; name a new or empty folder", dir)
 	}
 	return false, err
+}
+
+// removeAgents removes agents with their files. A master on the same machine keeps its own.
+func (f *folder) removeAgents(o Options) error {
+	for _, gone := range o.Remove {
+		sameHost := func(a Address) bool { return a.Host == gone.Host }
+		i := slices.IndexFunc(f.Agents, func(a agent) bool { return sameHost(a.Address) })
+		switch {
+		case i < 0:
+			return fmt.Errorf("%s is not an agent of %s; --remove takes only agents", gone.Host, f.dir)
+		case slices.ContainsFunc(o.Agents, sameHost):
+			return fmt.Errorf("%s is in both --remove and --agents; remove it first, and add it with a second command", gone.Host)
+		}
+		f.Agents = slices.Delete(f.Agents, i, i+1)
+		names := []string{""} // the machine's whole folder
+		if slices.ContainsFunc(f.Masters, sameHost) {
+			names = []string{"agent.conf", "agent.pem", "agent-key.pem", "agent-password", "agent-ticket-issuer.pem", "proffer-agent.service"}
+		}
+		for _, name := range names {
+			name = onMachine(gone.Host, name)
+			f.write(name, nil, private)
+			maps.DeleteFunc(f.Written, func(written, _ string) bool { return strings.HasPrefix(written, name) })
+		}
+	}
+	return nil
 }
 
 func (f *folder) addMachines(o Options) error {
@@ -206,6 +235,9 @@ func (f *folder) planSecrets(cluster *authority, renew bool) {
 		f.certify(cluster, a.Host, "agent", renew)
 		f.generate(onMachine(a.Host, "agent-ticket-issuer.pem"), ticketIssuer, public)
 		name := onMachine(a.Host, "agent-password")
+		if a.Hash != "" && f.read(name) == nil {
+			f.warn("%s gets a new password. If that machine is stolen or gone, send it nothing: run proffer init with --remove %[1]s", a.Host)
+		}
 		own, err := mesosv1.ParseCredentials(f.secret(name, func() []byte { return fmt.Appendln(nil, a.principal(), rand.Text()) }))
 		if err != nil || own[0].Principal != a.principal() {
 			f.fail(fmt.Errorf("%s has no password for %s; remove the file to get a new one", f.path(name), a.principal()))

@@ -3,9 +3,13 @@ package setup
 import (
 	"embed"
 	"fmt"
+	"io/fs"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/proffer-go/proffer/internal/command/cli"
 )
 
 // files has the script that installs a machine's folder, and copies of the units in cmd/proffer/systemd.
@@ -47,17 +51,13 @@ func (f *folder) planMachines() {
 	}
 	for _, host := range f.machines() {
 		copyTo(host, "apply.sh")
+		f.generateRights(onMachine(host, "admins"), fmt.Appendln(nil, strings.Join(f.admins(), ",")), public)
 	}
 	accounts := f.accounts()
 	for _, m := range f.Masters {
 		copyTo(m.Host, "proffer-master.service")
 		f.generate(onMachine(m.Host, "master.conf"), []byte(f.masterConfig(m)), public)
-		name := onMachine(m.Host, "master-users")
-		if old := f.read(name); old != nil && hashOf(old) != f.Written[name] && hashOf(old) != hashOf(accounts) {
-			// Keeping it would keep a removed user, too.
-			f.fail(fmt.Errorf("%s was edited, and nothing was changed. Move it away, and change users with proffer user", f.path(name)))
-		}
-		f.generate(name, accounts, private)
+		f.generateRights(onMachine(m.Host, "master-users"), accounts, private)
 	}
 	for _, a := range f.Agents {
 		copyTo(a.Host, "proffer-agent.service")
@@ -65,8 +65,37 @@ func (f *folder) planMachines() {
 	}
 }
 
+// generateRights is generate, but it refuses an edited file. Keeping that would keep a removed user or admin, too.
+func (f *folder) generateRights(name string, text []byte, mode fs.FileMode) {
+	if old := f.read(name); old != nil && hashOf(old) != f.Written[name] && hashOf(old) != hashOf(text) {
+		f.fail(fmt.Errorf("%s was edited, and nothing was changed. Move it away, and change users with proffer user", f.path(name)))
+	}
+	f.generate(name, text, mode)
+}
+
+// adminsValue keeps the admins out of the files of flags. So a change needs no restart, and also reaches a daemon with edited flags.
+const adminsValue = "file:///etc/proffer/admins"
+
+// warnOfOtherAdmins warns of each edited file of flags that lists admins itself, as the files of earlier releases do.
+func (f *folder) warnOfOtherAdmins() {
+	for _, name := range slices.Sorted(maps.Keys(f.Written)) {
+		if !strings.HasSuffix(name, ".conf") {
+			continue
+		}
+		text := f.read(name)
+		lines, _ := cli.Lines(text) // the daemon reports errors in the file
+		for _, line := range lines {
+			flag, value, _ := cli.ReadSetting(line)
+			if flag == "admins" && value != nil && *value != adminsValue && hashOf(text) != f.Written[name] {
+				f.warn("%s makes %s admins, whatever proffer user list says. Change that line to \"admins = %s\", and run proffer init",
+					f.path(name), *value, adminsValue)
+			}
+		}
+	}
+}
+
 // serverConfig returns the flags that masters and agents have in common.
-func (s *state) serverConfig(daemon string, a Address) string {
+func serverConfig(daemon string, a Address) string {
 	listen := a
 	if _, err := netip.ParseAddr(a.Host); err != nil && a.Host != "localhost" {
 		listen.Host = "0.0.0.0" // on the machine itself, its name often stands for a loopback address
@@ -78,11 +107,11 @@ hostname = %s
 admins = %s
 tls-cert = /etc/proffer/%[1]s.pem
 tls-key = /etc/proffer/%[1]s-key.pem
-`, daemon, listen, a, a.Host, strings.Join(s.admins(), ","))
+`, daemon, listen, a, a.Host, adminsValue)
 }
 
 func (s *state) masterConfig(a Address) string {
-	text := s.serverConfig("master", a) + `credentials = /etc/proffer/master-users
+	text := serverConfig("master", a) + `credentials = /etc/proffer/master-users
 ticket-key = /etc/proffer/master-ticket-key.pem
 `
 	if s.EtcdPort == 0 {
@@ -106,7 +135,7 @@ func (s *state) agentConfig(a agent) string {
 	if a.GPUs { // without a driver such an agent waits, so it cannot be the default
 		gpus = "detect = gpus\n"
 	}
-	return s.serverConfig("agent", a.Address) + fmt.Sprintf(`master = %s
+	return serverConfig("agent", a.Address) + fmt.Sprintf(`master = %s
 tls-ca = /etc/proffer/ca.pem
 master-credentials = /etc/proffer/agent-password
 ticket-issuer = /etc/proffer/agent-ticket-issuer.pem

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/proffer-go/proffer/role"
@@ -18,12 +19,15 @@ type User struct {
 	Roles []role.Name `json:"roles,omitempty"`
 }
 
-var userName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]{0,31}$`)
+var userName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.@-]{0,127}$`)
 
 // CheckName returns an error if a user cannot have a name.
 func CheckName(name string) error {
 	if !userName.MatchString(name) {
-		return fmt.Errorf("%.80q is not the name of a Unix user; want a letter, and then up to 31 letters, digits or _.-", name)
+		return fmt.Errorf("%.80q is not the name of a Unix user; want a letter, and then up to 127 letters, digits or _.@-", name)
+	}
+	if strings.HasPrefix(name, agentPrefix) {
+		return fmt.Errorf("%q: names that begin with %s are for agents", name, agentPrefix)
 	}
 	return nil
 }
@@ -44,10 +48,14 @@ func (s *state) admins() (names []string) {
 	return names
 }
 
+func (s *state) newLogin(name string, authority []byte) (file string, _ Login) {
+	return "users/" + name, Login{Masters: s.masterURLs(), User: name, Password: rand.Text(), Authority: authority}
+}
+
 // addUser adds a user, and plans the user's file. That file is the only place of the password.
 func (f *folder) addUser(name string, authority []byte) {
 	f.fail(CheckName(name))
-	file, login := "users/"+name, Login{Masters: f.masterURLs(), User: name, Password: rand.Text(), Authority: authority}
+	file, login := f.newLogin(name, authority)
 	if old := f.read(file); old == nil {
 		f.write(file, login.format(), private)
 	} else if left, _ := parseLogin(old); left.User == name && len(left.Password) == len(login.Password) && left.Masters == login.Masters {
@@ -76,7 +84,7 @@ func AddUser(dir, name string, roles []role.Name) (Result, error) {
 			f.keep("ca.pem")
 			f.addUser(name, f.read("ca.pem"))
 		} else if len(roles) == 0 {
-			return fmt.Errorf("%s is a user already. Add roles with --role; for a new password, remove the user first", name)
+			return fmt.Errorf("%s is a user already. Add roles with --role, or replace the password with proffer user password", name)
 		}
 		u := f.user(name)
 		u.Roles = slices.Compact(slices.Sorted(slices.Values(append(u.Roles, roles...))))
@@ -84,14 +92,35 @@ func AddUser(dir, name string, roles []role.Name) (Result, error) {
 	})
 }
 
+// ReplacePassword gives a user a new password and a new file.
+func ReplacePassword(dir, name string) (Result, error) {
+	return changeUsers(dir, func(f *folder) error {
+		if f.user(name) == nil {
+			return errNoUser(name)
+		}
+		f.keep("ca.pem")
+		file, login := f.newLogin(name, f.read("ca.pem"))
+		f.write(file, login.format(), private)
+		f.user(name).Hash, f.UserFiles = hashOf([]byte(login.Password)), []string{f.path(file)}
+		return nil
+	})
+}
+
+func errNoUser(name string) error {
+	return fmt.Errorf("%.80q is not a user; proffer user list names them", name)
+}
+
 // RemoveUser removes a user and the user's file.
 func RemoveUser(dir, name string) (Result, error) {
 	return changeUsers(dir, func(f *folder) error {
 		switch {
 		case f.user(name) == nil:
-			return fmt.Errorf("%.80q is not a user; proffer user list names them", name)
+			return errNoUser(name)
 		case slices.Equal(f.admins(), []string{name}):
 			return fmt.Errorf("%s is the only admin; first add another one with proffer init --admin", name)
+		}
+		if roles := f.user(name).Roles; len(roles) > 0 {
+			f.warn("%s has lost the roles %v. If you add the user again, name them with --role", name, roles)
 		}
 		f.Users = slices.DeleteFunc(f.Users, func(u User) bool { return u.Name == name })
 		if f.read("users/"+name) != nil {
@@ -101,11 +130,16 @@ func RemoveUser(dir, name string) (Result, error) {
 	})
 }
 
-// Users returns the users of a folder.
-func Users(dir string) ([]User, error) {
+// Users returns the users of a folder. It warns of machines that may have other admins.
+func Users(dir string) (_ []User, warnings []string, _ error) {
 	s, err := readState(dir)
 	if err == nil && s.Masters == nil {
 		err = errNoFolder(dir)
 	}
-	return s.Users, err
+	if err != nil {
+		return nil, nil, err
+	}
+	f := &folder{state: s, dir: dir}
+	f.warnOfOtherAdmins()
+	return s.Users, f.Warnings, f.failed
 }

@@ -69,7 +69,7 @@ func TestFolderOfInitGoesOn(t *testing.T) {
 	require.Equal(t, []string{"head.example.org", "gpu1", "gpu2"}, done.Machines)
 	require.Equal(t, keys, read("machines/gpu2/ca.pem")+read("machines/head.example.org/master-ticket-key.pem"))
 	passwordsHold()
-	users, err := setup.Users(dir)
+	users, _, err := setup.Users(dir)
 	require.NoError(t, err)
 	require.Len(t, users, 2)
 	require.Equal(t, []bool{true, false}, []bool{users[0].Admin, users[1].Admin})

@@ -79,6 +79,8 @@ func (o *operator) findAgent(name string) (agentRow, error) {
 		func(a agentRow) bool {
 			return strings.HasPrefix(strings.ToLower(a.Host), strings.ToLower(name)+".") && !isAddress(a.Host)
 		})
+	// A machine that was set up again has the name of its former agent.
+	found = preferred(found, func(a agentRow) bool { return a.State != agentUnreachable }, func(agentRow) bool { return true })
 	switch len(found) {
 	case 0:
 		return agentRow{}, fmt.Errorf("no agent has the host name or id %q; proffer agents lists them", name)

@@ -158,6 +158,16 @@ func parseItem(text string, lo, hi int, o options) (entry, error) {
 		return entry{}, at(start, err)
 	}
 	e := entry{m: statedMeta(name, v.kind, owner), n: int64(v.n.s)}
+	if o.dynamicBy != nil && owner != "" {
+		dynamic := Reservation{Type: Dynamic, Role: e.m.owner}
+		if *o.dynamicBy != "" {
+			dynamic.Principal = o.dynamicBy
+		}
+		if err := checkReservation(dynamic); err != nil {
+			return entry{}, at(lo, err)
+		}
+		e.m = e.m.restacked([]Reservation{dynamic}, "")
+	}
 	if v.kind != KindScalar {
 		e.x = &body{r: v.r, s: v.s}
 	}

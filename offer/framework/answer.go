@@ -20,6 +20,8 @@ type Reply struct {
 // Answer accepts or declines offers. To use several offers together, they must have the same agent and role. Declined
 // offers may be of different agents and roles. Answer only reads the ID and the Agent of an offer. It returns the error
 // of the driver's call.
+//
+// The resources of r must be in the offers exactly, with their reservations. [Plan] finds them for you.
 func Answer(d Driver, r Reply, offers ...msg.Offer) error {
 	if len(offers) == 0 {
 		return fmt.Errorf("answer: %w: no offers; name at least one", ErrCall)

@@ -23,7 +23,7 @@ type driver struct{ queue Queue }
 
 var _ Driver = driver{}
 
-func (d driver) call(m msg.Message) error { return d.queue(msg.Call{Body: m}) }
+func (d driver) call(m msg.Message) error { return d.queue.call(m) }
 
 func (d driver) Accept(ids []msg.OfferID, ops []msg.Operation, f msg.Filters) error {
 	if len(ids) == 0 {
@@ -34,7 +34,7 @@ func (d driver) Accept(ids []msg.OfferID, ops []msg.Operation, f msg.Filters) er
 			return fmt.Errorf("accept: operation %d: %w: Do is nil", i, ErrCall)
 		}
 	}
-	return d.call(msg.Accept{Offers: ids, Operations: ops, Filters: f})
+	return d.call(msg.Accept{Offers: ids, Operations: withReadableNames(ops), Filters: f})
 }
 
 func (d driver) Launch(ids []msg.OfferID, f msg.Filters, tasks ...msg.TaskInfo) error {
@@ -151,6 +151,7 @@ func (d driver) UpdateFramework(f msg.FrameworkInfo) error {
 	if err := checkInfo(f); err != nil {
 		return err
 	}
+	f.Name = readable(f.Name)
 	return d.call(msg.UpdateFramework{Framework: f})
 }
 
@@ -168,6 +169,7 @@ func (d executorDriver) SendStatus(s msg.TaskStatus) error {
 	if err := msg.ValidateID("status: task", string(s.Task)); err != nil {
 		return err
 	}
+	s.Message = msg.CutText(readable(s.Message), msg.DefaultStatusBounds().Text)
 	if err := checkStatus(s); err != nil {
 		return err
 	}
@@ -175,7 +177,7 @@ func (d executorDriver) SendStatus(s msg.TaskStatus) error {
 	if bad != nil && s.State != msg.TaskStaging {
 		return bad
 	}
-	return errors.Join(d.queue(msg.Call{Body: msg.ExecutorUpdate{Status: s}}), bad)
+	return errors.Join(d.queue.call(msg.ExecutorUpdate{Status: s}), bad)
 }
 
 func (d executorDriver) SendMessage(data []byte) error {

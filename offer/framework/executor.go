@@ -6,7 +6,10 @@ import "github.com/proffer-go/proffer/offer/msg"
 // comes after [ExecutorDriver.Stop] or [ExecutorDriver.Abort]. A callback must not wait for the end of a task. Run the task in the
 // background, and report its state by the driver.
 //
-// Embed [NopExecutor] to write only the callbacks that you need.
+// Embed [NopExecutor] to write only the callbacks that you need. If a task is just a Go function, use host.Func instead.
+//
+// An executor can end without Shutdown or Error, for example with its machine or its test. If it has goroutines, make it an [io.Closer]:
+// package host calls Close once, after the last callback, however the executor ends. It ignores the error.
 //
 // [docs/frameworks.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#3-callbacks
 type Executor interface {

@@ -343,7 +343,7 @@ func TestExecutorBounds(t *testing.T) {
 	require.ErrorIs(t, r.d.SendMessage(big), framework.ErrTooLarge)
 	require.ErrorIs(t, r.d.SendStatus(msg.TaskStatus{Task: "t1", Data: big}), framework.ErrTooLarge)
 	for _, s := range []msg.TaskStatus{
-		{Task: "t1", Message: string(big[:64<<10+1])},
+		{Task: "t1", Reason: msg.Reason(big[:64<<10+1])},
 		{Task: "t1", Labels: make([]resource.Label, 257)},
 		{Task: "t1", Labels: []resource.Label{{Key: string(big[:4<<10+1])}}},
 	} {

@@ -20,14 +20,15 @@ const keptEvents = 10_000
 type events struct {
 	begin offer.Time
 
-	mu      sync.Mutex
-	list    []event
-	story   story // the events for dumps
-	known   map[string]bool
-	short   []string // pairs for strings.NewReplacer: a long id and its short form
-	masters int
-	runs    int                      // of executors
-	done    []master.OperationReport // the latest operations that left a master's books, or were refused
+	mu       sync.Mutex
+	list     []event
+	story    story // the events for dumps
+	known    map[string]bool
+	short    []string // pairs for strings.NewReplacer: a long id and its short form
+	masters  int
+	agentIDs map[msg.Node]offer.AgentID
+	runs     int                      // of executors
+	done     []master.OperationReport // the latest operations that left a master's books, or were refused
 }
 
 // event is one event. Its text is only made when it is read.
@@ -43,13 +44,16 @@ type plain string
 
 func (p plain) String() string { return string(p) }
 
-func newEvents() *events { return &events{known: map[string]bool{}} }
+func newEvents() *events {
+	return &events{known: map[string]bool{}, agentIDs: map[msg.Node]offer.AgentID{}}
+}
 
 // add records an event of a node. It skips messages, because their effects are events, too.
 func (e *events) add(o host.Observation) {
 	switch w := o.What.(type) {
-	case host.Sent, host.Delivered:
-		return
+	case host.Sent:
+		e.noteAgentID(w)
+	case host.Delivered:
 	case host.Callback:
 		e.put(event{at: o.Time, node: o.Node, what: callback{w.Call}})
 	case host.ExecutorCallback:

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/proffer-go/proffer/offer/internal/take"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -54,7 +55,7 @@ func pickPort(offered resource.Resources, n uint64) (resource.Resources, bool) {
 		if e.Name() != "ports" || e.Kind() != resource.KindRanges {
 			continue
 		}
-		if one := e.Resource().Clone(); isPlain(one) && one.Ranges.Contains(port) {
+		if one := e.Resource().Clone(); take.Plain(one) && one.Ranges.Contains(port) {
 			one.Ranges = port
 			got, err := resource.New(one)
 			return got, err == nil
@@ -69,7 +70,7 @@ func (g *agent) offeredPorts() resource.Quantities {
 		return resource.Quantities{}
 	}
 	var found []resource.Quantity
-	free, _ := g.free.Filter(isPlain).Ranges("ports")
+	free, _ := g.free.Filter(take.Plain).Ranges("ports")
 	for _, name := range g.line.ports {
 		if n, _ := portOf(name); free.Contains(onlyPort(n)) {
 			found = append(found, resource.Quantity{Name: name, Amount: resource.Whole(1)})

@@ -26,12 +26,12 @@ func (*billing) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcile
 
 func (b *billing) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
-		reply := framework.Reply{RefuseFor: time.Hour}
+		p := framework.Plan(d, o)
+		p.RefuseFor = time.Hour
 		if !b.launched {
-			b.launched = true
-			reply.Tasks = []msg.TaskInfo{{ID: "report", Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "reports"}}}
+			b.launched = p.Launch(msg.TaskInfo{ID: "report", Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "reports"}})
 		}
-		framework.Answer(d, reply, o)
+		p.Answer()
 	}
 }
 

@@ -38,12 +38,13 @@ func (s *steady) reconcile(d framework.HostDriver) {
 
 func (s *steady) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
-		reply := framework.Reply{RefuseFor: time.Hour}
-		if s.task == "" {
-			s.task = "job-" + msg.TaskID(o.ID) // no earlier instance has used this id
-			reply.Tasks = []msg.TaskInfo{{ID: s.task, Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "jobs"}}}
+		p := framework.Plan(d, o)
+		p.RefuseFor = time.Hour
+		id := "job-" + msg.TaskID(o.ID) // no earlier instance has used this id
+		if s.task == "" && p.Launch(msg.TaskInfo{ID: id, Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "jobs"}}) {
+			s.task = id
 		}
-		framework.Answer(d, reply, o)
+		p.Answer()
 	}
 }
 

@@ -25,12 +25,12 @@ func (*store) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcile()
 
 func (s *store) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
-		reply := framework.Reply{RefuseFor: time.Hour}
+		p := framework.Plan(d, o)
+		p.RefuseFor = time.Hour
 		if !s.launched {
-			s.launched = true
-			reply.Tasks = []msg.TaskInfo{{ID: "server", Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "servers"}}}
+			s.launched = p.Launch(msg.TaskInfo{ID: "server", Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "servers"}})
 		}
-		framework.Answer(d, reply, o)
+		p.Answer()
 	}
 }
 

@@ -25,12 +25,12 @@ func (*controller) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconc
 
 func (s *controller) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
-		reply := framework.Reply{RefuseFor: time.Hour}
-		if s.agent == "" {
+		p := framework.Plan(d, o)
+		p.RefuseFor = time.Hour
+		if s.agent == "" && p.Launch(msg.TaskInfo{ID: "game", Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "games"}}) {
 			s.agent = o.Agent
-			reply.Tasks = []msg.TaskInfo{{ID: "game", Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "games"}}}
 		}
-		framework.Answer(d, reply, o)
+		p.Answer()
 	}
 }
 

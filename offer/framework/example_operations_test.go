@@ -28,11 +28,8 @@ func (l *ledger) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 		framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, o)
 	}
 	l.asked = true
-	disk, err := resource.MustParse("disk:100").PushReservation(resource.Reservation{Type: resource.Dynamic, Role: "db"})
-	if err != nil {
-		panic(err)
-	}
-	op := msg.Reserve(disk)
+	principal := d.(framework.HostDriver).Framework().Principal
+	op := msg.Reserve(resource.MustParse("disk(db):100", resource.DynamicBy(principal)))
 	op.ID = "keep-disk"
 	framework.Answer(d, framework.Reply{Operations: []msg.Operation{op}}, offers[0])
 }

@@ -41,11 +41,8 @@ func (s careful) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 		framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, o)
 	}
 	o := offers[0]
-	disk, err := resource.MustParse("disk:100").PushReservation(resource.Reservation{Type: resource.Dynamic, Role: "db"})
-	if err != nil {
-		panic(err)
-	}
-	op := msg.Reserve(disk)
+	principal := d.(framework.HostDriver).Framework().Principal
+	op := msg.Reserve(resource.MustParse("disk(db):100", resource.DynamicBy(principal)))
 	op.ID = "first"
 	s.notes.reservations = []msg.OperationRef{{Operation: "first", Agent: o.Agent}, {Operation: "second", Agent: o.Agent}}
 	framework.Answer(d, framework.Reply{Operations: []msg.Operation{op}}, o) // the scheduler dies before it sends the second

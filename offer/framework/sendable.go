@@ -19,6 +19,9 @@ const sessionBytes = 64 << 10
 // encodedSize returns the size of m on a link. The error wraps ErrTooLarge or ErrCall, and the error of the codec.
 func encodedSize(m msg.Message) (int, error) {
 	text, err := msg.Marshal(m, msg.CodecBounds{Bytes: msg.DefaultCodecBounds().Bytes - sessionBytes})
+	if err == nil && hasResources(m) {
+		_, err = msg.Unmarshal(text)
+	}
 	switch {
 	case errors.Is(err, msg.ErrMessageBound):
 		return 0, fmt.Errorf("%w: %w", ErrTooLarge, err)
@@ -26,6 +29,17 @@ func encodedSize(m msg.Message) (int, error) {
 		return 0, fmt.Errorf("%w: %w", ErrCall, err)
 	}
 	return len(text), nil
+}
+
+// hasResources reports whether m has resources or amounts. Only their reader checks their names and kinds, and it ends the link at an error.
+func hasResources(m msg.Message) bool {
+	switch m := m.(type) {
+	case msg.Accept, msg.SetHint, msg.Subscribe, msg.UpdateFramework:
+		return true
+	case msg.ExecutorUpdate:
+		return !m.Status.Limitation.IsEmpty()
+	}
+	return false
 }
 
 // call queues m if it can be encoded.

@@ -18,30 +18,30 @@ import (
 	"github.com/proffer-go/proffer/offer/offertest"
 )
 
-// patient is the keeper's framework with exact states. It hears that a server is unreachable and not lost, so the keeper waits for it.
+// patient is the supervisor's framework with exact states. It hears that a server is unreachable and not lost, so the supervisor waits for it.
 func patient() msg.FrameworkInfo {
 	aware := info
 	aware.Capabilities.PartitionAware = true
 	return aware
 }
 
-// waiter is a keeper that kills only tasks that run. With exact states, the keeper would kill unknown tasks again and again.
-type waiter struct{ keeper }
+// waiter is a supervisor that kills only tasks that run. With exact states, the supervisor would kill unknown tasks again and again.
+type waiter struct{ supervisor }
 
 func (w *waiter) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
 	if s.Task == w.server || s.State == msg.TaskRunning {
-		w.keeper.StatusUpdate(d, s)
+		w.supervisor.StatusUpdate(d, s)
 	}
 }
 
 // The default search finds harm that heals, and shrinks it to one fault. The same scheduler passes if only the end counts.
 // docs/frameworks.md
 func TestHarmThatHealsIsFound(t *testing.T) {
-	twoWriters := func(c *offertest.Cluster) { c.Scheduler(info, &keeper{}) }
+	twoWriters := func(c *offertest.Cluster) { c.Scheduler(info, &supervisor{}) }
 	forgetful := func(c *offertest.Cluster) {
 		k := &waiter{}
 		c.Scheduler(patient(), k)
-		c.AllowRestart("web", func() framework.Scheduler { k = &waiter{keeper{launches: k.launches}}; return k })
+		c.AllowRestart("web", func() framework.Scheduler { k = &waiter{supervisor{launches: k.launches}}; return k })
 	}
 	for _, x := range []struct {
 		add, always func(*offertest.Cluster)
@@ -66,7 +66,7 @@ func firstLine(report string) string {
 	return line
 }
 
-// A keeper that waits for an unreachable server never has two, and never kills one.
+// A supervisor that waits for an unreachable server never has two, and never kills one.
 // docs/frameworks.md
 func TestAlwaysBlamesNoCorrectScheduler(t *testing.T) {
 	offertest.CheckScheduler(t, func(c *offertest.Cluster) func() error {
@@ -132,7 +132,7 @@ func TestAlwaysThatCannotBe(t *testing.T) {
 		"the master knows no task": func(c *offertest.Cluster) { c.CheckTask("other", msg.TaskRunning) },
 	} {
 		report := check(func(c *offertest.Cluster) func() error {
-			c.Scheduler(info, &keeper{})
+			c.Scheduler(info, &supervisor{})
 			c.Always(func() error { f(c); return nil })
 			return nil
 		})
@@ -145,7 +145,7 @@ func TestAlwaysThatCannotBe(t *testing.T) {
 		defer r.end()
 		c := offertest.Live(r)
 		oneWriter(c)
-		c.Scheduler(info, &keeper{})
+		c.Scheduler(info, &supervisor{})
 		time.Sleep(time.Minute)
 		c.Settle()
 		require.Len(t, r.said, 1)
@@ -153,14 +153,14 @@ func TestAlwaysThatCannotBe(t *testing.T) {
 	})
 }
 
-// spoiler is a keeper whose launches the master refuses.
+// spoiler is a supervisor whose launches the master refuses.
 type spoiler struct {
-	keeper
+	supervisor
 	spoil func(ids []msg.OfferID, task *msg.TaskInfo) []msg.OfferID
 }
 
 func (s *spoiler) ResourceOffers(d framework.Driver, offers []msg.Offer) {
-	s.keeper.ResourceOffers(spoilingDriver{d, s, offers}, offers)
+	s.supervisor.ResourceOffers(spoilingDriver{d, s, offers}, offers)
 }
 
 type spoilingDriver struct {
@@ -222,7 +222,7 @@ func TestFaultsHaveTheWordsOfMethods(t *testing.T) {
 	} {
 		play := func(fault string) string {
 			return check(func(c *offertest.Cluster) func() error {
-				c.Scheduler(info, &keeper{})
+				c.Scheduler(info, &supervisor{})
 				var hit bool
 				c.After(11*time.Second, func() { hit = strings.Contains(strings.Join(c.Events(), "\n"), "fault: "+x.printed) })
 				return func() error {

@@ -43,12 +43,12 @@ func (s durable) Disconnected(framework.Driver) { fmt.Println("disconnected") }
 
 func (s durable) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
-		reply := framework.Reply{RefuseFor: time.Hour}
+		p := framework.Plan(d, o)
+		p.RefuseFor = time.Hour
 		if !s.disk.launched {
-			s.disk.launched = true
-			reply.Tasks = []msg.TaskInfo{{ID: "job", Resources: resource.MustParse("cpus:1"), Command: &msg.CommandInfo{Value: "work"}}}
+			s.disk.launched = p.Launch(msg.TaskInfo{ID: "job", Resources: resource.MustParse("cpus:1"), Command: &msg.CommandInfo{Value: "work"}})
 		}
-		framework.Answer(d, reply, o)
+		p.Answer()
 	}
 }
 

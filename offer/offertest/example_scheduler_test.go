@@ -20,14 +20,15 @@ type pair struct {
 
 func (p *pair) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
-		reply := framework.Reply{RefuseFor: time.Minute}
-		if len(p.on) < 2 && p.on[o.Hostname] == "" {
+		plan := framework.Plan(d, o)
+		plan.RefuseFor = time.Minute
+		id := msg.TaskID(fmt.Sprintf("server-%d", p.started+1))
+		server := msg.TaskInfo{ID: id, Resources: resource.MustParse("cpus:1;mem:512"), Command: &msg.CommandInfo{Value: "httpd"}}
+		if len(p.on) < 2 && p.on[o.Hostname] == "" && plan.Launch(server) {
 			p.started++
-			id := msg.TaskID(fmt.Sprintf("server-%d", p.started))
 			p.on[o.Hostname] = id
-			reply.Tasks = []msg.TaskInfo{{ID: id, Resources: resource.MustParse("cpus:1;mem:512"), Command: &msg.CommandInfo{Value: "httpd"}}}
 		}
-		framework.Answer(d, reply, o)
+		plan.Answer()
 		d.Reconcile(msg.TaskRef{Task: p.on[o.Hostname]}) // updates can get lost
 	}
 	d.Reconcile()

@@ -13,9 +13,9 @@ import (
 	"github.com/proffer-go/proffer/offer/offertest"
 )
 
-// sloppy is the manual's keeper, without some of its calls.
+// sloppy is the manual's supervisor, without some of its calls.
 type sloppy struct {
-	keeper
+	supervisor
 	bug    bug
 	killed map[msg.TaskID]bool
 }
@@ -47,11 +47,11 @@ func (s *sloppy) Reregistered(d framework.Driver, _ msg.MasterInfo) {
 }
 
 func (s *sloppy) ResourceOffers(d framework.Driver, offers []msg.Offer) {
-	s.keeper.ResourceOffers(sloppyDriver{d, s}, offers)
+	s.supervisor.ResourceOffers(sloppyDriver{d, s}, offers)
 }
 
 func (s *sloppy) StatusUpdate(d framework.Driver, u msg.TaskStatus) {
-	s.keeper.StatusUpdate(sloppyDriver{d, s}, u)
+	s.supervisor.StatusUpdate(sloppyDriver{d, s}, u)
 }
 
 // Bugs are also found if they only show when a fault hits one message.

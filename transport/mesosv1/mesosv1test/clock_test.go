@@ -16,12 +16,12 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1/mesosv1test"
 )
 
-// hurried returns a cluster in which a keeper with a short failover timeout runs its first server.
+// hurried returns a cluster in which a supervisor with a short failover timeout runs its first server.
 func hurried(t *testing.T, opts ...offertest.Option) *mesosv1test.Cluster {
 	c := mesosv1test.New(t, opts...)
 	short := info
 	short.FailoverTimeout = time.Minute
-	go host.RunScheduler(t.Context(), &mesosv1.Client{URL: c.URL()}, short, &keeper{})
+	go host.RunScheduler(t.Context(), &mesosv1.Client{URL: c.URL()}, short, &supervisor{})
 	c.AwaitTask("server-1", msg.TaskRunning)
 	return c
 }
@@ -63,12 +63,12 @@ func TestAwaitTaskMovesTheClock(t *testing.T) {
 	c.AwaitTask("server-2", msg.TaskRunning)
 }
 
-// forgetful is a keeper that does not kill a lost server that comes back.
-type forgetful struct{ keeper }
+// forgetful is a supervisor that does not kill a lost server that comes back.
+type forgetful struct{ supervisor }
 
 func (f *forgetful) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
 	if s.Task == f.server {
-		f.keeper.StatusUpdate(d, s)
+		f.supervisor.StatusUpdate(d, s)
 	}
 }
 

@@ -18,36 +18,36 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1/mesosv1test"
 )
 
-// keeper keeps one web server running.
-type keeper struct {
+// supervisor keeps one web server running.
+type supervisor struct {
 	framework.NopScheduler
 	server   msg.TaskID // empty while there is no server
 	launches int
 }
 
-func (k *keeper) ResourceOffers(d framework.Driver, offers []msg.Offer) {
+func (s *supervisor) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	needs := resource.MustParse("cpus:1;mem:128")
 	for _, o := range offers {
-		reply := framework.Reply{RefuseFor: time.Minute} // without tasks, it declines
-		if k.server == "" && o.Resources.Contains(needs) {
-			k.launches++
-			k.server = msg.TaskID(fmt.Sprint("server-", k.launches))
-			reply.Tasks = []msg.TaskInfo{{ID: k.server, Resources: needs, Command: &msg.CommandInfo{Value: "httpd"}}}
+		p := framework.Plan(d, o)
+		p.RefuseFor = time.Minute
+		id := msg.TaskID(fmt.Sprint("server-", s.launches+1))
+		if s.server == "" && p.Launch(msg.TaskInfo{ID: id, Resources: needs, Command: &msg.CommandInfo{Value: "httpd"}}) {
+			s.server, s.launches = id, s.launches+1
 		}
-		report(framework.Answer(d, reply, o))
+		report(p.Answer()) // declines the rest
 	}
-	if k.server != "" {
-		report(d.Reconcile(msg.TaskRef{Task: k.server})) // updates can get lost, so ask for the server
+	if s.server != "" {
+		report(d.Reconcile(msg.TaskRef{Task: s.server})) // updates can get lost, so ask for the server
 	}
 	report(d.Reconcile()) // and for all other tasks
 }
 
-func (k *keeper) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
-	if s.Task == k.server && s.State.Terminal() {
-		k.server = ""
+func (s *supervisor) StatusUpdate(d framework.Driver, u msg.TaskStatus) {
+	if u.Task == s.server && u.State.Terminal() {
+		s.server = ""
 		report(d.Revive()) // asks for offers now
-	} else if s.Task != k.server && !s.State.Terminal() {
-		report(d.Kill(s.Task, s.Agent, msg.KillPolicy{})) // a lost server has come back
+	} else if u.Task != s.server && !u.State.Terminal() {
+		report(d.Kill(u.Task, u.Agent, msg.KillPolicy{})) // a lost server has come back
 	}
 }
 
@@ -62,7 +62,7 @@ var info = msg.FrameworkInfo{Name: "web", User: "www", Roles: []role.Name{"web"}
 
 // run serves the scheduler until ctx ends.
 func run(ctx context.Context, master string) error {
-	return host.RunScheduler(ctx, &mesosv1.Client{URL: master}, info, &keeper{})
+	return host.RunScheduler(ctx, &mesosv1.Client{URL: master}, info, &supervisor{})
 }
 
 func TestOverHTTP(t *testing.T) {

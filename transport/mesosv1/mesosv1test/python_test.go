@@ -23,11 +23,11 @@ func TestPythonFramework(t *testing.T) {
 		t.Skip("there is no python3 here")
 	}
 	c := mesosv1test.New(t, offertest.WithAgents(2, "cpus:1;mem:512"))
-	keeper := exec.Command(python, "testdata/keeper.py", strings.TrimPrefix(c.URL(), "http://"))
-	require.NoError(t, keeper.Start())
+	supervisor := exec.Command(python, "testdata/supervisor.py", strings.TrimPrefix(c.URL(), "http://"))
+	require.NoError(t, supervisor.Start())
 	defer func() {
-		_ = keeper.Process.Kill()
-		_ = keeper.Wait()
+		_ = supervisor.Process.Kill()
+		_ = supervisor.Wait()
 	}()
 	c.AwaitTask("server-1", msg.TaskRunning)
 
@@ -54,7 +54,7 @@ func TestPythonFrameworkUnderFaults(t *testing.T) {
 		t.Skip("there is no python3 here")
 	}
 	mesosv1test.CheckScheduler(t, func(ctx context.Context, c *mesosv1test.Cluster) func() error {
-		go exec.CommandContext(ctx, python, "testdata/keeper.py", strings.TrimPrefix(c.URL(), "http://")).Run()
+		go exec.CommandContext(ctx, python, "testdata/supervisor.py", strings.TrimPrefix(c.URL(), "http://")).Run()
 		return oneServer(c)
 	}, offertest.WithRuns(long.OrMore(t, 40, long.Or(t, 8, 1))))
 }

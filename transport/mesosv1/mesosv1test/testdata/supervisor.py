@@ -1,4 +1,4 @@
-"""A framework in Python's standard library that keeps one server running: python3 keeper.py HOST:PORT"""
+"""A framework in Python's standard library that keeps one server running: python3 supervisor.py HOST:PORT"""
 import http.client
 import json
 import sys
@@ -17,7 +17,7 @@ def post(body, stream_id=None):
 def run():
     """Subscribes, and answers events until the subscription ends."""
     global framework, server, started
-    info = {"user": "nobody", "name": "keeper", "roles": ["web"], "failover_timeout": 3600, "capabilities": [{"type": "MULTI_ROLE"}]}
+    info = {"user": "nobody", "name": "supervisor", "roles": ["web"], "failover_timeout": 3600, "capabilities": [{"type": "MULTI_ROLE"}]}
     subscribe = {"type": "SUBSCRIBE", "subscribe": {"framework_info": info}}
     if framework:
         subscribe["framework_id"] = info["id"] = framework

@@ -16,7 +16,7 @@ import (
 // database creates a volume from its first offer, and launches a server on it, in one call.
 type database struct {
 	framework.NopScheduler
-	volume resource.Resources
+	launched bool
 }
 
 // Reregistered asks for the states of its tasks, because updates can get lost with a connection.
@@ -24,31 +24,14 @@ func (*database) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcil
 
 func (s *database) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
-		if !s.volume.IsEmpty() {
-			fmt.Println("offered", o.Resources)
-			framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, o)
-			continue
+		fmt.Println("offered", o.Resources)
+		p := framework.Plan(d, o)
+		if !s.launched {
+			server := msg.TaskInfo{ID: "server", Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "servers"},
+				Data: fmt.Append(nil, "port ", p.Port())}
+			s.launched = p.Launch(server, framework.Volume{ID: "data", MiB: 100})
 		}
-		reserved, err := resource.MustParse("disk:100").PushReservation(resource.Reservation{Type: resource.Dynamic, Role: "db"})
-		if err != nil {
-			fmt.Println(err)
-			return
-		}
-		for r := range reserved.All() {
-			r.Disk = &resource.Disk{
-				Persistence: &resource.Persistence{ID: "data"},
-				Volume:      &resource.Volume{ContainerPath: "data", Mode: resource.ReadWrite},
-			}
-			if s.volume, err = resource.New(r); err != nil {
-				fmt.Println(err)
-				return
-			}
-		}
-		if err := framework.Answer(d, framework.Reply{
-			Operations: []msg.Operation{msg.Reserve(reserved), msg.Create(s.volume)},
-			Tasks: []msg.TaskInfo{{ID: "server", Resources: resource.MustParse("cpus:1").Add(s.volume),
-				Executor: &msg.ExecutorInfo{ID: "servers"}}},
-		}, o); err != nil {
+		if err := p.Answer(); err != nil {
 			fmt.Println(err)
 		}
 	}
@@ -63,18 +46,18 @@ func (server) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 	d.SendStatus(msg.TaskStatus{Task: t.ID, State: msg.TaskRunning})
 }
 
-// Operations are executed in order, and each can use the results of earlier ones: disk is reserved, becomes a volume,
-// and a task starts on it. The rest of the offer is offered again after 5 seconds.
-func ExampleAnswer() {
+// One answer reserves disk, makes a volume of it, and starts a task with the volume and a port. The rest is offered again after 5 seconds.
+func ExamplePlan() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
 	c.AddMaster(master.Config{})
-	c.AddAgent("agent-1", msg.AgentInfo{Resources: resource.MustParse("cpus:2;disk:500")},
+	c.AddAgent("agent-1", msg.AgentInfo{Resources: resource.MustParse("cpus:2;disk:500;ports:[80-89]")},
 		host.Executors{"servers": func(host.StartInfo) framework.Executor { return server{} }})
-	info := msg.FrameworkInfo{Name: "db", Roles: []role.Name{"db"}, Capabilities: msg.Capabilities{ReservationRefinement: true}}
+	info := msg.FrameworkInfo{Name: "db", Roles: []role.Name{"db"}}
 	c.AddScheduler(info, &database{})
 	c.Advance(10 * time.Second)
 	// Output:
+	// offered cpus:2; disk:500; ports:[80-89]
 	// server TASK_RUNNING
-	// offered cpus:1; disk:400
+	// offered cpus:1; disk:400; ports:[81-89]
 }

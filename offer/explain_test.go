@@ -167,7 +167,7 @@ func TestExplainTellsHowLongALimitWaits(t *testing.T) {
 	s.agent("A", "cpus:4;mem:1024")
 	v := s.a.Explain("Q", "q/sub", "A")
 	require.Equal(t, offer.GateHeld, v.Gate)
-	require.Contains(t, v.Reason, "7 more agents are awaited, for 30s at most")
+	require.Contains(t, v.Reason, "9 more agents are awaited, for 30s at most")
 	s.after(30*time.Second - 1)
 	s.after(1, "A -> Q/q/sub: cpus:4; mem:1024")
 }

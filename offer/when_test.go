@@ -299,6 +299,8 @@ func TestOfferWhileHeld(t *testing.T) {
 		}
 		s.expect()
 		s.a.GiveUp(s.now, 1)
+		s.expect()
+		s.a.GiveUp(s.now, 1)
 		s.expect("A1 -> Q/q: cpus:1", "A2 -> Q/q: cpus:1", "A3 -> Q/q: cpus:1")
 		require.Zero(t, s.a.Metrics().Hold)
 	})

@@ -214,9 +214,9 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 	keep := f.String("keep-room", "72h",
 		"longest `TIME` for which free resources stay idle for a large task that gets no closer to its start. "+
 			"They are kept so that small tasks cannot starve it; 0: never keep any")
-	name := f.String("offer-rules", byDefault, "`RULES` for offers. v1: "+
-		"free resources are offered at once, an unanswered offer ends after a minute, and sub-roles can have quota. mesos: "+
-		"exactly the decisions of Mesos. mesos+hints: the same, but run and submit get their shares, too")
+	name := f.String("offer-rules", byDefault, "`RULES` for offers. v2: "+
+		"users share a role equally, small tasks do not starve large ones, and sub-roles can have quota. v1: the previous version of these. "+
+		"mesos: exactly the decisions of Mesos. mesos+hints: the same, but run and submit get their shares, too")
 	halfLife := f.Duration("half-life", 0, "`TIME` after which past use counts half in the shares of roles and users, such as 168h; "+
 		"0: only present use counts")
 	return func() error {
@@ -229,19 +229,22 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 		case *halfLife < 0:
 			return fmt.Errorf("--half-life %v: want hours, such as 168h, or 0", *halfLife)
 		case *name == "mesos" && *halfLife > 0:
-			return errors.New("--half-life needs --offer-rules v1 or mesos+hints")
+			return errors.New("--half-life needs --offer-rules v2, v1 or mesos+hints")
+		case *name == "v2":
+			cfg.Rules = offer.DefaultRules(offer.V2)
+			cfg.Rules.KeepWhole = room
 		case *name == "v1":
 			cfg.Rules = promptRules()
 			cfg.Rules.KeepWhole = room
 		case *name == "mesos" && f.Has("keep-room") && room > 0:
-			return errors.New("--keep-room needs --offer-rules v1 or mesos+hints")
+			return errors.New("--keep-room needs --offer-rules v2, v1 or mesos+hints")
 		case *name == "mesos+hints":
 			cfg.Rules = offer.StrictDRF()
 			cfg.Rules.Hints, cfg.Rules.HintExact, cfg.Rules.KeepWhole = true, true, room
 		case *name == "mesos":
 			cfg.Rules = offer.StrictDRF()
 		default:
-			return fmt.Errorf("--offer-rules %q: want v1 or mesos+hints, or mesos for exactly the decisions of Mesos", *name)
+			return fmt.Errorf("--offer-rules %q: want v2, v1 or mesos+hints, or mesos for exactly the decisions of Mesos", *name)
 		}
 		cfg.Rules.HalfLife = *halfLife
 		return nil

@@ -18,14 +18,16 @@ import (
 func TestFlagsOfOffersAndAgents(t *testing.T) {
 	read := func(args string) (cfg daemon.LocalConfig) {
 		f := &cli.Flags{FlagSet: flag.NewFlagSet("", flag.ContinueOnError)}
-		offers, worker := offerFlags(f, &cfg.Allocator, &cfg.MaxSubscriptions, "v1"), workerFlags(f, &cfg.Worker)
+		offers, worker := offerFlags(f, &cfg.Allocator, &cfg.MaxSubscriptions, "v2"), workerFlags(f, &cfg.Worker)
 		require.NoError(t, f.Parse(strings.Fields(args)))
 		require.NoError(t, errors.Join(offers(), worker()))
 		return cfg
 	}
-	require.Equal(t, 72*time.Hour, read("").Allocator.Rules.KeepWhole)
-	require.True(t, read("").Allocator.Rules.ByPrincipal)
-	require.Equal(t, promptRules(), read("--keep-room 0").Allocator.Rules)
+	require.Equal(t, offer.DefaultRules(offer.V2), read("").Allocator.Rules)
+	require.Zero(t, read("--keep-room 0").Allocator.Rules.KeepWhole)
+	require.Equal(t, 72*time.Hour, read("--offer-rules v1").Allocator.Rules.KeepWhole)
+	require.True(t, read("--offer-rules v1").Allocator.Rules.ByPrincipal)
+	require.Equal(t, promptRules(), read("--offer-rules v1 --keep-room 0").Allocator.Rules)
 	require.Equal(t, offer.StrictDRF(), read("--offer-rules mesos").Allocator.Rules)
 	hints := offer.StrictDRF()
 	hints.Hints, hints.HintExact, hints.KeepWhole = true, true, time.Minute

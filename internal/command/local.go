@@ -13,6 +13,9 @@ const localUsage = `usage: proffer local [flags]
 Runs a cluster on this machine: a master and agents in one process. They serve the HTTP API of Mesos and run tasks as processes. When
 the cluster is ready, it prints the master's address, then the id and address of each agent. More agents can join it (proffer agent).
 
+By default it decides like Mesos, so that you can test clients of Mesos. Then each proffer run gets a share of its own, and a user with
+more runs gets more. If people share the cluster, pass --offer-rules v2: these are the rules of proffer master.
+
 An interrupt, SIGTERM or closing the terminal ends the cluster and all its tasks within 10 s; a second one kills them at once. On
 Linux this includes processes that have left their task's process group; on other systems they go on.
 

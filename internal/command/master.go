@@ -37,7 +37,7 @@ func masterFlags(f *cli.Flags) (check, run cli.Action) {
 	server := serverFlags(f, &cfg.Server, defaultMaster, "`HOST:PORT` for agents, frameworks and operators")
 	f.StringVar(&cfg.TicketKey, "ticket-key", "",
 		"PEM `FILE` with the key that signs tickets, which clients show to agents instead of passwords")
-	rules := offerFlags(f, &cfg.Allocator, &cfg.MaxSubscriptions, "v1")
+	rules := offerFlags(f, &cfg.Allocator, &cfg.MaxSubscriptions, "v2")
 	timeLimitFlag(f, &cfg.DefaultTime, "default-time", "time limit for commands of run and submit without --time: a `DURATION` such as 4h (default: --max-time)")
 	timeLimitFlag(f, &cfg.MaxTime, "max-time", "refuse runs with a --time above this `DURATION`, such as 7d. "+
 		"Services and other frameworks are exempt (default: no maximum)")

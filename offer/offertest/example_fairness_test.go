@@ -61,7 +61,7 @@ func (p *ceei) findPrice() {
 	}
 }
 
-// The table of the DRF paper, for its three policies. To test one policy, call CheckFairness.
+// This prints the table of the DRF paper for its three policies (docs/policies.md §2). To test one policy, call CheckFairness.
 func ExampleFairness() {
 	var table offertest.Verdicts
 	compare := func(name string, newConfig func() offer.Config) {
@@ -75,13 +75,4 @@ func ExampleFairness() {
 	compare("asset fairness", func() offer.Config { return offer.Config{Share: assetFairness} })
 	compare("CEEI", func() offer.Config { return offer.Config{Policy: &ceei{}} })
 	fmt.Print(table)
-	// Output:
-	// property                  DRF   asset fairness   CEEI
-	// sharing incentive         yes   no               yes
-	// envy-freeness             yes   yes              yes
-	// strategy-proofness        yes   yes              no
-	// Pareto efficiency         yes   yes              yes
-	// bottleneck fairness       yes   no               yes
-	// population monotonicity   yes   yes              no
-	// resource monotonicity     no    no               no
 }

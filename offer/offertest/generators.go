@@ -1,6 +1,7 @@
 package offertest
 
 import (
+	"slices"
 	"time"
 
 	"pgregory.net/rapid"
@@ -263,12 +264,10 @@ func (c Call) agentSpec() offer.AgentSpec {
 }
 
 func (c Call) attributes() resource.Attributes {
-	if c.Rack == "" {
-		return resource.Attributes{}
-	}
-	at, err := resource.NewAttributes(resource.Attribute{Name: "rack", Kind: resource.KindText, Text: c.Rack})
-	if err != nil {
-		return resource.Attributes{} // ParseScript refuses such a rack
+	at, _ := resource.ParseAttributes(c.Attributes) // ParseScript refuses invalid attributes and racks
+	if c.Rack != "" {
+		rack := resource.Attribute{Name: "rack", Kind: resource.KindText, Text: c.Rack}
+		at, _ = resource.NewAttributes(append(slices.Collect(at.All()), rack)...)
 	}
 	return at
 }

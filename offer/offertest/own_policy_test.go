@@ -28,6 +28,12 @@ func (byRack) Plan(c *offer.Cycle) {
 }
 
 func TestByRack(t *testing.T) {
+	offertest.CheckPolicyOn(t, func() offer.Policy { return byRack{} },
+		offertest.Machines(3, "cpus:8;mem:8192", "rack:a"), offertest.Machines(2, "cpus:16;mem:8192", "rack:b;spot:yes"),
+		offertest.Teams("prod", "dev"))
+}
+
+func TestByRackOnInventedClusters(t *testing.T) {
 	offertest.CheckPolicy(t, func() offer.Policy { return byRack{} })
 }
 

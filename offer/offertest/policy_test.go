@@ -33,6 +33,7 @@ func TestCheckPolicyDRF(t *testing.T) {
 func TestCheckPolicyShipped(t *testing.T) {
 	for name, p := range map[string]offer.Policy{"pack": offer.Pack(), "spread": offer.Spread(), "by units": offer.ByUnits()} {
 		t.Run(name, func(t *testing.T) {
+			longUnless(t, name, "by units")
 			offertest.CheckPolicy(t, func() offer.Policy { return p })
 		})
 	}
@@ -54,4 +55,14 @@ hint framework=f1 role=x unit=cpus:1 n=1
 add-agent agent=a1 resources=cpus:6;mem:51
 advance for=1s
 `)
+}
+
+// ByUnits also serves a hint from reserved resources, and a hint that names no memory.
+//
+// docs/policies.md §1
+func TestByUnitsServesEveryHint(t *testing.T) {
+	for total, unit := range map[string]string{"cpus(x):4;mem(x):512": "cpus:1;mem:128", "cpus:4;mem:512": "cpus:1"} {
+		offertest.ReplayPolicy(t, offer.ByUnits,
+			"add-framework framework=f1 roles=x\nhint framework=f1 role=x n=3 unit="+unit+"\nadd-agent agent=a1 resources="+total)
+	}
 }

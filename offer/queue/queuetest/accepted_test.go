@@ -99,6 +99,8 @@ func TestSoundSettingsPass(t *testing.T) {
 			Quota: quotas("eng", "cpus:10", "cpus:14", "eng/db", "cpus:4", "", "eng/web", "cpus:3", ""),
 		}, nil},
 		{"gpus of a sub-role", queue.Config{Quota: quotas("eng", "gpus:8", "", "eng/ml", "gpus:8", "")}, nil},
+		{"a whole machine", queue.Config{Weights: twice, Quota: quotas("owner", "cpus:32;mem:262144;gpus:8", "")}, nil},
+		{"own dominant share", queue.Config{Share: largestOf("cpus", "mem", "gpus"), Reclaim: queue.ForShares}, nil},
 		{"lending", queue.Config{Quota: research, Reclaim: queue.ForGuarantees}, nil},
 		{"stops for shares", queue.Config{Reclaim: queue.ForShares}, nil},
 		{"example of the README", queue.Config{Weights: twice, Reclaim: queue.ForShares}, nil},
@@ -128,7 +130,7 @@ func TestSoundSettingsPass(t *testing.T) {
 			if c.options == nil {
 				c.options = options{gpuMachines}
 			}
-			histories := long.Or(t, 100, 10)
+			histories := long.Or(t, 100, 5)
 			if *seeds > 0 {
 				histories = 100
 			}

@@ -42,6 +42,11 @@ func Check(t testing.TB, cfg queue.Config, options ...Option) {
 	} else {
 		// rapid only draws. Its own shrinking would play thousands of the longest histories.
 		g := newGenerator(s)
+		for _, h = range g.fixedHistories() {
+			if found = s.play(h); found != nil {
+				break
+			}
+		}
 		rapid.Check(quietTest{t}, func(t *rapid.T) {
 			if found == nil {
 				h = g.draw(t)

@@ -17,6 +17,7 @@ import (
 const (
 	mostTeams    = 4   // in one history
 	mostJobs     = 128 // invented jobs are so large that about this many fill the machines, unless there are more machines
+	mostParts    = 32  // the smallest invented job needs this part of a machine
 	widestRatio  = 30  // between the run times in one history
 	smallJobRoom = 8   // a job is small if the machines have room for this many
 )
@@ -44,9 +45,8 @@ func newGenerator(s *setup) *generator {
 	return g
 }
 
-// teamsOfSettings lists the roles that the settings name, and one or two others. It leaves out a role that only groups its sub-roles.
-func (s *setup) teamsOfSettings() (teams []role.Name) {
-	var named []role.Name
+// namedRoles lists the roles with a weight, a quota or a reservation.
+func (s *setup) namedRoles() (named []role.Name) {
 	for _, w := range s.cfg.Weights {
 		named = append(named, w.Role)
 	}
@@ -55,15 +55,26 @@ func (s *setup) teamsOfSettings() (teams []role.Name) {
 	}
 	named = append(named, s.reservers...)
 	slices.Sort(named)
-	named = slices.Compact(named)
+	return slices.Compact(named)
+}
+
+// teamsOfSettings lists the roles that the settings name, and one or two others. It leaves out a role that only groups its sub-roles.
+func (s *setup) teamsOfSettings() (teams []role.Name) {
+	named := s.namedRoles()
 	for _, name := range named {
 		below := slices.DeleteFunc(slices.Clone(named), func(n role.Name) bool { return !n.IsStrictSubroleOf(name) })
 		if len(below) < 2 {
 			teams = append(teams, name)
 		}
 	}
-	for i, want := 1, max(len(teams)+1, 3); len(teams) < want; i++ {
-		if name := role.Name(fmt.Sprint("other", i)); !slices.ContainsFunc(named, func(n role.Name) bool { return n.Top() == name }) {
+	return append(teams, s.otherTeams(max(3-len(teams), 1))...)
+}
+
+// otherTeams returns n roles that the settings do not name.
+func (s *setup) otherTeams(n int) (teams []role.Name) {
+	named := s.namedRoles()
+	for i := 1; len(teams) < n; i++ {
+		if name := role.Name(fmt.Sprint("other", i)); !slices.ContainsFunc(named, func(r role.Name) bool { return r.Top() == name }) {
 			teams = append(teams, name)
 		}
 	}
@@ -164,27 +175,31 @@ func (g *generator) canStart(j queue.Job) bool {
 	return g.empty.Cancel(0, j.ID) == nil && !never
 }
 
+// isBasic reports whether every invented job needs a resource, if its machine has it.
+func (s *setup) isBasic(r int) bool {
+	return slices.Contains([]string{"cpus", "mem", "disk"}, s.names[r])
+}
+
 // invent returns a job that needs a part of some machine. It needs its other resources in about the proportions of that machine.
 func (g *generator) invent(sizes mix) queue.Job {
 	has := pick(g, g.machines...).all
-	parts := pick(g, 4.0, 8, 8, 8, 8, 16, 32)
+	parts := pick(g, 4.0, 8, 8, 8, 8, 16, mostParts)
 	if sizes == anyJobs {
 		parts = pick(g, 1.0, 1, 2, 4, 8, 8)
 	}
 	parts = min(parts, max(math.Floor(mostJobs/float64(len(g.machines))), 1))
 
-	// Every job needs cpus, memory and disk. Only some need gpus or other resources, and then these decide the size.
-	isBasic := func(r int) bool { return slices.Contains([]string{"cpus", "mem", "disk"}, g.names[r]) }
+	// Only some jobs need gpus or other resources, and then these decide the size.
 	var wanted []int
 	for r, amount := range has {
-		if amount > 0 && (isBasic(r) || g.below(3) > 0) {
+		if amount > 0 && (g.isBasic(r) || g.below(3) > 0) {
 			wanted = append(wanted, r)
 		}
 	}
 	if len(wanted) == 0 {
 		wanted = append(wanted, slices.IndexFunc(has, func(amount float64) bool { return amount > 0 }))
 	}
-	lead := wanted[max(slices.IndexFunc(wanted, func(r int) bool { return !isBasic(r) }), 0)]
+	lead := wanted[max(slices.IndexFunc(wanted, func(r int) bool { return !g.isBasic(r) }), 0)]
 	wholeUnits := func(r int, part float64) float64 { return min(math.Ceil(has[r]*part/whole-1e-9)*whole, has[r]) }
 	part := wholeUnits(lead, 1/parts) / has[lead]
 	var needs []resource.Resource
@@ -194,7 +209,7 @@ func (g *generator) invent(sizes mix) queue.Job {
 		case r == lead:
 		case g.names[r] == "cpus":
 			factor = pick(g, 0.25, 0.25, 0.25, 0.5, 1, 1, 2)
-		case g.names[r] == "mem" && isBasic(lead):
+		case g.names[r] == "mem" && g.isBasic(lead):
 			factor = pick(g, 0.5, 1, 2)
 		default:
 			factor = pick(g, 0.5, 1)

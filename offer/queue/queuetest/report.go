@@ -67,8 +67,7 @@ func (s *setup) suspects(h history, f *failure) (list []suspect) {
 		}
 	}
 	cfg := s.cfg
-	add(cfg.Share != nil, "Config.Share", "A team whose share does not grow with its jobs always comes first. Count every resource.",
-		func(c *queue.Config) { c.Share = nil })
+	add(cfg.Share != nil, "Config.Share", s.shareAdvice(h, f), func(c *queue.Config) { c.Share = nil })
 	for i, q := range cfg.Quota {
 		isNear := func(s Stream) bool { return s.Job.Role.IsWithin(q.Role.Top()) }
 		if parentOf(q.Role) != "" && !slices.ContainsFunc(h, isNear) {
@@ -76,7 +75,7 @@ func (s *setup) suspects(h history, f *failure) (list []suspect) {
 		}
 		isOwn := f.property == guarantees && f.team.IsWithin(q.Role)
 		add(!q.Guarantees.IsEmpty() && !isOwn, fmt.Sprintf("the guarantee of %v for %s", q.Guarantees, q.Role),
-			"Until a team has all of its guarantee, it comes first for every resource. Lower the guarantee, or give the team a limit.",
+			s.guaranteeAdvice(h, f),
 			func(c *queue.Config) {
 				for k := range c.Quota {
 					if c.Quota[k].Role.IsWithin(q.Role) {

@@ -33,7 +33,7 @@ var twoZones = []offertest.PolicyOption{
 // randomSite returns a cluster with several zones, some spot machines, and a team prod. That of seed 0 is twoZones.
 func randomSite(seed int) (options []offertest.PolicyOption) {
 	if seed == 0 {
-		return slices.Clone(twoZones)
+		return twoZones
 	}
 	random := rand.New(rand.NewPCG(uint64(seed), 0))
 	kinds := []string{
@@ -152,7 +152,7 @@ func TestCheckPolicyOnAcceptsCorrectPolicies(t *testing.T) {
 	needsAZone := forgetting(func(g offer.Agent) bool { return attributeOf(g, "zone") == "" })
 	policies := []offer.Policy{needsAZone, offer.ByUnits(), nil, offer.Pack(), offer.Spread(), ranked{rank: fairRank}}
 	for seed := range cmp.Or(*sites, long.Or(t, 3, 1)) {
-		for i, p := range policies[:long.Or(t, len(policies), 2)] {
+		for i, p := range policies[:long.Or(t, len(policies), 1)] {
 			t.Run(fmt.Sprintf("policy%d/seed%d", i, seed), func(t *testing.T) { require.False(t, checkOn(t, p, randomSite(seed)...).Failed()) })
 		}
 	}
@@ -160,8 +160,9 @@ func TestCheckPolicyOnAcceptsCorrectPolicies(t *testing.T) {
 
 // docs/policies.md §1
 func TestCheckPolicyOnLeavesOutProperties(t *testing.T) {
-	require.Empty(t, checkOn(t, prodAt(-1), append(randomSite(0), offertest.Fair)...).reports)
-	r := checkOn(t, prodAt(-1), append(randomSite(0), offertest.Turns)...)
+	machine, prod := offertest.Machines(1, "cpus:4"), offertest.Teams("prod")
+	require.Empty(t, checkOn(t, prodAt(-1), machine, prod, offertest.Fair).reports)
+	r := checkOn(t, prodAt(-1), machine, prod, offertest.Turns)
 	require.Contains(t, r.about(offertest.Fair), "`, offertest.Turns)\n")
 }
 

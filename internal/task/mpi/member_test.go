@@ -246,3 +246,10 @@ func TestMemberEndsIfItCannotMeetMember0(t *testing.T) {
 		require.Equal(t, startTime, time.Since(began))
 	})
 }
+
+// A firewall may pass the ports of the members, but not those that MPI picks.
+func TestMPIExecEndsIfItsDaemonCannotConnect(t *testing.T) {
+	g := newGang(t, 1, `echo 'exit $1' >hydra_pmi_proxy; chmod +x hydra_pmi_proxy
+		for status in 1 5; do "$HYDRA_LAUNCHER_EXEC" member+0 ./hydra_pmi_proxy $status; echo after $?; done`)
+	require.Equal(t, "143 after 1\n", g.start(0).end())
+}

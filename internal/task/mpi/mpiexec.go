@@ -14,15 +14,18 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 )
 
 // This file has all that mpiexec sees: its variables, its list of hosts, and the stand-in for ssh.
 
 const (
-	standInName = "proffer-rsh"        // of a link to this program
-	launchFile  = "launch.json"        // for the stand-in
-	dirVariable = "PROFFER_MPI_DIR"    // has these files
-	intelDaemon = "hydra_bstrap_proxy" // the program that Intel MPI starts in each member
+	standInName  = "proffer-rsh"        // of a link to this program
+	launchFile   = "launch.json"        // for the stand-in
+	dirVariable  = "PROFFER_MPI_DIR"    // has these files
+	intelDaemon  = "hydra_bstrap_proxy" // the program that Intel MPI starts in each member
+	mpichDaemon  = "hydra_pmi_proxy"    // the same for MPICH
+	noConnection = 5                    // an exit status of mpichDaemon
 )
 
 // A member is known to mpiexec by a prefix and its rank. The name must not be that of a machine: mpiexec would start the ranks of a local
@@ -124,7 +127,12 @@ func standIn(args []string) (int, error) {
 	for rank := range l.Peers {
 		switch n := strconv.Itoa(rank); args[0] {
 		case mpichPrefix + n:
-			return l.run(context.Background(), rank, line, os.Environ()...)
+			mpiexec := os.Getppid()
+			status, err := l.run(context.Background(), rank, line, os.Environ()...)
+			if status == noConnection && strings.Contains(args[1], mpichDaemon) && os.Getppid() == mpiexec {
+				_ = syscall.Kill(mpiexec, syscall.SIGTERM) // it would wait for ever. The daemon has printed the cause
+			}
+			return status, err
 		case openMPIPrefix + n: // it passes on only the variables of -x, as it does with ssh
 			return l.run(context.Background(), rank, line)
 		}

@@ -19,11 +19,12 @@ import (
 	"github.com/proffer-go/proffer/offer/offertest"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
 )
 
 // Users with endless commands of any size get what they are due, to within one command and a tenth. The clusters are random, with
 // teams, sub-roles, weights, racks, gpus, services and frameworks without hints. The test counts what the agents run, and judges that
-// with a model of its own.
+// with a model of its own. For clusters that change, see TestSharesHoldWhileThingsChange in package offer.
 //
 // Where a task lands is luck, so one cluster in twenty may fall short. None may starve a user.
 func TestEverybodyGetsTheirDue(t *testing.T) {
@@ -55,6 +56,39 @@ func TestUsersShareAFixedPort(t *testing.T) {
 		s.users = []siteUser{{role: "a", cpus: 1, port: 31500}, {role: "a", cpus: 2}, {role: "b", cpus: 1, port: 31500}}
 		require.Greater(t, s.play(t)[0], .9, "seed %d", seed)
 	}
+}
+
+// Nobody sends a hint. The framework with twice the weight comes later, and has larger tasks.
+func TestWeightsHoldWithoutAnyHint(t *testing.T) {
+	s := site{agents: 3, inRack: 1, weights: map[role.Name]int{"a": 1, "b": 2}}
+	s.users = []siteUser{{role: "b", cpus: 2, silent: true}, {role: "a", cpus: 1, silent: true}}
+	require.InDeltaSlice(t, []float64{4, 4}, s.play(t), .5)
+}
+
+// After a failover, the agent with the tasks of a limited role is the last to return. A new agent has joined before it.
+func TestALimitHoldsOverAFailover(t *testing.T) {
+	c := offertest.New(t, offertest.WithRules(offer.DefaultRules(offer.V2)), offertest.WithAgents(1, "cpus:4;mem:4096"),
+		offertest.WithTasks(func(task *offertest.Task) { task.Running() }))
+	limit, err := quota.Parse("lab", "", "cpus:4")
+	require.NoError(t, err)
+	require.NoError(t, c.Operate(msg.UpdateQuota{Configs: []quota.Config{limit}}))
+	info := msg.FrameworkInfo{Name: "lab", User: "ann", Roles: []role.Name{"lab"}, FailoverTimeout: time.Hour, Checkpoint: true}
+	info.Capabilities.MultiRole = true
+	s := &silent{name: "lab", needs: cpusOf(1)}
+	c.Scheduler(info, s)
+	c.Advance(time.Second)
+	require.Equal(t, 4, s.started)
+
+	heal := c.Partition("master", "agent-1")
+	c.KillLeader()
+	c.StartMaster()
+	c.AddAgent("new", "cpus:4;mem:4096")
+	c.Advance(10 * time.Second)
+	require.Equal(t, offer.GateHeld, c.Explain("lab", "lab", "new").Gate)
+	heal()
+	c.Advance(time.Minute)
+	require.Equal(t, offer.GateLimit, c.Explain("lab", "lab", "new").Gate)
+	require.Equal(t, 4, s.started)
 }
 
 const siteCPUs, siteGPUs = 4, 2 // of an agent
@@ -139,8 +173,7 @@ func (s site) largest() int {
 // play returns how many commands each user runs on average. The user of whole agents comes last.
 func (s site) play(t *testing.T) (got []float64) {
 	m := &market{seed: s.seed, agents: s.agents, cpus: siteCPUs, length: commandLength, books: map[string]*book{}}
-	rules := offer.DefaultRules(offer.V1)
-	rules.Coalesce, rules.KeepWhole, rules.ByPrincipal = 3*time.Millisecond, 72*time.Hour, true
+	rules := offer.DefaultRules(offer.V2)
 	opts := []offertest.Option{offertest.WithRules(rules), offertest.WithSeed(s.seed), offertest.WithEvents(0), offertest.WithTasks(m.play)}
 	for i := range s.agents {
 		rack, err := resource.ParseAttributes("rack:" + s.rackOf(i))

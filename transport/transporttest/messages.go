@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
+	"time"
 
 	"github.com/proffer-go/proffer/offer/msg"
 )
@@ -78,6 +79,7 @@ func everyMessage(t TB, h trial) {
 
 // largestMessage checks docs/design.md §4, the size of a message.
 func largestMessage(t TB, h trial) {
+	h.Patience = max(h.Patience, time.Minute) // with the race detector, decoding alone takes seconds
 	size := msg.DefaultCodecBounds().Bytes
 	newRoute(t, h).expect(fmt.Sprintf("a message of the largest size, %d bytes", size), messageOf(size))
 }

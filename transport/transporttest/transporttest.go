@@ -4,7 +4,7 @@
 //		transporttest.Run(t, transporttest.Harness{Open: func() transport.Transport { return mine.New() }})
 //	}
 //
-// If it crosses a network, set [Harness.Pair] instead of Open. Nodes of one transport may never touch that network.
+// If it crosses a network, set [Harness.Pair] instead of Open, because nodes of one transport often reach each other without it.
 //
 // [RunElections] does the same for elections ([docs/design.md §5], [docs/failures.md §7]). The suites use real goroutines. In a bubble of
 // testing/synctest, their waiting takes no real time.
@@ -40,7 +40,7 @@ type Harness struct {
 	Principal func(msg.Node) string
 	// Quiet is how long the suite waits to see that nothing happens. 0: 30 ms.
 	Quiet time.Duration
-	// Patience is how long the suite waits for an event. 0: 10 s.
+	// Patience is how long the suite waits for an event. 0: 10 s. The largest message gets at least a minute.
 	Patience time.Duration
 	// Fill is the number of small messages after which Send must have returned ErrFull, if the receiver does not read.
 	// 0: 1,000,000.

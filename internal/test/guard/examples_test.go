@@ -69,11 +69,11 @@ func TestReadme(t *testing.T) {
 	readme, err := os.ReadFile("README.md")
 	require.NoError(t, err)
 	commands := regexp.MustCompile(`(?m)^go (?:run|test) .*$`).FindAllString(string(readme), -1)
-	require.Equal(t, []string{"go run ./cmd/proffer run -- echo hello", "go test ./..."}, commands)
+	require.Equal(t, []string{"go run ./cmd/proffer demo", "go test ./..."}, commands)
 	programs := block.FindAllStringSubmatch(string(readme), -1)
 	require.Len(t, programs, 3)
 	require.Contains(t, programs[0][1], "package main", "the first one is a whole program")
-	for i, lines := range []int{40, 12, 12} {
+	for i, lines := range []int{50, 12, 12} { // the first has 15 lines of imports
 		require.LessOrEqual(t, strings.Count(programs[i][1], "\n"), lines)
 	}
 }

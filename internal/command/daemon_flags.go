@@ -217,6 +217,8 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 	name := f.String("offer-rules", byDefault, "`RULES` for offers. v2: "+
 		"users share a role equally, small tasks do not starve large ones, and sub-roles can have quota. v1: the previous version of these. "+
 		"mesos: exactly the decisions of Mesos. mesos+hints: the same, but run and submit get their shares, too")
+	spread := f.Bool("spread-tasks", false, "spread the commands of run and submit over the agents. "+
+		"Without it, the rules v2 pack them onto the fullest agents, so that whole agents stay free for large tasks")
 	halfLife := f.Duration("half-life", 0, "`TIME` after which past use counts half in the shares of roles and users, such as 168h; "+
 		"0: only present use counts")
 	return func() error {
@@ -247,6 +249,7 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 			return fmt.Errorf("--offer-rules %q: want v2, v1 or mesos+hints, or mesos for exactly the decisions of Mesos", *name)
 		}
 		cfg.Rules.HalfLife = *halfLife
+		cfg.Rules.PackTasks = cfg.Rules.PackTasks && !*spread
 		return nil
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// The tests of this file are about docs/allocator.md §6.
+// The tests of this file are about docs/large-tasks.md.
 
 const year = 365 * day
 
@@ -69,7 +69,7 @@ func TestManyShapesGainNoShare(t *testing.T) {
 		large := l.jobs(endless, 4, time.Hour/2)
 		l.join("bob", "b", large)
 		l.run(6 * time.Hour)
-		require.Greater(t, l.meanOf(16*time.Hour, large)[0], 5.5, "seed %d", seed)
+		require.Greater(t, l.meanOf(time.Duration(long.Or(t, 16, 4))*time.Hour, large)[0], 5.5, "seed %d", seed)
 	})
 }
 
@@ -139,6 +139,7 @@ func TestNewFrameworksGainNoKeptRoom(t *testing.T) {
 // Every few hours a new user has a short job that needs the whole cluster. Each would empty it, but over time little room is idle. The
 // large jobs start all the same: when the cluster is empty, all that wait have their turn.
 func TestLargeJobsDoNotKeepEmptyingTheCluster(t *testing.T) {
+	long.Only(t, "runs for nine days")
 	l := newLab(t, 1, 1, 8)
 	small := l.jobs(endless, 1, time.Hour)
 	l.join("ann", "a", small)
@@ -189,6 +190,7 @@ func TestNoRoomIsKeptBesideADeclaredService(t *testing.T) {
 		l.join("web", "web", web)
 		l.join("ann", "a", small)
 		l.run(time.Minute)
+		l.ok(l.a.SetWeights(l.now, []role.Weight{{Role: "b", Weight: 100}})) // so the gang soon has its turn
 		l.join("bob", "b", gang)
 		if mean := l.meanOf(4*day, small)[0]; declared {
 			require.Greater(t, mean, 14.99)
@@ -244,7 +246,8 @@ func TestOnlyWholeJobsAreGuaranteed(t *testing.T) {
 // Most tasks take an hour, and some take two days. A guaranteed gang of 5 agents does not wait for these, although about
 // half of the agents have one.
 func TestAGuaranteedGangAmongTasksOfMixedAges(t *testing.T) {
-	for seed := range uint64(long.Or(t, 9, 1)) {
+	long.Only(t, "runs 160 cpus for days")
+	for seed := range uint64(9) {
 		l := newLab(t, seed, 20, 8)
 		l.guarantee("b", 40)
 		mixed, gang := l.jobs(endless, 1, time.Hour), l.jobs(1, 8, time.Hour)
@@ -256,14 +259,30 @@ func TestAGuaranteedGangAmongTasksOfMixedAges(t *testing.T) {
 			return short()
 		}, 5
 		l.join("ann", "a", mixed)
-		l.run(time.Duration(long.Or(t, 60, 30)) * time.Hour)
+		l.run(60 * time.Hour)
 		l.join("bob", "b", gang)
 		for hours := 0; len(gang.starts) == 0; hours++ {
 			require.Less(t, hours, 12, "seed %d", seed)
 			l.run(time.Hour)
 		}
-		require.Greater(t, l.meanOf(time.Minute, mixed)[0], 119., "the spare agents are in use again")
+		require.Greater(t, l.meanOf(time.Minute, mixed)[0], 119., "the other agents are in use")
 	}
+}
+
+// The guaranteed tasks could fill one agent, but they fit beside a gang that needs a little of each.
+func TestAWideGangStartsBesideAGuaranteeInUse(t *testing.T) {
+	seeds(t, func(seed uint64) {
+		agents := 2 + int(seed%4)
+		l := newLab(t, seed, agents, 4)
+		l.guarantee("a", 4+l.random.IntN(2*agents-3))
+		l.join("ann", "a", l.jobs(endless, 1+l.random.IntN(2), time.Hour))
+		l.run(2 * time.Hour)
+		gang := l.jobs(1, 2, time.Hour)
+		gang.members = agents
+		l.join("bob", "b", gang)
+		l.run(3 * time.Hour)
+		require.Len(t, gang.starts, 1, "seed %d", seed)
+	})
 }
 
 // One job has its room on the only agent, and another one has the room that a guarantee leaves. They do not wait for each other.

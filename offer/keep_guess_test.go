@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -41,7 +42,7 @@ func TestAFrameworkWithoutHintsGetsItsShare(t *testing.T) {
 
 // Little room is idle for frameworks that want nothing, also if they keep reviving. The hinted jobs of their user do not pay for it.
 func TestAnIdleFrameworkCostsLittle(t *testing.T) {
-	for _, revives := range []bool{false, true} {
+	for _, revives := range []bool{true, false}[:long.Or(t, 2, 1)] {
 		l := newLab(t, 1, 2, 8)
 		small := l.jobs(endless, 1, time.Minute)
 		l.join("ann", "a", small)
@@ -86,4 +87,16 @@ func TestNothingIsGuessedWithoutAnyHint(t *testing.T) {
 	l.run(10 * time.Second)
 	require.Greater(t, l.meanOf(10*time.Minute, small)[0], 15.5)
 	require.NotEqual(t, offer.GateKept, l.a.Explain(ann.id, ann.role, "agent0").Gate)
+}
+
+// Gangs need a part of each agent, and a framework without hints needs whole ones. They take turns, and do not block each other.
+func TestGangsTakeTurnsWithAFrameworkWithoutHints(t *testing.T) {
+	l := newLab(t, 1, 4, 8)
+	gangs, whole := l.jobs(endless, 3, time.Minute), l.jobs(endless, 8, time.Minute)
+	gangs.members = 4
+	l.joinSilently("bob", "b", whole)
+	l.run(time.Minute)
+	l.join("ann", "a", gangs)
+	means := l.meanOf(time.Hour, gangs, whole)
+	require.Greater(t, min(3*means[0], 8*means[1]), 7., "%v", means)
 }

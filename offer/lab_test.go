@@ -35,6 +35,7 @@ type kind struct {
 	members int // of a gang, each on its own agent; 0: single tasks
 	left    int // jobs that wait
 	service bool
+	limit   time.Duration
 	lasts   func() time.Duration
 
 	running int
@@ -87,7 +88,7 @@ func (l *lab) hint(m *member) {
 	h := offer.Hint{Unit: oneTask.Quantities()}
 	for _, k := range m.kinds {
 		s := offer.Shape{Unit: k.task.Quantities(), Count: k.left * max(k.members, 1), Running: k.running, Members: k.members, Apart: k.members > 0}
-		switch {
+		switch s.TimeLimit = k.limit; {
 		case k.left == 0:
 		case len(h.Shapes) < offer.MaxShapes:
 			h.Shapes = append(h.Shapes, s)
@@ -160,8 +161,10 @@ func (l *lab) launch(m *member, o offer.Offer, used resource.Resources, tasks ..
 		if k.service {
 			m.services[o.Agent] = m.services[o.Agent].Add(k.task.Quantities())
 		}
+		task := offer.Task{Allocation: al, Resources: k.task, Started: l.now, TimeLimit: k.limit}
+		l.ok(l.a.DescribeTask(l.now, task))
 		l.after(k.lasts(), func() {
-			l.ok(l.a.Release(l.now, al, k.task))
+			l.ok(l.a.ReleaseTask(l.now, task))
 			l.count(k, -1)
 			if k.service {
 				m.services[o.Agent] = m.services[o.Agent].Sub(k.task.Quantities())

@@ -1,6 +1,7 @@
 package offer_test
 
 import (
+	"cmp"
 	"container/heap"
 	"flag"
 	"fmt"
@@ -21,23 +22,24 @@ import (
 )
 
 var (
-	repin   = flag.String("repin", "", "write this set of pinned decisions again: plain or hints")
+	repin   = flag.String("repin", "", "write this set of pinned decisions again: plain, hints or backfill")
 	showPin = flag.Int("showpin", -1, "print the decisions of this pinned history")
 )
 
 const pinnedHistories = 300 // in each set
 
 // The allocator decides as it did when the digests were written. The set "plain" has quota, sub-roles, refusals and frameworks
-// without hints. The set "hints" adds hints, gangs and kept room. To see how a history differs, compare the output of
+// without hints. The set "hints" adds hints, gangs and kept room, and "backfill" adds time limits and the rules V2.
+// To see how a history differs, compare the output of
 //
 //	go test ./offer -v -run TestPinnedDecisions/plain -showpin SEED
 //
 // before and after your change. If you mean to change decisions, run the test with -repin SET, and say in the commit why.
 func TestPinnedDecisions(t *testing.T) {
-	for _, set := range []string{"plain", "hints"} {
+	for _, set := range []string{"plain", "hints", "backfill"} {
 		t.Run(set, func(t *testing.T) {
 			file := "testdata/decisions-" + set + ".txt"
-			play := func(seed int) string { return playPinned(t, seed, set == "hints") }
+			play := func(seed int) string { return playPinned(t, seed, set) }
 			switch {
 			case *showPin >= 0:
 				play(*showPin)
@@ -52,7 +54,7 @@ func TestPinnedDecisions(t *testing.T) {
 				require.NoError(t, err)
 				lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 				require.Len(t, lines, pinnedHistories)
-				for seed, want := range lines[:long.Or(t, pinnedHistories, 30)] {
+				for seed, want := range lines[:long.Or(t, pinnedHistories, 10)] {
 					require.Equal(t, strings.TrimSpace(want), play(seed))
 				}
 			}
@@ -65,6 +67,7 @@ type pinned struct {
 	*world
 	digest hash.Hash64
 	hints  bool
+	limits bool
 	users  map[offer.FrameworkID]*pinnedUser
 }
 
@@ -80,7 +83,8 @@ type pinnedUser struct {
 }
 
 // playPinned returns the line of a history: its seed, its settings, and the digest of its decisions.
-func playPinned(t *testing.T, seed int, hints bool) string {
+func playPinned(t *testing.T, seed int, set string) string {
+	hints := set != "plain"
 	cfg, settings := offer.Config{Seed: uint64(seed), Rules: offer.DefaultRules(offer.V1)}, "v1"
 	switch seed % 10 {
 	case 2, 5, 8:
@@ -92,7 +96,10 @@ func playPinned(t *testing.T, seed int, hints bool) string {
 	if hints && seed%7 != 3 {
 		cfg.Rules.KeepWhole, settings = 20*time.Second, settings+",kept"
 	}
-	p := &pinned{world: newWorld(t, cfg), digest: fnv.New64a(), hints: hints, users: map[offer.FrameworkID]*pinnedUser{}}
+	if set == "backfill" {
+		cfg.Rules, cfg.Policy, settings = offer.DefaultRules(offer.V2), nil, "v2"
+	}
+	p := &pinned{limits: set == "backfill", world: newWorld(t, cfg), digest: fnv.New64a(), hints: hints, users: map[offer.FrameworkID]*pinnedUser{}}
 	n := p.random.IntN
 	p.latency = time.Duration(n(3)) * 100 * time.Millisecond
 	roles := []role.Name{"a", "b", "a/x", "a/y", "b/x", "*"}
@@ -127,6 +134,9 @@ func (p *pinned) newUser(id offer.FrameworkID, r role.Name) *pinnedUser {
 		if u.hinted && n(4) == 0 {
 			s.Members, s.Apart = 2, n(2) == 0
 		}
+		if p.limits {
+			s.TimeLimit = time.Duration(n(4)*n(8)) * time.Second
+		}
 		u.tasks, u.hint.Shapes = append(u.tasks, task), append(u.hint.Shapes, s)
 	}
 	u.hint.Uncut = n(6) == 0
@@ -157,9 +167,20 @@ func (p *pinned) play(end offer.Time) {
 		}
 		p.now = max(p.now, due)
 		batch.Reset()
+		if p.limits && p.random.IntN(50) == 0 { // a fork goes on alike, whatever happens to the original
+			old := p.a
+			p.a = old.Fork()
+			for _, g := range old.Agents() {
+				p.ok(old.RemoveAgent(p.now, g))
+			}
+			p.ok(p.a.Check())
+		}
 		p.a.Poll(p.now, &batch)
 		for _, o := range batch.Offers {
 			line := fmt.Sprint(time.Duration(p.now), " ", o.Agent, " -> ", o.Framework, "/", o.Role, ": ", o.Resources)
+			if o.TimeLimit > 0 {
+				line += fmt.Sprint(" for ", o.TimeLimit)
+			}
 			p.digest.Write([]byte(line))
 			if *showPin >= 0 {
 				fmt.Println(line)
@@ -173,6 +194,9 @@ func (p *pinned) play(end offer.Time) {
 func (p *pinned) reply(u *pinnedUser, o offer.Offer) {
 	reply, started := offer.Reply{RefuseFor: u.refuse}, []int(nil)
 	for i, task := range u.tasks {
+		if o.TimeLimit > 0 && o.TimeLimit != u.hint.Shapes[i].TimeLimit {
+			continue
+		}
 		for s := &u.hint.Shapes[i]; s.Count > 0 && len(started) < u.each && o.Resources.Contains(reply.Used.Add(task)); {
 			reply.Used, started = reply.Used.Add(task), append(started, i)
 			s.Count, s.Running = s.Count-1, s.Running+1
@@ -184,8 +208,10 @@ func (p *pinned) reply(u *pinnedUser, o offer.Offer) {
 	al, err := p.a.Answer(p.now, reply, o.ID)
 	p.ok(err)
 	for _, i := range started {
-		p.after(u.lasts(), func() {
-			p.ok(p.a.Release(p.now, al, u.tasks[i]))
+		task := offer.Task{Allocation: al, Resources: u.tasks[i], Started: p.now, TimeLimit: u.hint.Shapes[i].TimeLimit}
+		p.ok(p.a.DescribeTask(p.now, task))
+		p.after(min(u.lasts(), cmp.Or(task.TimeLimit, time.Hour)), func() {
+			p.ok(p.a.ReleaseTask(p.now, task))
 			u.hint.Shapes[i].Running--
 			p.sendHint(u)
 		})

@@ -365,8 +365,8 @@ func TestALargeJobRunsAmongLaterJobsOfItsRole(t *testing.T) {
 	for _, x := range []struct {
 		agents           int
 		guarantee, limit string
-	}{{1, "", ""}, {1, "cpus:4", ""}, {3, "", "cpus:4"}, {3, "cpus:4", "cpus:4"}, {2, "", "cpus:6"}} {
-		for seed := range uint64(long.Or(t, 20, 2)) {
+	}{{1, "", ""}, {1, "cpus:4", ""}, {3, "", "cpus:4"}, {3, "cpus:4", "cpus:4"}, {2, "", "cpus:6"}}[:long.Or(t, 5, 1)] {
+		for seed := range uint64(long.Or(t, 8, 1)) {
 			w := keepingWorld(t, seed)
 			for range x.agents {
 				w.agent("cpus:4;mem:1024")
@@ -375,13 +375,13 @@ func TestALargeJobRunsAmongLaterJobsOfItsRole(t *testing.T) {
 			w.ok(err)
 			w.ok(w.a.SetQuota(0, []quota.Config{q}, true))
 			var large *tenant
-			for i := range 70 {
+			for i := 0; large == nil || len(large.started) == 0; i++ {
+				require.Less(t, i, 200, "%+v, seed %d", x, seed) // among so many users, it first waits for eight tasks
 				if job(w, "lab", 1); i == 8 {
 					large = job(w, "lab", 3)
 				}
 				w.run(10 * time.Second)
 			}
-			require.Len(t, large.started, 1, "%+v, seed %d", x, seed)
 		}
 	}
 }

@@ -34,7 +34,7 @@ func (c *client) notCounted(but *offer) (wait tasks) {
 func (c *client) count(o *offer) {
 	before := c.notCounted(o)
 	after := before
-	c.spend(&after, o.agent, o.b.Res.Quantities(), o.gang)
+	c.spend(&after, o.agent, o.b.Res.Quantities(), o.job)
 	o.tasks = make([]int, len(c.shapes)) // a fork may share the old list
 	for i := range c.shapes {
 		o.tasks[i], c.shapes[i].offered = before[i]-after[i], c.shapes[i].Count-after[i]

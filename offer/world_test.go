@@ -16,7 +16,7 @@ import (
 
 // world runs an allocator in virtual time, with frameworks that answer its offers. It sees only what frameworks see.
 type world struct {
-	t       *testing.T
+	t       testing.TB
 	a       *offer.Allocator
 	random  *rand.Rand
 	now     offer.Time
@@ -63,7 +63,7 @@ func (e *events) Pop() (last any) {
 	return last
 }
 
-func newWorld(t *testing.T, cfg offer.Config) *world {
+func newWorld(t testing.TB, cfg offer.Config) *world {
 	a, err := offer.New(cfg)
 	require.NoError(t, err)
 	return &world{t: t, a: a, random: rand.New(rand.NewPCG(cfg.Seed, 1)), tenants: map[offer.FrameworkID]*tenant{}}

@@ -2,8 +2,11 @@ package queue_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"runtime"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -100,4 +103,69 @@ func heap() uint64 {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return m.HeapAlloc
+}
+
+// BenchmarkManyBlockedJobs measures the Polls that find one job behind many that do not fit.
+func BenchmarkManyBlockedJobs(b *testing.B) {
+	for range b.N {
+		b.StopTimer()
+		r := manyBlockedJobs(b)
+		b.StartTimer()
+		r.Poll(r.now, &r.out)
+		r.submit("fits", "a", "cpus:1;mem:1")
+		r.Poll(r.now, &r.out)
+	}
+}
+
+// BenchmarkTargets measures one event while roles with large jobs gain their shares of a full cluster. No job has an estimate.
+func BenchmarkTargets(b *testing.B) {
+	for _, size := range [][2]int{{1000, 200}, {1000, 2000}, {10_000, 200}} {
+		b.Run(fmt.Sprintf("agents=%d,roles=%d", size[0], size[1]), func(b *testing.B) { benchmarkTargets(b, size[0], size[1]) })
+	}
+}
+
+func benchmarkTargets(b *testing.B, agents, roles int) {
+	r, random, cpus := newRig(b, queue.Config{}), rand.New(rand.NewPCG(1, 2)), 0
+	for i := range agents {
+		n := 8 << (i % 3)
+		cpus += n
+		require.NoError(b, r.AddAgent(0, offer.AgentSpec{ID: agentID(i), Total: scalars(n, n*4096+i, 0)}))
+	}
+	number := 0
+	submit := func(j *queue.Job) {
+		number++
+		j.ID, j.Data = queue.JobID(fmt.Sprint(number)), j
+		if err := r.Submit(r.now, *j); err != nil {
+			b.Fatal(err)
+		}
+	}
+	var running []queue.Start
+	poll := func() {
+		r.Poll(r.now, &r.out)
+		running = append(running, r.out.Start...)
+	}
+	for _, sizes := range [][]int{{1, 2, 4}, {8}} {
+		for i, n := range slices.Repeat(sizes, roles/4) {
+			j := queue.Job{Role: role.Name(fmt.Sprint("r", i, "-", n)), Needs: scalars(n, n*1024+random.IntN(2048), 0)}
+			for range 2 + 2*cpus/roles/n {
+				submit(&j)
+			}
+		}
+		poll()
+	}
+	var all, longest time.Duration
+	for b.Loop() {
+		began, at, last := cpuTime(), random.IntN(len(running)), len(running)-1
+		r.now = r.now.Add(minutes(10) / time.Duration(len(running)))
+		if err := r.Finish(r.now, running[at].Job); err != nil {
+			b.Fatal(err)
+		}
+		submit(running[at].Data.(*queue.Job))
+		running[at], running = running[last], running[:last]
+		poll()
+		took := cpuTime() - began
+		all, longest = all+took, max(longest, took)
+	}
+	b.ReportMetric(float64(all)/float64(b.N), "ns/op")
+	b.ReportMetric(longest.Seconds(), "longest-s")
 }

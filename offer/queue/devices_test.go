@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/resource"
@@ -90,7 +91,7 @@ func TestPropertyLeastWasteDecidesAsWithoutMemory(t *testing.T) {
 	eachSeed(t, 8, 2, func(seed uint64) {
 		r, f := rand.New(rand.NewPCG(seed, 11)), newFloor(t, queue.Config{Fill: queue.LeastWaste})
 		shares := []int{4, 1000}[seed%2]
-		for step := range 2000 {
+		for step := range long.Or(t, 2000, 120) {
 			if step%5 == 0 {
 				f.must(f.AddAgent(f.now, offer.AgentSpec{ID: agentID(step), Total: scalars(32, 0, 2<<r.IntN(3))}))
 			}

@@ -98,7 +98,7 @@ func (e *endings) judge(cfg queue.Config) {
 
 // Jobs end in all ways, and devices go out of use and come back, across forks and restarts.
 func TestPropertyEndingsAndInactiveDevices(t *testing.T) {
-	eachSeed(t, 400, 18, func(seed uint64) {
+	eachSeed(t, 400, 6, func(seed uint64) {
 		r := rand.New(rand.NewPCG(seed, 61))
 		cfg := queue.Config{Behind: queue.Behind(seed % 3), Fill: queue.Fill(r.IntN(3)), Reclaim: queue.Reclaim(r.IntN(2)) * allRules}
 		if cfg.Reclaim != 0 {

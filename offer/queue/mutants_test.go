@@ -42,5 +42,7 @@ var finders = map[string]string{
 	"targets-without-tree.txt":    "TestPropertyMixedRolesGetWhatTheyAreDue",
 	"one-job-at-a-time.txt":       "TestLargeJobsReachTheirShareSoon",
 	"no-move-beside-stops.txt":    "TestPropertyNoPreferredAgentIsLeftFree",
+	"guarantee-never-met.txt":     "TestPropertySharesAgreeWithTheAllocator",
+	"no-idle-budget.txt":          "TestPropertyOversizedJobsIdleLittle",
 	"asks-kept.txt":               "TestPropertyRandomHistories",
 }

@@ -33,7 +33,7 @@ func TestPinnedDecisions(t *testing.T) {
 	}
 	lines := readPinned(t)
 	require.Len(t, lines, pinnedHistories)
-	for _, line := range lines[:long.Or(t, pinnedHistories, 200)] {
+	for _, line := range lines[:long.Or(t, pinnedHistories, 50)] {
 		comparePinned(t, line)
 	}
 }

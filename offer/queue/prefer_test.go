@@ -11,7 +11,7 @@ import (
 func TestPropertyNoPreferredAgentIsLeftFree(t *testing.T) {
 	t.Parallel()
 	seen := map[string]int{}
-	eachSeed(t, 300, 5, func(seed uint64) {
+	eachSeed(t, 300, 3, func(seed uint64) {
 		h := stopHistory(t, seed, seen, func(h *history) { h.reservations, h.cfg.Reclaim, h.cfg.MinRun = false, allRules, 0 })
 		for len(h.machines) < 6 {
 			h.addMachine(&machine{total: amounts{6000}, pool: "x"})

@@ -18,13 +18,13 @@ import (
 
 // rig is a queue that is checked after every call.
 type rig struct {
-	t *testing.T
+	t testing.TB
 	*queue.Queue
 	now offer.Time
 	out queue.Batch
 }
 
-func newRig(t *testing.T, cfg queue.Config, agents ...string) *rig {
+func newRig(t testing.TB, cfg queue.Config, agents ...string) *rig {
 	q, err := queue.New(cfg)
 	require.NoError(t, err)
 	r := &rig{t: t, Queue: q}
@@ -310,7 +310,7 @@ func TestBadJobs(t *testing.T) {
 	require.True(t, errors.Is(err, queue.ErrConfig))
 }
 
-func TestManyBlockedJobsDelayNobody(t *testing.T) {
+func manyBlockedJobs(t testing.TB) *rig {
 	r := newRig(t, queue.Config{}, slices.Repeat([]string{"cpus:8;mem:100"}, 100)...)
 	for i := range 100 {
 		r.submit(queue.JobID(fmt.Sprint("runs", i)), "a", "cpus:7;mem:1")
@@ -319,11 +319,14 @@ func TestManyBlockedJobsDelayNobody(t *testing.T) {
 	for i := range 10_000 {
 		r.submit(queue.JobID(fmt.Sprint("blocked", i)), "a", fmt.Sprintf("cpus:2;mem:%g", 1+float64(i)/1000))
 	}
-	start := time.Now()
+	return r
+}
+
+func TestManyBlockedJobsDelayNobody(t *testing.T) {
+	r := manyBlockedJobs(t)
 	r.Poll(r.now, &r.out)
 	r.submit("fits", "a", "cpus:1;mem:1")
 	require.Equal(t, []queue.JobID{"fits"}, r.poll())
-	require.Less(t, time.Since(start), 5*time.Second)
 }
 
 func TestAJobWithoutCPUsFindsAnAgentThatHasNoneFree(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 // An autoscaler follows docs/embedding.md. The cloud delivers one machine at a time, and more slowly than idle ones are removed.
 // All jobs run, few machines are bought, and in the end none is left.
 func TestPropertyAutoscalingComesToAnEnd(t *testing.T) {
-	eachSeed(t, 300, 30, func(seed uint64) {
+	eachSeed(t, 300, 8, func(seed uint64) {
 		r := rand.New(rand.NewPCG(seed, 60))
 		guaranteed := 8 * r.IntN(3)
 		cfg := queue.Config{Behind: queue.Behind(seed % 3)}

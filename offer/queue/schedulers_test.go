@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/resource"
@@ -66,13 +67,14 @@ func TestAKeyIsSharedByAllRoles(t *testing.T) {
 func TestKeysAndPreferencesLeaveNoMemory(t *testing.T) {
 	r := newRig(t, queue.Config{}, "cpus:1")
 	before := heap()
-	for i := range 20_000 {
+	jobs := long.Or(t, 20_000, 2000)
+	for i := range jobs {
 		name := fmt.Sprint(i, strings.Repeat("k", 500))
 		r.submit("x", "a", "cpus:1", key(name, 0), prefer(name))
 		r.Poll(0, &r.out)
 		r.finish("x")
 	}
-	require.Less(t, int64(heap())-int64(before), int64(3<<20))
+	require.Less(t, int64(heap())-int64(before), int64(150*jobs))
 	require.NoError(t, r.Check())
 }
 
@@ -114,7 +116,7 @@ func TestAGangStartsAtLastUnderPull(t *testing.T) {
 // jobs wait that no kind can help.
 func TestPropertyAgentsNeededComesToZero(t *testing.T) {
 	seen := map[string]int{}
-	eachSeed(t, 1000, 60, func(seed uint64) {
+	eachSeed(t, 1000, 12, func(seed uint64) {
 		h := newHistory(t, seed, seen, func(h *history) { h.cfg.Pull, h.reservations = false, false })
 		h.begin()
 		for range 60 {

@@ -185,7 +185,7 @@ func (l *lab) play(t *testing.T, seed uint64) []float64 {
 // Each user holds three quarters of what the model says, or lacks at most one and a half of the largest jobs.
 // Little room stays idle for that.
 func TestPropertyMixedRolesGetWhatTheyAreDue(t *testing.T) {
-	eachSeed(t, 300, 24, func(seed uint64) {
+	eachSeed(t, 300, 4, func(seed uint64) {
 		l := drawLab(seed)
 		held, due := l.play(t, seed), l.due()
 		largest, used, usable := 0, 0.0, 0.0

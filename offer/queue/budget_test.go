@@ -1,0 +1,114 @@
+package queue_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/role"
+)
+
+// crowd is a cluster of 32 cpus. Some roles always have jobs of one cpu waiting, of which a few are long.
+type crowd struct {
+	*floor
+	rand  *rand.Rand
+	roles []role.Name
+}
+
+func newCrowd(t *testing.T, cfg queue.Config, r *rand.Rand, roles int) *crowd {
+	agents := 1 << r.IntN(3)
+	c := &crowd{floor: newFloor(t, cfg, slices.Repeat([]string{fmt.Sprint("cpus:", 32/agents)}, agents)...), rand: r}
+	for i := range roles {
+		c.roles = append(c.roles, role.Name(fmt.Sprint("small", i)))
+	}
+	c.step()
+	return c
+}
+
+// step lets a minute pass, and returns the idle cpus.
+func (c *crowd) step() (idle int) {
+	for _, name := range c.roles {
+		for c.waiting[name] <= 32/len(c.roles) {
+			c.add(1, name, 1, minutes(1+c.rand.IntN(8)+c.rand.IntN(8)/7*20))
+		}
+	}
+	c.pass(time.Minute)
+	idle = 32 - c.cpus("wide")
+	for _, name := range c.roles {
+		idle -= c.cpus(name)
+	}
+	return idle
+}
+
+// waitFor returns the minutes until a job has started.
+func (c *crowd) waitFor(id queue.JobID) (waited int) {
+	for ; c.began[id] == 0; waited++ {
+		require.Less(c.t, waited, 20_000, "%s does not start", id)
+		c.step()
+	}
+	return waited
+}
+
+// One of many roles submits job after job for most of the cluster. Little idles for them, and yet they go on starting.
+func TestPropertyOversizedJobsIdleLittle(t *testing.T) {
+	eachSeed(t, 30, 1, func(seed uint64) {
+		const steps = 3000
+		r := rand.New(rand.NewPCG(seed, 80))
+		c, idle, jobs := newCrowd(t, queue.Config{Fill: queue.Fill(r.IntN(2))}, r, 9+r.IntN(4)), 0, 0 // among fewer, 24 cpus are due
+		for step := range steps {
+			if c.waiting["wide"]+c.cpus("wide") == 0 {
+				c.add(1, "wide", 8, time.Minute, count(3+r.IntN(2)), takes(minutes(r.IntN(2))))
+				jobs++
+			}
+			if step%100 == 0 {
+				c.Queue = c.Fork()
+			}
+			idle += c.step()
+		}
+		require.Less(t, float64(idle)/32/steps, 0.03, "seed %d", seed)
+		require.GreaterOrEqual(t, jobs-c.waiting["wide"], 2, "seed %d", seed)
+	})
+}
+
+func TestOnlyOversizedJobsAreDeferred(t *testing.T) {
+	const deferred = "no room is kept for it yet"
+	c := newCrowd(t, queue.Config{Weights: []role.Weight{{Role: "heavy", Weight: 20}}}, rand.New(rand.NewPCG(1, 2)), 10)
+	require.Less(t, c.waitFor(c.add(1, "wide", 8, time.Minute, count(4))), 60, "the first one")
+	c.step()
+	second, modest := c.add(1, "wide", 8, time.Minute, count(4)), c.add(1, "heavy", 8, time.Minute, count(2))
+	require.NotContains(t, c.Explain(modest), deferred)
+	require.Less(t, c.waitFor(modest), 60)
+	require.Contains(t, c.Explain(second), deferred)
+}
+
+func TestLargeJobsFollowEachOtherSoonAmongFewRoles(t *testing.T) {
+	c := newCrowd(t, queue.Config{}, rand.New(rand.NewPCG(1, 2)), 1)
+	for range 4 {
+		require.Less(t, c.waitFor(c.add(1, "wide", 8, time.Minute, count(4))), 120)
+		c.step()
+	}
+}
+
+// The cluster has idled for so long that the debt would last for years. That does not defer a job for ever.
+func TestADeferredJobStartsAtLast(t *testing.T) {
+	f := newFloor(t, queue.Config{Weights: []role.Weight{{Role: "wide", Weight: 0.01}}}, "cpus:2")
+	f.add(1, "small", 1, 1000*time.Hour, takes(1000*time.Hour))
+	f.settle()
+	f.add(1, "wide", 2, time.Minute)
+	f.add(1, "small", 1, minutes(2))
+	f.settle()
+	f.pass(1000 * time.Hour)
+	f.pass(time.Minute)
+	second, waited := f.add(1, "wide", 2, time.Minute), 0
+	for ; f.began[second] == 0; waited++ {
+		require.Less(t, waited, 20_000)
+		f.add(1-f.waiting["small"], "small", 1, minutes(2))
+		f.pass(time.Minute)
+	}
+	require.Greater(t, waited, 1000, "it was deferred")
+}

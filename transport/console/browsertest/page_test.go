@@ -159,3 +159,17 @@ func TestChangeAWeight(t *testing.T) {
 	holds(t, ctx, "location.hash === '#overview'")
 	require.Equal(t, []role.Weight{{Role: "web", Weight: 3}}, weights())
 }
+
+// The plots list their teams in different orders.
+func TestTeamHasOneColour(t *testing.T) {
+	ctx := open(t, 1600)
+	do(t, ctx, chromedp.Navigate(local(t, "--resources", "cpus:1;mem:1024;disk:100")))
+	showsView(t, ctx, "overview")
+	require.Equal(t, "b line1,c line2,c line2,a line0,b line1", ask[string](t, ctx, `import("/console/overview.js").then(({ overview }) => {
+		const page = { head: { resources: [], tasks: {} }, view: { roles: { rows: [] }, failed: {} } };
+		const history = { times: [1, 2], use: [], roles: ["b", "c"].map((name) => ({ name, values: [0, 1] })) };
+		const used = { dates: ["d"], rows: ["b", "a", "c"].map((role, i) => ({ role, day: "d", cpu_hours: i + 1, gpu_hours: 0 })) };
+		return overview(page, {}, 3, history, {}, used).flatMap((part) => [...part.querySelectorAll(".chart li")])
+			.map((item) => item.dataset.key + " " + item.className).join();
+	})`))
+}

@@ -70,5 +70,5 @@ func ExampleNew() {
 	c.CheckBooks()
 	c.CheckTask("server-2", msg.TaskFinished) // this check fails
 	// Output:
-	// offertest: task server-2 is TASK_RUNNING, not TASK_FINISHED
+	// offertest: task server-2 is TASK_RUNNING, not TASK_FINISHED; it is simulated: call Finish, or use WithTasks(RunFor(…)) and Advance
 }

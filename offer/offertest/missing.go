@@ -16,7 +16,7 @@ import (
 // whyMissing says why a task does not run, as the end of a failure.
 func (c *Cluster) whyMissing(id msg.TaskID) string {
 	if u, told := c.events.lastStatus(id); told {
-		return c.events.brief("; its last update was: " + status(u))
+		return c.events.brief("; its last update was: " + status(u) + c.whyUnreported(u))
 	}
 	if len(c.clients) == 0 {
 		return "; the cluster has no scheduler: add one with Scheduler"
@@ -30,18 +30,38 @@ func (c *Cluster) whyMissing(id msg.TaskID) string {
 	s := c.Snapshot()
 	for _, f := range s.Master.Frameworks {
 		if n := offersOf(s.Master.Offers, f.Info.ID); n > 0 {
-			fmt.Fprintf(&b, "\n%q has not answered %d offers: answer each one%s", f.Info.Name, n, c.needsLive())
+			fmt.Fprintf(&b, "\n%q has not answered %d offers: answer each one, and end each Plan with Answer%s", f.Info.Name, n, c.needsLive())
 			continue
 		}
 		if last, any := lastCallback(c.events, func(at msg.Node, x framework.OnOffers) bool { return at == f.Node && len(x.Offers) > 0 }); any {
 			o := last.Offers[len(last.Offers)-1]
-			fmt.Fprintf(&b, "\n%q was last offered %s of %s; if the task fits, look at the error of Answer", f.Info.Name, o.Resources, o.Hostname)
+			fmt.Fprintf(&b, "\n%q was last offered %s of %s; compare the names and amounts with the task and its volumes, and look at the error of Answer",
+				f.Info.Name, o.Resources, o.Hostname)
 		} else {
 			fmt.Fprintf(&b, "\n%q has got no offer", f.Info.Name)
 		}
 		b.WriteString(c.whyNot(s, f))
 	}
 	return c.events.brief(b.String())
+}
+
+// whyUnreported explains a task that a new master has not heard of yet. u is its last update.
+func (c *Cluster) whyUnreported(u msg.TaskStatus) string {
+	s := c.Snapshot()
+	runs := slices.ContainsFunc(s.Agents, func(a AgentState) bool { return a.Runs && a.ID == u.Agent })
+	known := slices.ContainsFunc(s.Master.Agents, func(a master.AgentReport) bool { return a.Info.ID == u.Agent })
+	if u.State.Terminal() || !runs || known {
+		return ""
+	}
+	return "; its agent has not registered with this master yet: heal any partition, and call Advance"
+}
+
+// whyUnfinished says how a simulated task finishes. It returns "" for other tasks.
+func (c *Cluster) whyUnfinished(id msg.TaskID) string {
+	if !slices.ContainsFunc(c.playedTasks(), func(t *Task) bool { return t.Info.ID == id }) {
+		return ""
+	}
+	return "; it is simulated: call Finish, or use WithTasks(RunFor(…)) and Advance"
 }
 
 // agentsPerGate is how many agents a failure names for one reason.

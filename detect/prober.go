@@ -69,9 +69,9 @@ type Fact struct {
 // Fixed is a [Prober] that returns its fields. Use it for tests, and for hosts whose values are known.
 type Fixed struct {
 	Processors int
-	Memory     uint64 // bytes
+	Memory     uint64 // bytes, not MiB: 16 << 30 is 16 GiB
 	Disk       uint64 // bytes, for every path
-	Devices    int
+	Devices    int    // gpus; they count only with Options.GPUs.Enabled
 	Limits     CgroupLimits
 	Known      []Fact
 	Broken     map[string]error // errors by the names of the probes

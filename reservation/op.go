@@ -17,12 +17,16 @@ var (
 )
 
 // Reserve changes Source into Resources, with other reservations ([docs/reservations.md §2]). If Source is empty, the operation adds
-// the last reservation of Resources.
+// the last reservation of Resources. That one must be dynamic. This reserves two cpus for the role db, as the principal ops:
+//
+//	reservation.Reserve{Resources: resource.MustParse("cpus(db):2", resource.DynamicBy("ops"))}
+//
+// A static reservation needs no operation. It is a part of the agent's resources: "cpus:4;cpus(db):8" is 12 cpus, 8 of them for db.
 //
 // [docs/reservations.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#2-reserve-and-unreserve
 type Reserve struct{ Resources, Source resource.Resources }
 
-// Unreserve removes the last reservation of Resources ([docs/reservations.md §2]).
+// Unreserve removes the last reservation of Resources ([docs/reservations.md §2]). Write them as in [Reserve], with the same principal.
 //
 // [docs/reservations.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#2-reserve-and-unreserve
 type Unreserve struct{ Resources resource.Resources }

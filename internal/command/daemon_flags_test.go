@@ -29,6 +29,8 @@ func TestFlagsOfOffersAndAgents(t *testing.T) {
 	require.True(t, read("--offer-rules v1").Allocator.Rules.ByPrincipal)
 	require.Equal(t, promptRules(), read("--offer-rules v1 --keep-room 0").Allocator.Rules)
 	require.Equal(t, offer.StrictDRF(), read("--offer-rules mesos").Allocator.Rules)
+	require.True(t, read("--offer-rules v2").Allocator.Rules.PackTasks)
+	require.False(t, read("--offer-rules v2 --spread-tasks").Allocator.Rules.PackTasks)
 	hints := offer.StrictDRF()
 	hints.Hints, hints.HintExact, hints.KeepWhole = true, true, time.Minute
 	require.Equal(t, hints, read("--offer-rules mesos+hints --keep-room 1m").Allocator.Rules)

@@ -31,7 +31,7 @@ func startWithDriver(t *testing.T, driver string, env []string, args ...string) 
 	return agent, strings.Fields(line)[1]
 }
 
-// docs/gpus.md: while all cards are busy, an operator leaves one out, and the agent learns their model. All commands go on.
+// docs/cluster/gpus.md: while all cards are busy, an operator leaves one out, and the agent learns their model. All commands go on.
 func TestLeaveOutACard(t *testing.T) {
 	t.Parallel()
 	driver := t.TempDir()
@@ -67,7 +67,7 @@ func TestLeaveOutACard(t *testing.T) {
 
 func TestHealthCheckOfTheManual(t *testing.T) {
 	t.Parallel()
-	script := blocksOfManual(t, "gpus.md", "A broken card")[0]
+	script := blocksOfManual(t, "cluster/gpus.md", "A broken card")[0]
 	for answer, healthy := range map[string]bool{
 		`[ $1 = --id=0,2 ] && echo 0, 41`: true, "echo GPU is lost; exit 15": false,
 		"echo '0, [Unknown Error]'": false, "echo '2, [GPU requires reset]'": false,

@@ -21,13 +21,13 @@ import (
 
 // filesOfManual returns the files in /etc/proffer that the manual shows, by their names.
 func filesOfManual(t *testing.T) map[string]string {
-	files := map[string]string{}
-	for _, name := range []string{"operating", "security"} {
-		page, err := os.ReadFile("../../docs/" + name + ".md")
-		require.NoError(t, err)
-		for _, f := range regexp.MustCompile("(?s)`/etc/proffer/([a-z.]+)`[^\n]*\n\n```\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
-			files[f[1]] = f[2]
-		}
+	acls, err := os.ReadFile("../../docs/cluster/acls.json")
+	require.NoError(t, err)
+	files := map[string]string{"acls": string(acls)}
+	page, err := os.ReadFile("../../docs/cluster/operating.md")
+	require.NoError(t, err)
+	for _, f := range regexp.MustCompile("(?s)`/etc/proffer/([a-z.]+)`[^\n]*\n\n```\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
+		files[f[1]] = f[2]
 	}
 	return files
 }
@@ -35,7 +35,7 @@ func filesOfManual(t *testing.T) map[string]string {
 // A cluster starts with the files of the manual as they stand there, and its job and the steps that take a machine out work on it.
 func TestManualOfOperators(t *testing.T) {
 	long.Only(t, "starts real daemons")
-	page, err := os.ReadFile("../../docs/operating.md")
+	page, err := os.ReadFile("../../docs/cluster/operating.md")
 	require.NoError(t, err)
 	ca, dir := newAuthority(t), t.TempDir()
 	here := strings.NewReplacer("/etc/proffer", dir, "/var/lib/proffer", dir, "master.example.com:5050", "127.0.0.1:0", "agent-1.example.com:5051", "127.0.0.1:0").Replace

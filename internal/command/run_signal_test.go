@@ -48,7 +48,7 @@ func TestRecipeForCheckpoints(t *testing.T) {
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("it needs Python")
 	}
-	blocks, dir := blocksOfManual(t, "tools.md", "Checkpoints"), t.TempDir()
+	blocks, dir := blocksOfManual(t, "cluster/recipes.md", "Checkpoints"), t.TempDir()
 	for name, text := range map[string]string{"train.sh": blocks[1], "train.py": blocks[2], "model.py": model} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}

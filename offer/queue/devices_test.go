@@ -18,7 +18,7 @@ import (
 
 func share(part float64) func(*queue.Job) { return func(j *queue.Job) { j.GPUShare = part } }
 
-// Shares fill the fullest device, never reach across two, and count as gpus for quota (docs/sharing.md §3).
+// Shares fill the fullest device, never reach across two, and count as gpus for quota (docs/queue/preemption.md §3).
 func TestSharesOfDevices(t *testing.T) {
 	r := newRig(t, queue.Config{Quota: []quota.Config{quotaOf("b", "", "gpus:1")}}, "gpus:4")
 	r.submit("pair", "a", "", share(0.6), count(2))

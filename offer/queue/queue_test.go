@@ -67,7 +67,7 @@ func (r *rig) finish(ids ...queue.JobID) {
 	}
 }
 
-// docs/queue.md §1
+// docs/queue/README.md §1
 func TestSharesAreExactWhateverEnds(t *testing.T) {
 	r := newRig(t, queue.Config{Weights: []role.Weight{{Role: "b", Weight: 3}}}, "cpus:4", "cpus:4", "cpus:4")
 	var running []queue.JobID
@@ -101,7 +101,7 @@ func TestRolesBelowAnotherShareItsPart(t *testing.T) {
 	require.Equal(t, "cpus:6", r.Held("ops").String())
 }
 
-// docs/queue.md §1
+// docs/queue/README.md §1
 func TestPriorityThenOrderOfSubmission(t *testing.T) {
 	r := newRig(t, queue.Config{}, "cpus:1")
 	r.submit("first", "a", "cpus:1")
@@ -113,7 +113,7 @@ func TestPriorityThenOrderOfSubmission(t *testing.T) {
 	}
 }
 
-// docs/queue.md §1
+// docs/queue/README.md §1
 func TestMembersStartTogetherOrNotAtAll(t *testing.T) {
 	r := newRig(t, queue.Config{}, "cpus:60", "cpus:40")
 	r.submit("x", "a", "cpus:1", count(100))
@@ -126,7 +126,7 @@ func TestMembersStartTogetherOrNotAtAll(t *testing.T) {
 	require.Equal(t, []queue.JobID{"y"}, r.poll())
 }
 
-// docs/queue.md §3
+// docs/queue/README.md §3
 func TestALostAgentsJobsWaitAgainInFront(t *testing.T) {
 	r := newRig(t, queue.Config{}, "cpus:2", "cpus:2")
 	for i := range 6 {
@@ -185,7 +185,7 @@ func TestALimitRefusesAllMembers(t *testing.T) {
 	require.Equal(t, []queue.JobID{"three"}, r.poll())
 }
 
-// docs/queue.md §2
+// docs/queue/README.md §2
 func TestShortJobsFillInBeforeALargeOne(t *testing.T) {
 	r := newRig(t, queue.Config{}, "cpus:4")
 	r.submit("runs", "a", "cpus:3", takes(10))
@@ -203,7 +203,7 @@ func TestShortJobsFillInBeforeALargeOne(t *testing.T) {
 	require.Equal(t, []queue.JobID{"large"}, r.poll())
 }
 
-// docs/queue.md §2
+// docs/queue/README.md §2
 func TestALargeJobDoesNotWaitForEver(t *testing.T) {
 	r := newRig(t, queue.Config{}, "cpus:4", "cpus:4")
 	var running []queue.JobID
@@ -225,7 +225,7 @@ func TestALargeJobDoesNotWaitForEver(t *testing.T) {
 	t.Fatal("it still waits: ", r.Explain("large"))
 }
 
-// docs/queue.md §2
+// docs/queue/README.md §2
 func TestWaitAndPass(t *testing.T) {
 	for behind, want := range map[queue.Behind][]queue.JobID{queue.Wait: nil, queue.Pass: {"small"}} {
 		r := newRig(t, queue.Config{Behind: behind}, "cpus:4")
@@ -239,7 +239,7 @@ func TestWaitAndPass(t *testing.T) {
 	}
 }
 
-// docs/queue.md §1
+// docs/queue/README.md §1
 func TestPackAndSpread(t *testing.T) {
 	for fill, want := range map[queue.Fill]int{queue.Pack: 1, queue.Spread: 4} {
 		r := newRig(t, queue.Config{Fill: fill}, "cpus:4", "cpus:4", "cpus:4", "cpus:4")

@@ -17,7 +17,7 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// The roles come one after the other, each with more jobs than it can run (docs/sharing.md §1).
+// The roles come one after the other, each with more jobs than it can run (docs/queue/preemption.md §1).
 func TestWhatRolesHoldAfterStops(t *testing.T) {
 	each := func(guarantee, limit string, names ...string) (list []quota.Config) {
 		for _, name := range names {
@@ -181,7 +181,7 @@ func timeOfA(f *floor, days, cpus int, runs map[role.Name]time.Duration) float64
 	return 100 * float64(used["a"]) / float64(used["a"]+used["b"])
 }
 
-// docs/sharing.md §2
+// docs/queue/preemption.md §2
 func TestFairnessOverTime(t *testing.T) {
 	type lengths = map[role.Name]time.Duration
 	for halfLife, want := range map[time.Duration][]float64{0: {86, 14, 50, 50}, 24 * time.Hour: {50.6, 73.9, 23, 50}} {

@@ -14,7 +14,7 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// An autoscaler follows docs/embedding.md. The cloud delivers one machine at a time, and more slowly than idle ones are removed.
+// An autoscaler follows docs/queue/embedding.md. The cloud delivers one machine at a time, and more slowly than idle ones are removed.
 // All jobs run, few machines are bought, and in the end none is left.
 func TestPropertyAutoscalingComesToAnEnd(t *testing.T) {
 	eachSeed(t, 300, 8, func(seed uint64) {

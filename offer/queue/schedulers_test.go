@@ -16,7 +16,7 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// This file tests what docs/embedding.md describes. The random histories have all of it, too.
+// This file tests what docs/queue/embedding.md describes. The random histories have all of it, too.
 
 func key(name string, limit int) func(*queue.Job) {
 	return func(j *queue.Job) { j.Key, j.KeyLimit = name, limit }

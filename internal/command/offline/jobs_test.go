@@ -133,7 +133,7 @@ func TestJobsOfSlurm(t *testing.T) {
 	const file = "../../../offer/queue/workload/testdata/sacct.txt"
 	printed, err := os.ReadFile(file)
 	require.NoError(t, err)
-	manual, err := os.ReadFile("../../../docs/replay.md")
+	manual, err := os.ReadFile("../../../docs/queue/replay.md")
 	require.NoError(t, err)
 	header, _, _ := strings.Cut(string(printed), "\n")
 	for _, text := range []string{jobsUsage, string(manual)} {

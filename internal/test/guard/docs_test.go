@@ -16,7 +16,7 @@ import (
 var (
 	heading  = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	rules    = regexp.MustCompile(`^(\d+)\. `)
-	citation = regexp.MustCompile(`docs/([a-z]+\.md)|§(\d+(?:\.\d+)*)`)
+	citation = regexp.MustCompile(`docs/([\w/-]+\.md)|§(\d+(?:\.\d+)*)`)
 )
 
 // TestCitations holds that each citation, such as "docs/roles.md §2, §4", leads to a numbered section of the manual, and that
@@ -131,6 +131,16 @@ func TestLinks(t *testing.T) {
 	}
 }
 
+func TestIndexListsEveryPage(t *testing.T) {
+	t.Chdir(projectRoot)
+	pages := manual(t)
+	for name := range pages {
+		if name != "README.md" && !strings.Contains(pages["README.md"], "]("+name+")") {
+			t.Errorf("docs/README.md has no link to %s", name)
+		}
+	}
+}
+
 // anchors are the names by which headings are linked to.
 func anchors(text string) (list []string) {
 	for _, h := range heading.FindAllStringSubmatch(text, -1) {
@@ -140,18 +150,20 @@ func anchors(text string) (list []string) {
 	return list
 }
 
-// manual is the text of each page under docs.
+// manual is the text of each page, by its path below docs.
 func manual(t *testing.T) map[string]string {
 	t.Helper()
-	files, err := filepath.Glob("docs/*.md")
+	docs, pages := os.DirFS("docs"), map[string]string{}
+	err := fs.WalkDir(docs, ".", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(name, ".md") {
+			return err
+		}
+		text, err := fs.ReadFile(docs, name)
+		pages[name] = string(text)
+		return err
+	})
 	require.NoError(t, err)
-	require.NotEmpty(t, files)
-	pages := map[string]string{}
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		require.NoError(t, err)
-		pages[filepath.Base(file)] = string(text)
-	}
+	require.NotEmpty(t, pages)
 	return pages
 }
 
@@ -171,10 +183,10 @@ func testFiles(t *testing.T) map[string]string {
 	return files
 }
 
-// TestEveryFileOfTheQueueIsOnItsMap holds that the tables of files in docs/queue-inside.md name each file of offer/queue once.
+// TestEveryFileOfTheQueueIsOnItsMap holds that the tables of files in docs/queue/inside.md name each file of offer/queue once.
 func TestEveryFileOfTheQueueIsOnItsMap(t *testing.T) {
 	t.Chdir(projectRoot)
-	_, tables, found := strings.Cut(manual(t)["queue-inside.md"], "\n## The files\n")
+	_, tables, found := strings.Cut(manual(t)["queue/inside.md"], "\n## The files\n")
 	require.True(t, found)
 	tables, _, _ = strings.Cut(tables, "\n## ")
 	var listed, present []string
@@ -188,5 +200,5 @@ func TestEveryFileOfTheQueueIsOnItsMap(t *testing.T) {
 			present = append(present, filepath.Base(file))
 		}
 	}
-	require.ElementsMatch(t, present, listed, "list A has the files of offer/queue, and list B the files in docs/queue-inside.md")
+	require.ElementsMatch(t, present, listed, "list A has the files of offer/queue, and list B the files in docs/queue/inside.md")
 }

@@ -23,13 +23,14 @@ with SparkContext(conf=conf) as spark:
         time.sleep(0.2)
 `
 
-// TestEngines plays docs/engines.md.
+// TestEngines plays the three teams of docs/cluster/recipes.md.
 func TestEngines(t *testing.T) {
 	debian(t, "openssl", "procps")
 	// Debian's package of Redis would start a server of its own.
 	sparkBin, redisBin, m := conda(t, "spark", "pyspark", "openjdk=17"), conda(t, "redis", "redis-server"), mpich(t)
-	redis, spark := recipe(t, "engines.md", "Redis"), recipe(t, "engines.md", "Spark")
-	solver, large := recipe(t, "engines.md", "MPI"), recipe(t, "engines.md", "All together")
+	redis, spark := recipe(t, "cluster/recipes.md", "Redis"), recipe(t, "cluster/recipes.md", "Spark")
+	mpi := recipe(t, "cluster/recipes.md", "All together")
+	solver, large := mpi[:1], mpi[1:]
 	require.Equal(t, []int{2, 2, 1, 1}, []int{len(redis), len(spark), len(solver), len(large)})
 
 	s := newSite(t, 3)

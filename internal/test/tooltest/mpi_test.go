@@ -79,7 +79,7 @@ func TestMPI(t *testing.T) {
 			out = s.sh(run + " --cpus 2 -- " + m.mpiexec + " " + m.oneEach + ` sh -c 'echo $COLOR$PROFFER_RANK'`)
 			require.ElementsMatch(t, []string{"red0", "red1", "red2"}, strings.Fields(out))
 
-			example := strings.NewReplacer("mpiexec", m.mpiexec, "--cpus 8", "--cpus 1"+asRoot).Replace(recipe(t, "tools.md", "MPI")[0])
+			example := strings.NewReplacer("mpiexec", m.mpiexec, "--cpus 8", "--cpus 1"+asRoot).Replace(recipe(t, "cluster/recipes.md", "MPI")[0])
 			require.Contains(t, s.sh(example), "ring of 3")
 		})
 	}

@@ -11,7 +11,7 @@ import (
 
 func TestMake(t *testing.T) {
 	debian(t, "make")
-	l, blocks := startLab(t), recipe(t, "tools.md", "make")
+	l, blocks := startLab(t), recipe(t, "cluster/recipes.md", "make")
 	require.Len(t, blocks, 2)
 	l.addAgent("agent")
 	t.Log(l.sh("make --version | head -n 1"))
@@ -45,7 +45,7 @@ rule part:
 
 func TestSnakemake(t *testing.T) {
 	debian(t, "snakemake")
-	l, blocks := startLab(t), recipe(t, "tools.md", "Snakemake")
+	l, blocks := startLab(t), recipe(t, "cluster/recipes.md", "Snakemake")
 	require.Len(t, blocks, 4)
 	snakemake := blocks[3] // for version 7, which Debian has; blocks[2] needs version 8 and a plugin
 	l.addAgent("agent")
@@ -90,7 +90,7 @@ rule slow:
 
 func TestDask(t *testing.T) {
 	python := conda(t, "dask", "dask-jobqueue")
-	l, blocks := startLab(t), recipe(t, "tools.md", "Dask")
+	l, blocks := startLab(t), recipe(t, "cluster/recipes.md", "Dask")
 	require.Len(t, blocks, 1)
 	l.addAgent("agent")
 	l.env = append(l.env, "PATH="+python+":"+bin+":/usr/bin:/bin", // the rest keeps Dask on loopback

@@ -78,7 +78,7 @@ func TestBlame(t *testing.T) {
 
 // The manual names what a command gets beyond its request, with the same numbers as the agent and its messages.
 func TestManualNamesTheExtraOfACommand(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/operating.md")
+	page, err := os.ReadFile("../../../docs/cluster/operating.md")
 	require.NoError(t, err)
 	require.Regexp(t, fmt.Sprintf(`(?s)command[^|]* %d MiB.*command[^|]* 0\.1 `, commandExtraMem), string(page))
 }

@@ -14,7 +14,7 @@ import (
 // This file reads the jobs that Slurm's sacct prints (https://slurm.schedmd.com/sacct.html). Such a file is a table like CSV, and may
 // also have the columns of CSV. But it lists the steps of a job too, and its amounts are those of all nodes together.
 
-// exportAgain is the cure for an export that cannot be used. docs/replay.md has the same command.
+// exportAgain is the cure for an export that cannot be used. docs/queue/replay.md has the same command.
 const exportAgain = "this command gives a good file: sacct --allusers --allocations --duplicates --parsable2 --starttime now-30days " +
 	"--format JobID,User,Account,Partition,Submit,Start,Elapsed,Timelimit,AllocTRES,State"
 

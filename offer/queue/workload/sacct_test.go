@@ -341,7 +341,7 @@ func TestFormsOfGRES(t *testing.T) {
 
 // Whatever is wrong with the form of an export, the error has the command of the manual.
 func TestOtherFormsOfSacctGetTheCommand(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/replay.md")
+	manual, err := os.ReadFile("../../../docs/queue/replay.md")
 	require.NoError(t, err)
 	_, command, _ := strings.Cut(string(manual), "```\nsacct ")
 	command, _, _ = strings.Cut(strings.Replace(command, "\\\n  ", "", 1), " >")

@@ -4,7 +4,7 @@
 // [Replay] runs it on the machines of [Options], which [ReadMachines] can read from CSV. The command proffer jobs does the same;
 // [Replay a history] says how to export jobs, and what a replay leaves out.
 //
-// [Replay a history]: https://github.com/proffer-go/proffer/blob/main/docs/replay.md
+// [Replay a history]: https://github.com/proffer-go/proffer/blob/main/docs/queue/replay.md
 package workload
 
 import (

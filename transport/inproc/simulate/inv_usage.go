@@ -15,7 +15,7 @@ import (
 	"github.com/proffer-go/proffer/transport/inproc"
 )
 
-// usage: the stored use of the cluster is what tasks have really held, apart from crashes and late news (docs/usage.md). Each write
+// usage: the stored use of the cluster is what tasks have really held, apart from crashes and late news (docs/cluster/usage.md). Each write
 // must add, for every user and role:
 //
 //   - At least what processes have held on the leader's agents. After a failover that includes the time since the last write, for

@@ -28,7 +28,7 @@ import (
 // the marks of the others. If most marks have changed, the others are a new cluster.
 
 const (
-	manual        = "docs/etcd.md"
+	manual        = "docs/cluster/etcd.md"
 	replaceMember = "replace this member: on another master run etcdctl member remove and etcdctl member add, then start this one with an empty directory"
 )
 

@@ -16,30 +16,16 @@ import (
 // sessionBytes is room in a message for what a session adds to a call, such as ids.
 const sessionBytes = 64 << 10
 
-// encodedSize returns the size of m on a link. The error wraps ErrTooLarge or ErrCall, and the error of the codec.
+// encodedSize returns an upper bound for the size of m on a link. The error wraps ErrTooLarge or ErrCall, and the error of the codec.
 func encodedSize(m msg.Message) (int, error) {
-	text, err := msg.Marshal(m, msg.CodecBounds{Bytes: msg.DefaultCodecBounds().Bytes - sessionBytes})
-	if err == nil && hasResources(m) {
-		_, err = msg.Unmarshal(text)
-	}
+	size, err := msg.CodecBounds{Bytes: msg.DefaultCodecBounds().Bytes - sessionBytes}.Check(m)
 	switch {
 	case errors.Is(err, msg.ErrMessageBound):
 		return 0, fmt.Errorf("%w: %w", ErrTooLarge, err)
 	case err != nil:
 		return 0, fmt.Errorf("%w: %w", ErrCall, err)
 	}
-	return len(text), nil
-}
-
-// hasResources reports whether m has resources or amounts. Only their reader checks their names and kinds, and it ends the link at an error.
-func hasResources(m msg.Message) bool {
-	switch m := m.(type) {
-	case msg.Accept, msg.SetHint, msg.Subscribe, msg.UpdateFramework:
-		return true
-	case msg.ExecutorUpdate:
-		return !m.Status.Limitation.IsEmpty()
-	}
-	return false
+	return size, nil
 }
 
 // call queues m if it can be encoded.
@@ -69,11 +55,17 @@ func withReadableNames(ops []msg.Operation) []msg.Operation {
 }
 
 func readableTasks(tasks []msg.TaskInfo) []msg.TaskInfo {
+	unreadable := func(t msg.TaskInfo) bool {
+		return !utf8.ValidString(t.Name) || t.Executor != nil && !utf8.ValidString(t.Executor.Name)
+	}
+	if !slices.ContainsFunc(tasks, unreadable) {
+		return tasks
+	}
 	tasks = slices.Clone(tasks)
 	for i := range tasks {
 		t := &tasks[i]
 		t.Name = readable(t.Name)
-		if t.Executor != nil && !utf8.ValidString(t.Executor.Name) {
+		if t.Executor != nil {
 			t.Executor = new(*t.Executor)
 			t.Executor.Name = readable(t.Executor.Name)
 		}

@@ -23,9 +23,10 @@ type campus struct {
 	teams   []*campusTeam // the last one never has users
 	users   []*campusUser
 	tasks   []*campusTask
-	names   int      // of hosts and users so far
-	history []string // of the changes
-	offers  []string // all so far
+	elected offer.Time // the allocator was made then
+	names   int        // of hosts and users so far
+	history []string   // of the changes
+	offers  []string   // all so far
 }
 
 type campusConfig struct {
@@ -153,9 +154,11 @@ func (c *campus) setTeam(x *campusTeam) {
 func (c *campus) failOver() {
 	a, err := offer.New(c.Config)
 	c.ok(err)
-	if c.a = a; c.noSkips {
+	c.a = a
+	if c.noSkips {
 		a.WithoutSkips()
 	}
+	c.elected = c.now
 	var quotas []quota.Config
 	for _, x := range c.teams {
 		quotas = append(quotas, x.quota())
@@ -263,7 +266,8 @@ func (c *campus) run(d time.Duration) {
 func (c *campus) poll() {
 	var batch offer.Batch
 	a, delay := c.a, time.Duration(0)
-	if a.Poll(c.now, &batch); len(batch.Offers) == 0 {
+	a.Poll(c.now, &batch)
+	if len(batch.Offers) == 0 {
 		return
 	}
 	if c.varied {

@@ -1,5 +1,13 @@
 // Package accounting counts what the tasks of a cluster hold over time, by day, role and user. It is for proffer usage. It has no clock
 // and no store: a Meter follows the events of one master, and its owner stores the changes.
+//
+// A new leader fills the gap since the last write. That has limits:
+//
+//   - The age of an executor, of a process that has survived SIGKILL, or of a task on an older agent may be unknown; see longestGuess.
+//   - No gap is filled before the cluster's first write, or for an agent that the new leader marks unreachable.
+//   - If the clocks of the two leaders differ, the gap is wrong by that difference.
+//
+// A task may count too long while its framework has not acknowledged an update, because the news of its end waits behind that update.
 package accounting
 
 import (

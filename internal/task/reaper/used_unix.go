@@ -11,6 +11,7 @@ import (
 )
 
 // add counts a process that has ended, with the children that it has waited for. The system knows only the peak of the largest one.
+// This misses the children of a process that ignores SIGCHLD, and outside Linux also children that outlive their parent.
 func (u *Used) add(r *syscall.Rusage) {
 	u.CPU += time.Duration(r.Utime.Nano() + r.Stime.Nano())
 	unit := int64(1 << 10)

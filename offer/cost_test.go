@@ -69,7 +69,7 @@ func TestNothingIsLeftOfWhoWent(t *testing.T) {
 	}
 	visit(0, 500)
 	before := liveHeap()
-	visit(500, 3000)
+	visit(500, long.Or(t, 3000, 1000))
 	after := liveHeap()
 	require.NoError(t, s.a.Check())
 	require.Empty(t, s.a.Roles())

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -67,6 +68,7 @@ func firstUsersTime(t *testing.T, rules offer.Rules, roles [2]role.Name) float64
 
 // A user who has had the whole cluster is due less than a newcomer, until their means are equal.
 func TestPastUseCountsInTargets(t *testing.T) {
+	long.Only(t, "plays many hours")
 	rules := offer.DefaultRules(offer.V1)
 	rules.KeepWhole, rules.Interval = 3*day, 0
 	withHalfLife(&rules)

@@ -16,11 +16,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/transport/daemon"
 )
 
 // A master returns to a backup, while its agent has gone on.
 func TestWorkYoungerThanTheBackup(t *testing.T) {
+	long.OrRace(t)
 	t.Parallel()
 	dir, address := t.TempDir(), freePort(t, rand.New(rand.NewPCG(rand.Uint64(), 0)))
 	in := func(name string) string { return filepath.Join(dir, name) }

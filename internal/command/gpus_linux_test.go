@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/test/long"
 )
 
 // startWithDriver starts an agent that sees the directory driver as /proc/driver. It returns its id.
@@ -33,6 +35,7 @@ func startWithDriver(t *testing.T, driver string, env []string, args ...string) 
 
 // docs/cluster/gpus.md: while all cards are busy, an operator leaves one out, and the agent learns their model. All commands go on.
 func TestLeaveOutACard(t *testing.T) {
+	long.OrRace(t)
 	t.Parallel()
 	driver := t.TempDir()
 	for i := range 3 {

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/test/long"
 )
 
 // putApptainerInPath installs a stand-in that prints its arguments and some variables, each on a line.
@@ -39,6 +40,7 @@ func mountsIn(t *testing.T, lines []string) (mounts [][2]string) {
 }
 
 func TestRunInAnImage(t *testing.T) {
+	long.OrRace(t)
 	putApptainerInPath(t)
 	l, top := startArrayLab(t), t.TempDir()
 	here := filepath.Join(top, `a,b:c "d`)

@@ -82,6 +82,7 @@ func (c *oneGPU) submitNext(pid int) string {
 
 // docs/failures.md §8
 func TestKilledRunKeepsItsResources(t *testing.T) {
+	long.OrRace(t)
 	t.Parallel()
 	for name, end := range map[string]func(*oneGPU){
 		"kill --now": func(c *oneGPU) { c.do("kill --now hog") },

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/test/long"
 )
 
 // freePorts returns the first of some ports that no program uses now.
@@ -29,6 +31,7 @@ func freePorts(t *testing.T, n int) int {
 
 // The commands do what mpiexec does. Package tooltest has the tests with real MPI.
 func TestMPI(t *testing.T) {
+	long.OrRace(t)
 	t.Parallel()
 	s := startTwoAgentsWithPorts(t, freePorts(t, 20))
 	const mpiexec = `for host in $(cat $HYDRA_HOST_FILE); do $HYDRA_LAUNCHER_EXEC ${host%:*} "echo \$PROFFER_RANK ${host#*:} \$COLOR"; done`

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/test/long"
 )
 
 // startTwoAgents starts a cluster whose agents a and b have two cpus each.
@@ -33,6 +34,7 @@ func startTwoAgentsWithPorts(t *testing.T, first int) submitter {
 }
 
 func TestNodes(t *testing.T) {
+	long.OrRace(t)
 	t.Parallel()
 	s := startTwoAgents(t)
 	const peer = `127\.0\.0\.1:211[01]1`
@@ -64,6 +66,7 @@ func TestNodes(t *testing.T) {
 
 // ps shows a gang of proffer run with the id of one member. That id serves the other commands.
 func TestAGangOfRunFromAnotherTerminal(t *testing.T) {
+	long.OrRace(t)
 	t.Parallel()
 	master, words := startDaemon(t, "master", "--registry", t.TempDir())
 	defer master.finish(t)
@@ -85,6 +88,7 @@ func TestAGangOfRunFromAnotherTerminal(t *testing.T) {
 }
 
 func TestWhyAndWarningsOfSubmit(t *testing.T) {
+	long.OrRace(t)
 	t.Parallel()
 	s := startTwoAgents(t)
 	s.fails("submit --gpus 1", 0, "r1 can never start", "true")

@@ -20,11 +20,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
 // The commands never ask for the whole state. An older master sends it anyway, and they print the same.
 func TestCommandsAskOnlyForWhatTheyNeed(t *testing.T) {
+	long.OrRace(t)
 	l := newLab(t, 1)
 	l.start("proffer run first", "a")
 	l.start("proffer run second", "b", "c")

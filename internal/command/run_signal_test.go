@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/test/long"
 )
 
 // blocksOfManual returns the code blocks in a section of the manual.
@@ -68,6 +70,7 @@ func TestRecipeForCheckpoints(t *testing.T) {
 
 // No variable that a task gets from Proffer reaches a command that it runs with --env-all, unless that command has its own.
 func TestOwnVariablesStayBehind(t *testing.T) {
+	long.OrRace(t)
 	t.Parallel()
 	s := startTwoAgentsWithPorts(t, 21500)
 	missing := filepath.Join(t.TempDir(), "a/b")

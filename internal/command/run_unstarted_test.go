@@ -82,6 +82,7 @@ func (l arrayLab) notes() []string {
 
 // Commands that are on their way to an agent when it is drained or stopped wait again.
 func TestUnstartedCommandsOfAnAgentThatLeaves(t *testing.T) {
+	long.OrRace(t)
 	for name, leave := range map[string]func(arrayLab, *lastingCluster){
 		"drain":   func(l arrayLab, a *lastingCluster) { l.ask(msg.DrainAgent{Agent: offer.AgentID(a.id)}) },
 		"SIGTERM": func(l arrayLab, a *lastingCluster) { require.NoError(l.t, a.agent.Process.Signal(syscall.SIGTERM)) },

@@ -17,6 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/master/acl"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
@@ -27,6 +28,7 @@ import (
 
 // With the manual's rules for three teams, each does its own work. Everything else is tried, and refused.
 func TestManualOfSecurity(t *testing.T) {
+	long.OrRace(t)
 	t.Parallel()
 	rules := filesOfManual(t)["acls"]
 	_, err := acl.Parse([]byte(`{"unknown": []}`))

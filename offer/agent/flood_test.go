@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -75,6 +76,9 @@ func TestAgentsThatComeBackTogether(t *testing.T) {
 		{"a quarter of an hour", 15 * time.Minute, false, time.Minute + 4*time.Second, 10},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if c.outage > 0 {
+				long.Only(t, "plays a long outage for a thousand agents")
+			}
 			t.Parallel()
 			lost := offer.Time(10 * time.Second)
 			back := lost.Add(c.outage)

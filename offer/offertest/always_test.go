@@ -37,6 +37,7 @@ func (w *waiter) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
 // The default search finds harm that heals, and shrinks it to one fault. The same scheduler passes if only the end counts.
 // docs/frameworks.md
 func TestHarmThatHealsIsFound(t *testing.T) {
+	long.Only(t, "searches and shrinks several failures")
 	twoWriters := func(c *offertest.Cluster) { c.Scheduler(info, &supervisor{}) }
 	forgetful := func(c *offertest.Cluster) {
 		k := &waiter{}

@@ -52,7 +52,7 @@ func TestAMissingRunIsNoSuccess(t *testing.T) {
 }
 
 func TestAFailureEndsALongChain(t *testing.T) {
-	length := long.Or(t, 10_000, 1000)
+	length := long.Or(t, 10_000, 100)
 	w, started := calmWorld(t, 1)
 	w.submit("ann", job("first", 1, 9))
 	for id := 1; id <= length; id++ {

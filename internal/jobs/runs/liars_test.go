@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -48,6 +49,7 @@ func cpusOf(n int) resource.Resources { return resource.MustParse(fmt.Sprintf("c
 
 // A framework that asks for the whole cluster, or for one agent, and never launches anything, soon costs others little.
 func TestSharesWithALiarWhoNeverLaunches(t *testing.T) {
+	long.Only(t, "measures shares for a long time; TestSharesAreExact is its small form")
 	trials(t, 1, 0, func(m *market) {
 		m.together = false
 		all := offer.Shape{Unit: cpusOf(m.cpus).Quantities(), Count: 100, Members: 1 + m.random.IntN(2)*(m.agents-1)}
@@ -79,6 +81,7 @@ func TestSharesWithALiarWhoNeverLaunches(t *testing.T) {
 
 // A framework says that all its tasks are of a later shape, so that they do not count. It still holds its share, to one job.
 func TestSharesWithALiarWhoHidesTasks(t *testing.T) {
+	long.Only(t, "measures shares for a long time; TestSharesAreExact is its small form")
 	trials(t, 2, 0, func(m *market) {
 		size := m.cpus / 2
 		l := &liar{m: m, hint: func(int) []offer.Shape {

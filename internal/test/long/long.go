@@ -80,6 +80,14 @@ func Only(t testing.TB, why string) {
 	}
 }
 
+// OrRace skips a test that starts real daemons, and so has no small form. It runs with the long tests, and with the race detector.
+func OrRace(t testing.TB) {
+	t.Helper()
+	if Slowdown == 1 {
+		Only(t, "starts many processes")
+	}
+}
+
 // Or returns the number of cases to try: all if long tests are enabled, and some otherwise.
 func Or(t testing.TB, all, some int) int {
 	t.Helper()

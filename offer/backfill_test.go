@@ -187,3 +187,19 @@ func TestOnlyHintedTasksThatEndArePacked(t *testing.T) {
 		require.Equal(t, who == "tasks", len(used) == 1, "%s use %d agents", who, len(used))
 	}
 }
+
+// A scheduler that crashes on each offer must not drain the agent again and again.
+func TestOnlyTheFirstLostOfferIsExcused(t *testing.T) {
+	s := timed(t, single("cpus:4"), time.Hour)
+	for _, kept := range []int{1, 0} {
+		s.release("S", "s", "A1", "cpus:3")
+		s.expect("A1 -> L/l: cpus:4")
+		s.ok(s.a.SetFrameworkActive(s.now, "L", false))
+		s.ok(s.a.RemoveAgent(s.now, "A1"))
+		s.agent("A1", "cpus:4", "used=S/s/cpus:3")
+		s.expect()
+		s.ok(s.a.SetFrameworkActive(s.now, "L", true))
+		s.expect()
+		require.Len(t, s.a.KeptRoom()[0].Agents, kept)
+	}
+}

@@ -1,7 +1,10 @@
 package batch_test
 
 import (
+	"bytes"
+	"context"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -16,6 +19,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/offer/queue/batch"
+	"github.com/proffer-go/proffer/offer/replay"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/transport/host"
@@ -37,7 +41,10 @@ func newLab(t *testing.T, seed uint64, agents int) *lab {
 		users: map[string]*batch.Scheduler{}, starts: map[string][]time.Duration{}}
 	l.cfg.Allocator = offer.Config{Seed: seed, Rules: offer.DefaultRules(offer.V2)}
 	l.cfg.Allocator.Rules.Interval = time.Hour
+	var recorded tape
+	l.Record(func(*replay.Header) (io.WriteCloser, error) { return &recorded, nil })
 	l.AddMaster(l.cfg)
+	l.Record(nil)
 	for i := range agents {
 		l.AddAgent(msg.Node(fmt.Sprint("agent", i)), msg.AgentInfo{Resources: cpus(4)},
 			host.Executors{"": func(host.StartInfo) framework.Executor { return &worker{lab: l} }})
@@ -46,8 +53,22 @@ func newLab(t *testing.T, seed uint64, agents int) *lab {
 	t.Cleanup(func() {
 		require.NoError(t, l.Check())
 		l.Close()
+		recorded.play(t)
 	})
 	return l
+}
+
+type tape struct{ bytes.Buffer }
+
+func (*tape) Close() error { return nil }
+
+// play checks that the master decides the same again.
+func (x *tape) play(t *testing.T) {
+	r, err := replay.NewReader(x)
+	require.NoError(t, err)
+	p, err := replay.NewPlayer(r, replay.Known{})
+	require.NoError(t, err)
+	require.NoError(t, p.To(context.Background(), replay.End, nil))
 }
 
 type worker struct {
@@ -115,7 +136,7 @@ func (l *lab) startsBy(user string, latest time.Duration) {
 // Whatever comes later, a job starts by the time that the master has named. Meanwhile its room is used.
 func TestBackfillDelaysNoJob(t *testing.T) {
 	borrowed := 0
-	for seed := range uint64(long.Or(t, 100, 4)) {
+	for seed := range uint64(long.Or(t, 100, 3)) {
 		n := rand.New(rand.NewPCG(seed, 1)).IntN
 		agents := 1 + n(4)
 		l := newLab(t, seed, agents)

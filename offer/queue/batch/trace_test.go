@@ -3,6 +3,7 @@ package batch_test
 import (
 	"flag"
 	"fmt"
+	"math"
 	"os"
 	"testing"
 	"time"
@@ -25,7 +26,8 @@ import (
 
 var (
 	traceFile = flag.String("trace", "", "`FILE` in the Standard Workload Format for BenchmarkTrace")
-	keepRoom  = flag.Duration("keep-room", 72*time.Hour, "the flag of proffer master, for BenchmarkTrace")
+	skipJobs  = flag.Int("from", 0, "skip so many jobs of the trace")
+	mostJobs  = flag.Int("jobs", math.MaxInt32, "replay at most so many jobs")
 )
 
 // BenchmarkTrace replays the jobs of a real site through a master with the rules of proffer master.
@@ -38,12 +40,14 @@ func BenchmarkTrace(b *testing.B) {
 	defer f.Close()
 	trace, err := workload.Read(f)
 	require.NoError(b, err)
-	for _, halfLife := range []time.Duration{0, 24 * time.Hour} {
-		b.Run(fmt.Sprint("half-life=", halfLife), func(b *testing.B) {
+	trace.Jobs = trace.Jobs[min(*skipJobs, len(trace.Jobs)-1):]
+	trace.Jobs = trace.Jobs[:min(*mostJobs, len(trace.Jobs))]
+	for _, how := range []setup{{keep: 3 * day, limits: true}, {keep: 3 * day}, {}} {
+		b.Run(fmt.Sprintf("keep-room=%v/limits=%v", how.keep, how.limits), func(b *testing.B) {
 			for b.Loop() {
 				var sum, longest, large time.Duration
 				largeJobs := 0
-				for i, wait := range replay(b, trace, *keepRoom, halfLife) {
+				for i, wait := range waitsOf(b, trace, how) {
 					sum, longest = sum+wait, max(longest, wait)
 					if trace.Jobs[i].Count > trace.Processors/2 {
 						large += wait
@@ -69,7 +73,7 @@ func TestHalfLifeSplitsTheTimeEvenly(t *testing.T) {
 	}
 	partOfFirstUser := func(keep, halfLife time.Duration) float64 {
 		var held time.Duration
-		for i, wait := range replay(t, trace, keep, halfLife) {
+		for i, wait := range waitsOf(t, trace, setup{keep: keep, halfLife: halfLife}) {
 			if j := trace.Jobs[i]; j.User == 0 && wait < window {
 				held += min(j.Ran, window-wait)
 			}
@@ -82,9 +86,15 @@ func TestHalfLifeSplitsTheTimeEvenly(t *testing.T) {
 	require.InDelta(t, .5, partOfFirstUser(3*day, day), .05)
 }
 
+type setup struct {
+	keep, halfLife time.Duration
+	limits         bool // the time that a job has asked for is its time limit
+}
+
 // replayer is a cluster with one agent, on which each user has a role and a scheduler.
 type replayer struct {
 	*inproc.Cluster
+	setup
 	t     testing.TB
 	jobs  []workload.Job
 	users map[int64]*user
@@ -98,14 +108,14 @@ type user struct {
 	jobs   int // that have not ended
 }
 
-// replay returns how long each job has waited.
-func replay(t testing.TB, trace *workload.Trace, keep, halfLife time.Duration) []time.Duration {
-	s := &replayer{Cluster: inproc.NewClusterOn(inproc.Config{Seed: 1}), t: t, jobs: trace.Jobs, users: map[int64]*user{},
+// waitsOf returns how long each job has waited.
+func waitsOf(t testing.TB, trace *workload.Trace, how setup) []time.Duration {
+	s := &replayer{Cluster: inproc.NewClusterOn(inproc.Config{Seed: 1}), setup: how, t: t, jobs: trace.Jobs, users: map[int64]*user{},
 		waits: make([]time.Duration, len(trace.Jobs))}
 	defer s.Close()
-	rules := offer.DefaultRules(offer.V1)
-	rules.Coalesce, rules.ByPrincipal, rules.KeepWhole, rules.HalfLife = 3*time.Millisecond, true, keep, halfLife
-	rules.Interval = time.Minute // with the usual timers, most steps of the replay would change nothing
+	rules := offer.DefaultRules(offer.V2)
+	rules.KeepWhole, rules.HalfLife = how.keep, how.halfLife
+	rules.Interval = 6 * time.Hour // with the usual timers, most steps of the replay would change nothing
 	s.AddMaster(master.Config{Allocator: offer.Config{Rules: rules}, PingTimeout: 15 * time.Minute, HeartbeatInterval: day})
 	s.AddAgent("agent", msg.AgentInfo{Resources: cpus(trace.Processors)},
 		host.Executors{"": func(host.StartInfo) framework.Executor { return &sleeper{replayer: s} }},
@@ -150,7 +160,10 @@ func (s *replayer) submit(i int) {
 	}
 	u.jobs++
 	job := queue.Job{ID: queue.JobID(fmt.Sprint(i)), Role: role.Name(name), Needs: cpus(j.Count)}
-	require.NoError(s.t, u.Submit(job, msg.TaskInfo{Name: fmt.Sprint(i), Command: &msg.CommandInfo{Value: "work"}}))
+	if s.limits {
+		job.Takes = max(j.Asked, 0)
+	}
+	require.NoError(s.t, u.Submit(job, msg.TaskInfo{Name: fmt.Sprint(i), MaxCompletion: job.Takes, Command: &msg.CommandInfo{Value: "work"}}))
 }
 
 // sleeper runs the job whose number is the name of its task.

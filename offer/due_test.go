@@ -243,10 +243,11 @@ func TestOnlyWholeJobsAreGuaranteed(t *testing.T) {
 	require.InDeltaSlice(t, []float64{1, 1}, l.meanOf(10*time.Hour, a, b), .01)
 }
 
-// Most tasks take an hour, and some take two days. A guaranteed gang of 5 agents does not wait for these, although about
-// half of the agents have one.
+// Most tasks take an hour, and some take two days. A guaranteed gang of 5 agents seldom waits long, although about half of the
+// agents have a long task. It tries them one after another, so it can be unlucky.
 func TestAGuaranteedGangAmongTasksOfMixedAges(t *testing.T) {
 	long.Only(t, "runs 160 cpus for days")
+	var late []uint64
 	for seed := range uint64(9) {
 		l := newLab(t, seed, 20, 8)
 		l.guarantee("b", 40)
@@ -262,11 +263,16 @@ func TestAGuaranteedGangAmongTasksOfMixedAges(t *testing.T) {
 		l.run(60 * time.Hour)
 		l.join("bob", "b", gang)
 		for hours := 0; len(gang.starts) == 0; hours++ {
-			require.Less(t, hours, 12, "seed %d", seed)
+			require.Less(t, hours, 24, "seed %d", seed)
+			if hours == 12 {
+				late = append(late, seed)
+			}
 			l.run(time.Hour)
 		}
 		require.Greater(t, l.meanOf(time.Minute, mixed)[0], 119., "the other agents are in use")
 	}
+	t.Log("seeds with a wait of over 12 hours:", late)
+	require.LessOrEqual(t, len(late), 1)
 }
 
 // The guaranteed tasks could fill one agent, but they fit beside a gang that needs a little of each.

@@ -103,7 +103,7 @@ func TestSoundSettingsPass(t *testing.T) {
 		{"own dominant share", queue.Config{Share: largestOf("cpus", "mem", "gpus"), Reclaim: queue.ForShares}, nil},
 		{"lending", queue.Config{Quota: research, Reclaim: queue.ForGuarantees}, nil},
 		{"stops for shares", queue.Config{Reclaim: queue.ForShares}, nil},
-		{"example of the README", queue.Config{Weights: twice, Reclaim: queue.ForShares}, nil},
+		{"example of the manual", queue.Config{Weights: twice, Reclaim: queue.ForShares}, nil},
 		{"example of the package", queue.Config{Weights: twice, Quota: research, Reclaim: queue.ForShares}, nil},
 		{"stops for priority", queue.Config{Reclaim: queue.ForPriority}, nil},
 		{"all stops", queue.Config{Weights: twice, Quota: research, Reclaim: allRules, MinRun: 10 * time.Minute}, nil},

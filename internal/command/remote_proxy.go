@@ -17,7 +17,7 @@ import (
 // names. NO_PROXY usually lists domains, but the cluster names its agents and its leader by their addresses.
 func httpClient(cfg *tls.Config, idle int, otherNames func(*url.URL) []string) *http.Client {
 	t := http.DefaultTransport.(*http.Transport).Clone()
-	t.TLSClientConfig, t.MaxIdleConnsPerHost = cfg, idle
+	t.TLSClientConfig, t.MaxIdleConnsPerHost = cfg.Clone(), idle // a Transport changes its configuration
 	t.Proxy = func(r *http.Request) (*url.URL, error) {
 		proxy, err := http.ProxyFromEnvironment(r)
 		if proxy != nil && slices.ContainsFunc(otherNames(r.URL), func(host string) bool { return needsNoProxy(r.URL.Scheme, host) }) {

@@ -77,8 +77,8 @@ func (o *attachOptions) complete(c *cli.Call, client *attach.Client, spec *runne
 	return o.checkOneCommand()
 }
 
-// findShell runs the shell $0. The agent may have it in another directory, or not at all.
-const findShell = `SHELL=$(command -v "$0" || command -v "${0##*/}" || command -v bash || echo /bin/sh); export SHELL; exec "$SHELL"`
+// findShell runs the shell $0, if the agent has it. It takes no other copy of that shell, which the user may never have set up there.
+const findShell = `SHELL=$(command -v "$0" || command -v bash || echo /bin/sh); export SHELL; exec "$SHELL"`
 
 // withTerminalVariables adds the variables that describe the user's terminal, unless env has them.
 func withTerminalVariables(env []runner.Pair) []runner.Pair {

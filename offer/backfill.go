@@ -5,10 +5,10 @@ import (
 	"github.com/proffer-go/proffer/offer/internal/next"
 )
 
-// backfill ends a run. It lends kept room, one job at a time in the order of the shares (docs/large-tasks.md).
-func (r *run) backfill(b *keep.Backfill) {
-	r.beginJobs()
-	r.offerJobs(next.Who{Run: r.number, Among: b.Borrowers}, func(c *client) bool {
+// backfill ends a cycle. It lends kept room, one job at a time in the order of the shares (docs/large-tasks.md).
+func (cy *cycle) backfill(b *keep.Backfill) {
+	cy.beginJobs()
+	cy.offerJobs(next.Who{Cycle: cy.number, Among: b.Borrowers}, func(c *client) bool {
 		wait := c.waiting(nil)
 		for i := range c.shapes {
 			s := &c.shapes[i]
@@ -16,7 +16,7 @@ func (r *run) backfill(b *keep.Backfill) {
 			if wait[i] < s.Members || otherLimit {
 				continue
 			}
-			if b.Lend(c.index, i, func(l *keep.Loan) bool { return r.offerJob(c, s, l.Agents(), l) }) {
+			if b.Lend(c.index, i, func(l *keep.Loan) bool { return cy.offerJob(c, s, l.Agents(), l) }) {
 				return true
 			}
 		}

@@ -33,7 +33,7 @@ type Deprived struct {
 }
 
 // Hoarding lists the clients with unanswered offers, the oldest offer first, and the clients that would get those resources. It
-// changes nothing. It needs a Fork and asks every other client about each offered agent: call it for operators, not in every run.
+// changes nothing. It needs a Fork and asks every other client about each offered agent: call it for operators, not in every cycle.
 func (a *Allocator) Hoarding(now Time) []Hoard {
 	f := a.Fork()
 	var rows []Hoard

@@ -1,6 +1,6 @@
 package offer
 
-// This file counts the hinted tasks that have no offer yet. A client may get thousands of offers in one run, so each offer is counted
+// This file counts the hinted tasks that have no offer yet. A client may get thousands of offers in one cycle, so each offer is counted
 // once, and the sums are cached in shape.offered.
 
 // waiting returns the tasks of c that have no offer yet. It ignores the offer but, which may be nil.

@@ -174,7 +174,7 @@ func TestAskKeepsTheOrder(t *testing.T) {
 			}
 			return s
 		})
-		everybody := next.Who{Run: 3, Agent: rapid.Uint64().Draw(t, "agent")}
+		everybody := next.Who{Cycle: 3, Agent: rapid.Uint64().Draw(t, "agent")}
 		w, open := everybody, set.Draw(t, "open")
 		w.Except, w.Refusers = set.Draw(t, "not"), set.Draw(t, "nor")
 		if rapid.Bool().Draw(t, "only some") {

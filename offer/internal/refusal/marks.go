@@ -20,7 +20,7 @@ func (k *Book) on(g int32) *agent {
 	return &untouched
 }
 
-// NoteAll records that client c refused all free resources of agent g. Runs can skip this pair until the free part changes, a refusal
+// NoteAll records that client c refused all free resources of agent g. Cycles can skip this pair until the free part changes, a refusal
 // there ends or the client is forgiven.
 func (k *Book) NoteAll(g, c int32, free *amount.Bundle) {
 	m := &k.at(g).all

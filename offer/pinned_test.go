@@ -22,30 +22,41 @@ import (
 )
 
 var (
-	repin   = flag.String("repin", "", "write this set of pinned decisions again: plain, hints or backfill")
+	repin   = flag.String("repin", "", "write this set of pinned decisions again, such as plain")
 	showPin = flag.Int("showpin", -1, "print the decisions of this pinned history")
 )
 
-const pinnedHistories = 300 // in each set
+var pinnedSets = []struct {
+	name             string
+	histories, quick int // all, and those of the default run
+	play             func(t *testing.T, seed int, set string) string
+}{
+	{"plain", 300, 10, playPinned},
+	{"hints", 300, 10, playPinned},
+	{"backfill", 300, 10, playPinned},
+	{"large", 30, 1, playLarge},
+	{"large-kept", 20, 1, playLarge},
+}
 
 // The allocator decides as it did when the digests were written. The set "plain" has quota, sub-roles, refusals and frameworks
 // without hints. The set "hints" adds hints, gangs and kept room, and "backfill" adds time limits and the rules V2.
+// "large" has 100 to 300 agents and teams with quota, but no kept room; "large-kept" has the rules V2.
 // To see how a history differs, compare the output of
 //
 //	go test ./offer -v -run TestPinnedDecisions/plain -showpin SEED
 //
 // before and after your change. If you mean to change decisions, run the test with -repin SET, and say in the commit why.
 func TestPinnedDecisions(t *testing.T) {
-	for _, set := range []string{"plain", "hints", "backfill"} {
-		t.Run(set, func(t *testing.T) {
-			file := "testdata/decisions-" + set + ".txt"
-			play := func(seed int) string { return playPinned(t, seed, set) }
+	for _, set := range pinnedSets {
+		t.Run(set.name, func(t *testing.T) {
+			file := "testdata/decisions-" + set.name + ".txt"
+			play := func(seed int) string { return set.play(t, seed, set.name) }
 			switch {
 			case *showPin >= 0:
 				play(*showPin)
-			case *repin == set:
+			case *repin == set.name:
 				var text strings.Builder
-				for seed := range pinnedHistories {
+				for seed := range set.histories {
 					text.WriteString(play(seed) + "\n")
 				}
 				require.NoError(t, os.WriteFile(file, []byte(text.String()), 0o644))
@@ -53,8 +64,8 @@ func TestPinnedDecisions(t *testing.T) {
 				text, err := os.ReadFile(file)
 				require.NoError(t, err)
 				lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-				require.Len(t, lines, pinnedHistories)
-				for seed, want := range lines[:long.Or(t, pinnedHistories, 10)] {
+				require.Len(t, lines, set.histories)
+				for seed, want := range lines[:long.Or(t, set.histories, set.quick)] {
 					require.Equal(t, strings.TrimSpace(want), play(seed))
 				}
 			}
@@ -119,6 +130,53 @@ func playPinned(t *testing.T, seed int, set string) string {
 	}
 	p.play(offer.Time(time.Minute))
 	return fmt.Sprintf("%d %s %016x", seed, settings, p.digest.Sum64())
+}
+
+// playLarge is like playPinned, for clusters in which most agents stay free because of quota. Only these reach all shortcuts of a cycle.
+func playLarge(t *testing.T, seed int, set string) string {
+	cfg, settings := offer.Config{Seed: uint64(seed), Rules: offer.DefaultRules(offer.V1)}, "v1"
+	kept := set == "large-kept"
+	switch {
+	case kept:
+		cfg.Rules, settings = offer.DefaultRules(offer.V2), "v2"
+	case seed%10 == 9:
+		cfg.Rules, settings = offer.StrictDRF(), "mesos"
+	}
+	p := &pinned{limits: kept && seed%2 == 1, world: newWorld(t, cfg), digest: fnv.New64a(), hints: seed%3 < 2, users: map[offer.FrameworkID]*pinnedUser{}}
+	n := p.random.IntN
+	p.latency = time.Duration(1+n(3)) * 100 * time.Millisecond
+	agents, extra := 100+n(201), []string{"", ";ports:[1-100]"}[n(2)]
+	for range agents {
+		total := fmt.Sprintf("cpus:%d;mem:%d%s", 4+4*n(2), 4096<<n(3), extra)
+		if n(60) == 0 {
+			total += ";cpus(a):2"
+		}
+		p.agent(total)
+	}
+	setQuota := func(team, guarantee, limit string) {
+		q, err := quota.Parse(team, guarantee, limit)
+		p.ok(err)
+		p.ok(p.a.SetQuota(p.now, []quota.Config{q}, true))
+	}
+	limit := func(team string) {
+		cpus := 20 + n(40)
+		setQuota(team, []string{"", "", "cpus:12"}[n(3)], fmt.Sprint("cpus:", cpus, []string{"", fmt.Sprint(";mem:", 1024*cpus)}[n(2)]))
+	}
+	limit("a")
+	limit("b")
+	if n(3) == 0 { // the guarantee leaves little to "c"
+		setQuota("idle", fmt.Sprint("cpus:", 6*agents-150), "")
+	} else {
+		limit("c")
+	}
+	p.after(12*time.Second, func() { limit("b") })
+	roles := []role.Name{"a", "b", "c", "a/x", "a/y", "b/x"}
+	for i := range []int{3, 6, 20}[n(3)] {
+		u := p.newUser(offer.FrameworkID(fmt.Sprint("f", n(10), i)), roles[n(len(roles))])
+		p.after(time.Duration(n(2)*n(10))*time.Second, func() { p.join(u) })
+	}
+	p.play(offer.Time(20 * time.Second))
+	return fmt.Sprintf("%d %s,agents:%d %016x", seed, settings, agents, p.digest.Sum64())
 }
 
 func (p *pinned) newUser(id offer.FrameworkID, r role.Name) *pinnedUser {
@@ -192,6 +250,9 @@ func (p *pinned) play(end offer.Time) {
 }
 
 func (p *pinned) reply(u *pinnedUser, o offer.Offer) {
+	if _, open := p.a.Outstanding(o.ID); !open { // a new quota has rescinded it
+		return
+	}
 	reply, started := offer.Reply{RefuseFor: u.refuse}, []int(nil)
 	for i, task := range u.tasks {
 		if o.TimeLimit > 0 && o.TimeLimit != u.hint.Shapes[i].TimeLimit {

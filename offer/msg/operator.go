@@ -41,7 +41,7 @@ type (
 	}
 	// ChangeAgent applies an operation to the unused resources of an agent: reserve, unreserve, create, destroy or resize.
 	ChangeAgent struct {
-		Agent offer.AgentID
+		Agent offer.AgentID // or a host name that only one registered agent has
 		Op    reservation.Op
 		// Wait delays the answer until the agent has stored the change. Without it, a crash of the agent can undo the change after
 		// the answer.

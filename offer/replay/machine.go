@@ -77,6 +77,10 @@ func newMaster(h Header, known Known) (*Machine, error) {
 		}
 	}
 	x, err := master.New(cfg)
+	if err != nil && len(cfg.Weights) > 0 { // older releases started with invalid weights, and never applied them
+		cfg.Weights = nil
+		x, err = master.New(cfg)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -30,6 +30,13 @@ type InverseOfferHandler interface {
 	InverseOfferRescinded(d Driver, id msg.OfferID)
 }
 
+// EndHandler is an optional interface of a [Scheduler] for which other goroutines wait.
+type EndHandler interface {
+	// SessionEnded is called once by package host, however the session ends, and also if it cannot begin. cause is nil after a stop.
+	// Unlike a callback, it may run on any goroutine.
+	SessionEnded(cause error)
+}
+
 // GroupHandler is an optional interface of an [Executor] that needs to know which tasks belong together
 // ([docs/failures.md §8]). An Executor without it gets one LaunchTask for each task of a group.
 //

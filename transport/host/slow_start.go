@@ -43,7 +43,7 @@ func stageAfterInput(in msg.Input) startStage {
 
 // reach moves on to a later stage, and sets the timer for its warning. It does nothing for a node without a log.
 func (n *SchedulerNode) reach(stage startStage) {
-	if n.losses.log == nil || stage <= n.stage {
+	if stage <= n.stage || !n.warns() {
 		return
 	}
 	n.stage = stage
@@ -58,7 +58,7 @@ func (n *SchedulerNode) reach(stage startStage) {
 }
 
 func (n *SchedulerNode) warnOfSlowStart() {
-	switch log, info := n.losses.log, n.session.Framework(); {
+	switch log, info := n.log, n.session.Framework(); {
 	case n.losses.last != "" || len(info.Roles) == 0: // the cause is logged already
 	case n.stage == awaitsMaster:
 		log.Warn("no master has answered yet; check that one leads; within one process, use inproc.NewLive, not inproc.New")

@@ -55,6 +55,9 @@ type EventStream struct {
 // Subscribe has returned. queue limits the items that wait for the reader; 0 means DefaultStreamQueue. The error is the master's
 // (for example master.ErrNotLeading), ErrEnded or the context's.
 func (n *MasterNode) Subscribe(ctx context.Context, principal string, queue int) (*EventStream, error) {
+	if err := n.awaitLead(ctx); err != nil {
+		return nil, err
+	}
 	type result struct {
 		s     *EventStream
 		draft *master.Draft

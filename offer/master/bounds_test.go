@@ -212,10 +212,17 @@ func TestBoundTaskData(t *testing.T) {
 	require.Equal(t, []string{"data TASK_ERROR TASK_INVALID", "executor TASK_ERROR TASK_INVALID", "command TASK_ERROR TASK_INVALID"}, r.states("s"))
 	u := status(f, "good", msg.TaskRunning, 1)
 	u.Status.Data = pass
-	r.undisturbed(func() { require.ErrorIs(t, r.try("a", u), master.ErrBound) })
+	r.say("a", u)
+	require.Empty(t, last[msg.Update](r, "s").Status.Data, "a refusal would hold up all later updates")
 	u.Status.Data = reach
 	r.say("a", u)
 	require.Equal(t, reach, last[msg.Update](r, "s").Status.Data)
+	u = status(f, "good", msg.TaskFinished, 2)
+	u.Status.Data = pass
+	r.say("a", u)
+	end := last[msg.Update](r, "s").Status
+	require.Equal(t, msg.TaskFailed, end.State)
+	require.Contains(t, end.Message, "Bounds.TaskData")
 }
 
 // docs/design.md §4 framework messages, both ways.

@@ -135,7 +135,6 @@ func TestBadUpdates(t *testing.T) {
 		"no state":      func(u *msg.StatusUpdate) { u.Status.State = 99 },
 		"another agent": func(u *msg.StatusUpdate) { u.Status.Agent = "x" },
 		"task id":       func(u *msg.StatusUpdate) { u.Status.Task = "" },
-		"data":          func(u *msg.StatusUpdate) { u.Status.Data = make([]byte, 1<<20+1) },
 		"framework":     func(u *msg.StatusUpdate) { u.Framework = "x" },
 	} {
 		u := status(f, "t", msg.TaskRunning, 1)

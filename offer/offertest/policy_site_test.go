@@ -196,6 +196,8 @@ func TestCheckPolicyOnRefusesBadOptions(t *testing.T) {
 		`Teams("a//b")`:          offertest.Teams("a//b"),
 		"more than 32 teams":     offertest.Teams(many...),
 		"does not check":         offertest.EnvyFreeness,
+		"pass a function":        offertest.EachOffer(nil),
+		"copy it from a report":  offertest.History(""),
 	} {
 		require.Contains(t, strings.Join(checkOn(t, nil, option).reports, ""), want)
 	}

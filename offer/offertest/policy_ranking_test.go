@@ -1,0 +1,139 @@
+package offertest_test
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"math"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/offertest"
+	"github.com/proffer-go/proffer/role"
+)
+
+func noProdOnSpot() offer.Policy {
+	return offer.Ranking{Allow: func(r role.Name, g offer.Agent) bool {
+		_, spot := g.Attributes().First("spot")
+		return !spot || r.Top() != "prod"
+	}}
+}
+
+func TestNoProdOnSpot(t *testing.T) {
+	offertest.CheckPolicyOn(t, noProdOnSpot, offertest.Teams("prod/web", "dev"),
+		offertest.Machines(2, "cpus:8;mem:8192"), offertest.Machines(2, "cpus:4;mem:4096", "spot:yes"),
+		offertest.EachOffer(func(d offertest.Decision) error {
+			if d.Role.Top() == "prod" && d.Attribute(d.Agent, "spot") != "" {
+				return errors.New("prod is on a spot machine")
+			}
+			return nil
+		}))
+}
+
+func priceOf(g offer.Agent) float64 {
+	price, _ := strconv.ParseFloat(attributeOf(g, "price"), 64)
+	return price
+}
+
+func prodTier(_ offer.FrameworkID, r role.Name) int { return strings.Count(string(r.Top()), "prod") }
+
+var noneCheaper = offertest.EachOffer(func(d offertest.Decision) error {
+	for _, g := range d.Alternatives() {
+		if d.Attribute(g, "price") < d.Attribute(d.Agent, "price") {
+			return fmt.Errorf("%s is cheaper", g)
+		}
+	}
+	return nil
+})
+
+var prodIsServed = offertest.EachOffer(func(d offertest.Decision) error {
+	if max(d.Waited("prod/web"), d.Waited("prod/db")) > 3*time.Minute {
+		return errors.New("a team of prod starves")
+	}
+	return nil
+})
+
+func pricedSite(more ...offertest.PolicyOption) []offertest.PolicyOption {
+	return append(more, offertest.Teams("prod/web", "prod/db", "dev"), offertest.Machines(2, "cpus:8;mem:8192", "price:5"),
+		offertest.Machines(2, "cpus:4;mem:4096", "price:1;spot:yes"), offertest.Machines(1, "cpus:4;mem:4096", "price:3"))
+}
+
+// Rankings need no exception. -rapid.checks sets the number of histories on the first site, and -sites adds random ones.
+func TestRankingsPass(t *testing.T) {
+	long.Only(t, "checks many policies")
+	just := func(p offer.Policy) func() offer.Policy { return func() offer.Policy { return p } }
+	overlapping := func(r role.Name, g offer.Agent) bool { return crc32.ChecksumIEEE(fmt.Append(nil, r, g.ID()))%3 > 0 }
+	for name, x := range map[string]struct {
+		policy func() offer.Policy
+		own    offertest.PolicyOption
+	}{
+		"packing":      {just(offer.Ranking{Cost: func(g offer.Agent) float64 { return g.Free().Quantity("cpus").Float() }}), nil},
+		"least loaded": {just(offer.Ranking{Cost: func(g offer.Agent) float64 { return -g.Free().Quantity("mem").Float() }}), nil},
+		"cheapest":     {just(offer.Ranking{Cost: priceOf}), noneCheaper},
+		"tiers":        {just(offer.Ranking{Priority: prodTier}), prodIsServed},
+		"pools":        {noProdOnSpot, nil},
+		"overlapping":  {just(offer.Ranking{Allow: overlapping, Cost: func(offer.Agent) float64 { return math.NaN() }}), nil},
+		"wrapped":      {each(offer.Ranking{Cost: priceOf, Priority: prodTier, Allow: noProdOnSpot().(offer.Ranking).Allow}.Plan), noneCheaper},
+		"first come": {func() offer.Policy {
+			n := 0
+			return offer.Ranking{Priority: func(offer.FrameworkID, role.Name) int { n--; return n }}
+		}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			offertest.CheckPolicyOn(t, x.policy, pricedSite(x.own)...)
+			require.Empty(t, recordCheck(t, "10", func(r *recorder) {
+				offertest.CheckPolicy(r, x.policy)
+				for seed := range *sites {
+					offertest.CheckPolicyOn(r, x.policy, randomSite(seed)...)
+				}
+			}).reports)
+		})
+	}
+}
+
+// Each own property is reported once, by a fixed script and so with any seed. Its history fails again, and passes with the right policy.
+func TestOwnPropertiesFindMistakes(t *testing.T) {
+	long.Only(t, "shrinks a contest")
+	wrong := offer.Ranking{
+		Cost:     func(g offer.Agent) float64 { return -priceOf(g) },
+		Priority: func(_ offer.FrameworkID, r role.Name) int { return len(r) },
+	}
+	r := recordCheck(t, "1", func(r *recorder) {
+		offertest.CheckPolicyOn(r, func() offer.Policy { return wrong }, pricedSite(noneCheaper, prodIsServed)...)
+	})
+	require.Len(t, r.reports, 2)
+	for i, want := range []string{"is cheaper", "a team of prod starves"} {
+		require.Regexp(t, "^offertest: your property: .*"+want, r.reports[i])
+		require.Less(t, strings.Count(r.reports[i], "\n"), 30)
+		again := pricedSite(noneCheaper, prodIsServed, offertest.History(strings.Split(r.reports[i], "`")[1]))
+		require.Len(t, checkOn(t, wrong, again...).reports, 1)
+		require.Empty(t, checkOn(t, offer.Ranking{Cost: priceOf, Priority: prodTier}, again...).reports)
+	}
+}
+
+// logbook is a test that records what is logged.
+type logbook struct {
+	*recorder
+	text string
+}
+
+func (l *logbook) Logf(format string, args ...any) { l.text += fmt.Sprintf(format, args...) }
+
+func TestLossOfGangsIsOnlyLogged(t *testing.T) {
+	logOf := func(p offer.Policy) string {
+		l := &logbook{}
+		require.Empty(t, recordCheck(t, "1", func(r *recorder) {
+			l.recorder = r
+			offertest.CheckPolicyOn(l, each(p.Plan), offertest.Machines(2, "cpus:4;mem:4096"))
+		}).reports)
+		return l.text
+	}
+	require.Equal(t, 1, strings.Count(logOf(ranked{rank: fairRank}), "gangs can starve"))
+	require.Empty(t, logOf(byRack{}))
+}

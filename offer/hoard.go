@@ -35,11 +35,12 @@ type Deprived struct {
 // Hoarding lists the clients with unanswered offers, the oldest offer first, and the clients that would get those resources. It
 // changes nothing. It needs a Fork and asks every other client about each offered agent: call it for operators, not in every cycle.
 func (a *Allocator) Hoarding(now Time) []Hoard {
-	f := a.Fork()
 	var rows []Hoard
-	for c := range f.clients.all() {
-		if len(c.offers) > 0 {
-			rows = append(rows, f.hoard(now, c))
+	for f := a.Fork(); f != nil; f = f.lending.borrowers {
+		for c := range f.clients.all() {
+			if len(c.offers) > 0 {
+				rows = append(rows, f.hoard(now, c))
+			}
 		}
 	}
 	slices.SortFunc(rows, func(x, y Hoard) int {

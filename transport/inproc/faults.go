@@ -93,7 +93,7 @@ func (n *Network) Slow(a, b msg.Node, d time.Duration) {
 }
 
 // Narrow limits the messages on the way in one direction of a link between a and b, like a slow reader. One message more ends the
-// link (docs/design.md §5). 0 restores the bound of Config.Queue.
+// link at once, without a backlog in the sender. 0 restores the bound of Config.Queue.
 func (n *Network) Narrow(a, b msg.Node, queue int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

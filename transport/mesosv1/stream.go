@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
@@ -15,7 +16,7 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
-// Limits of the queue of a subscriber. A subscriber that is too slow is disconnected. The limits allow for bursts: when a rack fails or
+// Limits of the queue of a subscriber. More events wait in the backlog of the host. The limits allow for bursts: when a rack fails or
 // returns, a framework gets an update of each of its tasks there at once.
 const (
 	maxQueued      = 100_000
@@ -35,6 +36,7 @@ type stream struct {
 
 	control *http.ResponseController
 	wake    chan struct{}
+	unsent  atomic.Int64 // events that were queued, and are not written yet
 
 	mu    sync.Mutex // for the following fields
 	form  wire.Form
@@ -70,6 +72,7 @@ func (s *stream) push(m msg.Message) error {
 	}
 	s.queue = append(s.queue, event{m, s.form})
 	s.bytes += size(m)
+	s.unsent.Add(1)
 	s.rouse()
 	return nil
 }
@@ -177,6 +180,7 @@ func (s *stream) serve(ctx context.Context, timeout time.Duration, write func(ev
 			if err := write(e); err != nil {
 				return err
 			}
+			s.unsent.Add(-1)
 		}
 		if len(list) > 0 {
 			if err := s.control.Flush(); err != nil { // see unflushed

@@ -4,7 +4,7 @@
 //   - Nodes that are open on the same [Transport], such as an agent and its executors in Go, reach each other without a stream, and
 //     without authentication.
 //   - A link ends if its peer sends anything but messages, does not greet within 10 s, or is silent for 30 s. Idle links send keep-alives.
-//   - At most 100,000 messages or 64 MiB wait for a peer that does not read. A peer that sends too fast is slowed down.
+//   - A link is full with 100,000 messages or 64 MiB. More wait in the sender's host. A peer that sends too fast is slowed down.
 //   - A node has at most 100,000 links.
 //
 // The package neither encrypts nor authenticates. Your connection does.

@@ -3,8 +3,6 @@ package httplink
 import (
 	"cmp"
 	"context"
-	"crypto/x509"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -29,7 +27,7 @@ func (t *Transport) connect(ctx context.Context, from, to msg.Node) (io.ReadWrit
 		return nil, links.Permanent(err)
 	}
 	answer, err := t.dialer.Load().RoundTrip(r)
-	if untrusted(err) {
+	if links.Untrusted(err) {
 		return nil, links.Permanent(err)
 	}
 	if err != nil {
@@ -50,11 +48,6 @@ func (t *Transport) connect(ctx context.Context, from, to msg.Node) (io.ReadWrit
 		return nil, links.Permanent(t.refusal(to, answer))
 	}
 	return nil, t.refusal(to, answer)
-}
-
-// untrusted reports whether the peer's certificate is not trusted. One that has expired does not count: it may be renewed.
-func untrusted(err error) bool {
-	return errors.As(err, new(x509.UnknownAuthorityError)) || errors.As(err, new(x509.HostnameError))
 }
 
 // refusal returns the error for an unexpected HTTP response, and notes its Retry-After.

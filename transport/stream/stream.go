@@ -32,6 +32,9 @@ type Stream struct {
 	Recv func() ([]byte, error)
 	// Close ends the stream, so that Send and Recv return on both sides. It is called once. It may be nil if the end of the dial's
 	// context does this, or the return of the handler that calls Serve, as in gRPC.
+	//
+	// A handler of net/http needs a Close that sets both deadlines to now. Otherwise a frozen peer keeps Send running after the handler
+	// has returned, and that crashes the program. See the example of [Transport.Serve].
 	Close func() error
 }
 
@@ -56,7 +59,8 @@ var _ transport.Transport = (*Transport)(nil)
 // New returns a Transport. dial opens a stream to the process that has a node. It may be nil for a master, which never dials.
 //
 // ctx ends with the link, so the stream may use it. It also ends if the peer has not answered within 10 s. After an error, the Stream is
-// not used, and the node dials again later. Wrap [transport.ErrPermanent] if that cannot help.
+// not used, and the node dials again later. Wrap [transport.ErrPermanent] if that cannot help. An untrusted certificate counts as
+// such an error by itself.
 func New(dial func(ctx context.Context, node msg.Node) (Stream, error)) *Transport {
 	t := &Transport{dial: dial}
 	t.hub = links.Hub{Connect: t.connect, MaxLinks: links.DefaultMaxLinks}
@@ -73,6 +77,7 @@ func (t *Transport) Open(ctx context.Context, self msg.Node, in transport.Inbox)
 //
 // principal is the peer's name, as your own authentication has found it. A principal owns the nodes with its name, and those that begin
 // with it and a slash: ann may be ann and ann/jobs. With "" there is no authentication: the peer may use any name, and act as anybody.
+// So refuse a certificate or a token without a name.
 func (t *Transport) Serve(s Stream, principal string) error {
 	ctx, end := context.WithCancelCause(context.Background())
 	c := newConn(ctx, end, s)

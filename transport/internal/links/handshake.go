@@ -1,6 +1,7 @@
 package links
 
 import (
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"strings"
@@ -69,6 +70,11 @@ func CheckVersion(chosen int) error {
 		return fmt.Errorf("%w: it chose version %d of the link protocol, which was not offered", ErrRefused, chosen)
 	}
 	return nil
+}
+
+// Untrusted reports whether the peer's certificate is not trusted. One that has expired does not count: it may be renewed.
+func Untrusted(err error) bool {
+	return errors.As(err, new(x509.UnknownAuthorityError)) || errors.As(err, new(x509.HostnameError))
 }
 
 // Permanent adds transport.ErrPermanent to an error, and keeps its text.

@@ -1,6 +1,7 @@
 package strictjson
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -149,12 +150,12 @@ func (d *Decoder) plain(v reflect.Value) error {
 		var n int64
 		n, err = strconv.ParseInt(text, 10, bits)
 		v.SetInt(n)
-		what = "a whole number of up to " + strconv.Itoa(bits) + " bits"
+		what = "a whole number of up to BITS bits"
 	case v.CanUint():
 		var n uint64
 		n, err = strconv.ParseUint(text, 10, bits)
 		v.SetUint(n)
-		what = "a whole number from 0 on, of up to " + strconv.Itoa(bits) + " bits"
+		what = "a whole number from 0 on, of up to BITS bits"
 	default:
 		var x float64
 		x, err = strconv.ParseFloat(text, bits)
@@ -162,7 +163,7 @@ func (d *Decoder) plain(v reflect.Value) error {
 	}
 	if err != nil {
 		d.At = start
-		return d.Expected(what)
+		return d.Expected(strings.Replace(what, "BITS", strconv.Itoa(v.Type().Bits()), 1))
 	}
 	return nil
 }
@@ -205,13 +206,16 @@ func (d *Decoder) count(n int) error {
 // bytes reads base64.
 func (d *Decoder) bytes(v reflect.Value) error {
 	start := d.Next()
-	if _, err := d.quoted(); err != nil {
+	text, err := d.quoted()
+	if err != nil {
 		return err
 	}
-	if json.Unmarshal([]byte(d.Text[start:d.At]), v.Addr().Interface()) != nil {
+	data, err := base64.StdEncoding.DecodeString(text)
+	if err != nil {
 		d.At = start
 		return d.Expected("base64")
 	}
+	v.SetBytes(data)
 	return nil
 }
 

@@ -24,7 +24,7 @@ func BenchmarkCodec(b *testing.B) {
 	large := task
 	large.Data = make([]byte, 200_000)
 	for name, m := range map[string]msg.Message{
-		"offers=10": offers,
+		"offers=10":   offers,
 		"input=200KB": msg.Accept{Operations: []msg.Operation{msg.Launch(large)}},
 		"status": msg.StatusUpdate{Framework: "m-0001", Status: msg.TaskStatus{Task: "web-17", State: msg.TaskRunning, Agent: "m-S1", Time: 1e18,
 			UUID: msg.UUID{1}}, Latest: msg.TaskRunning},

@@ -255,7 +255,7 @@ func TestHoldingsBroken(t *testing.T) {
 	w := still(t)
 	x := find[*holdings](w)
 	require.NoError(t, x.quiet())
-	held, err := resource.MustParse("cpus:0.1").PushReservation(resource.Reservation{Type: resource.Dynamic, Role: batch})
+	held, err := resource.MustParse("cpus:0.1").PushReservation(resource.Reservation{Type: resource.Dynamic, Role: reservedRole})
 	require.NoError(t, err)
 	w.c.Network().Mute("master-1", "agent-1")
 	require.True(t, w.operate(msg.ChangeAgent{Agent: w.agentID("agent-1"), Op: reservation.Reserve{Resources: held}}))
@@ -269,7 +269,7 @@ func TestHoldingsBroken(t *testing.T) {
 //
 // docs/resources.md §7
 func TestSpaceCountsSharedOnce(t *testing.T) {
-	disk, err := resource.MustParse("disk:10").PushReservation(resource.Reservation{Type: resource.Dynamic, Role: batch})
+	disk, err := resource.MustParse("disk:10").PushReservation(resource.Reservation{Type: resource.Dynamic, Role: reservedRole})
 	require.NoError(t, err)
 	for _, shared := range []bool{true, false} {
 		volume, err := asVolume(disk, "v", shared)

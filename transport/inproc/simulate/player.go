@@ -54,9 +54,15 @@ func (p *player) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 		p.w.judge(x, x.began(p, t))
 	}
 	_ = d.SendStatus(msg.TaskStatus{Task: t.ID, State: msg.TaskRunning})
-	if run, err := time.ParseDuration(string(t.Data)); err == nil && run > 0 {
+	if run := runTime(t); run > 0 {
 		p.finishIn(run, t.ID)
 	}
+}
+
+// runTime returns how long a task runs; 0: until it is killed.
+func runTime(t msg.TaskInfo) time.Duration {
+	run, _ := time.ParseDuration(string(t.Data))
+	return run
 }
 
 // finishIn finishes a task after d, or later if the run is still at that time.

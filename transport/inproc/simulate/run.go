@@ -75,7 +75,7 @@ func (w *world) rest(ctx context.Context) bool {
 	quarter := w.plan.Quiet / 4
 	for i := range 3 {
 		w.awaken()
-		if !w.until(ctx, w.elapsed()+quarter) {
+		if !w.until(ctx, w.elapsed()+quarter) || !w.starts.await(ctx) {
 			return false
 		}
 		w.liftAll()

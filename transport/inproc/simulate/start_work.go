@@ -15,7 +15,11 @@ import (
 func (w *world) do(d Work) {
 	w.say("work: %v", d)
 	if t := w.tenant(d.Who); t != nil {
-		t.do(d)
+		if t.spec.Batch {
+			t.doWithBatch(d)
+		} else {
+			t.do(d)
+		}
 		return
 	}
 	switch d.Do {
@@ -97,7 +101,9 @@ func (w *world) quota(d Work) {
 		return
 	}
 	w.order(msg.UpdateQuota{Configs: []quota.Config{cfg}}, func() {
-		w.c.After(d.For, func() { w.lift(role.Name(d.Who)) })
+		if d.For > 0 {
+			w.c.After(d.For, func() { w.lift(role.Name(d.Who)) })
+		}
 	})
 }
 
@@ -130,7 +136,7 @@ func (w *world) reservable(d Work) (id offer.AgentID, held resource.Resources, e
 	if err != nil {
 		return id, held, err
 	}
-	held, err = size.PushReservation(resource.Reservation{Type: resource.Dynamic, Role: batch})
+	held, err = size.PushReservation(resource.Reservation{Type: resource.Dynamic, Role: reservedRole})
 	return id, held, err
 }
 

@@ -15,6 +15,7 @@ type Task string
 // The kinds of work. Who is a framework's name unless said otherwise.
 const (
 	Launch      Task = "launch"       // Number tasks of Size that run for For; 0: until killed
+	Gang        Task = "gang"         // like Launch, but the tasks start together, and two of them on different agents; needs Framework.Batch
 	KillTasks   Task = "kill"         // Number of its tasks
 	Reconcile   Task = "reconcile"    // the tasks it knows; with Number 0 all
 	Message     Task = "message"      // sends bytes to the executor of a task and back
@@ -25,7 +26,7 @@ const (
 	Reserve     Task = "reserve"      // reserves Size for For, from the next offer that has it
 	Volume      Task = "volume"       // the same, with a volume on the reserved disk; Number above 1: a shared one if possible
 	Weight      Task = "weight"       // Who is a role: weight Number
-	Quota       Task = "quota"        // Who is a role: limits of Size for For; with Number 1 guarantees too
+	Quota       Task = "quota"        // Who is a role: limits of Size for For, 0: until the cluster is at rest; with Number 1 guarantees too
 	OwnReserve  Task = "own-reserve"  // Who is an agent: an operator reserves Size for role batch, for For
 	Deactivate  Task = "deactivate"   // Who is an agent: for For
 	Gone        Task = "gone"         // Who is an agent: marked gone; a new one starts there after For
@@ -46,6 +47,7 @@ type Work struct {
 	Number int
 	Size   string // such as "cpus:1;mem:128"; see resource.Parse
 	For    time.Duration
+	Limit  time.Duration // the time limit of each task, with Framework.Batch; 0: none. A longer For overruns it
 }
 
 // String returns one line.
@@ -53,6 +55,9 @@ func (w Work) String() string {
 	s := fmt.Sprintf("%v %s %s number %d", w.At, w.Do, w.Who, w.Number)
 	if w.Size != "" {
 		s += " size " + w.Size
+	}
+	if w.Limit > 0 {
+		s += fmt.Sprintf(" limit %v", w.Limit)
 	}
 	return s + fmt.Sprintf(" for %v", w.For)
 }
@@ -124,5 +129,5 @@ func (d drawer) who(p *Plan, t Task) string {
 	return "nobody"
 }
 
-// batch is the role that operators reserve for.
-const batch role.Name = "batch"
+// reservedRole is the role that operators reserve for.
+const reservedRole role.Name = "batch"

@@ -29,3 +29,9 @@ func TestExampleSchedulersUnderFaults(t *testing.T) {
 		return nil
 	})
 }
+
+// A bubble needs a test, so go test cannot run this example by itself.
+func TestExampleLive(t *testing.T) {
+	yourTest = t
+	ExampleLive()
+}

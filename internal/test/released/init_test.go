@@ -41,9 +41,15 @@ func addKeys(t *testing.T, dir string, now time.Time) {
 	write("ticket-key.pem", "PRIVATE KEY", der, err)
 }
 
-// A folder of proffer init of commit 8f45c7d takes another agent. It keeps its keys, its users and their passwords.
+// A folder of proffer init of a release takes another agent. It keeps its keys, its admins, its users and their passwords.
 func TestFolderOfInitGoesOn(t *testing.T) {
-	dir, now := unpackedFile(t, "8f45c7d/init.tar.gz")+"/lab", time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+	for _, commit := range []string{"8f45c7d", "615db3b6"} {
+		t.Run(commit, func(t *testing.T) { addAgentToFolder(t, commit) })
+	}
+}
+
+func addAgentToFolder(t *testing.T, commit string) {
+	dir, now := unpackedFile(t, commit+"/init.tar.gz")+"/lab", time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
 	addKeys(t, dir, now)
 	read := func(name string) string {
 		text, err := os.ReadFile(dir + "/" + name)
@@ -69,6 +75,9 @@ func TestFolderOfInitGoesOn(t *testing.T) {
 	require.Equal(t, []string{"head.example.org", "gpu1", "gpu2"}, done.Machines)
 	require.Equal(t, keys, read("machines/gpu2/ca.pem")+read("machines/head.example.org/master-ticket-key.pem"))
 	passwordsHold()
+	for _, machine := range done.Machines {
+		require.Equal(t, "ops\n", read("machines/"+machine+"/admins"))
+	}
 	users, _, err := setup.Users(dir)
 	require.NoError(t, err)
 	require.Len(t, users, 2)

@@ -17,6 +17,9 @@
 //
 // testdata/8f45c7d was written by that commit: tapes; a registry with use, past shares and runs with retries, and the master's answers;
 // an agent's notes of a process, with zeros for the boot id; and a folder of proffer init, without its keys and certificates.
+//
+// testdata/615db3b6 was written by that commit: tapes of a cluster with backfill and a gang; its registry, after one agent had become
+// unreachable; and a folder of proffer init with the files of admins, again without keys and certificates.
 package released_test
 
 import (

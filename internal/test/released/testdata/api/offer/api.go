@@ -66,6 +66,7 @@ type AgentSpec struct {
 	Used       []Use               "json:\"used,omitempty\""
 	Inactive   bool                "json:\"inactive,omitempty\""
 	Window     Window              "json:\"window,omitzero\""
+	New        bool                "json:\"new,omitempty\""
 }
 
 type Allocation struct {
@@ -107,8 +108,6 @@ func (*Allocator) Decline(now Time, f Filter, ids ...OfferID) error { panic(0) }
 func (*Allocator) Withdraw(now Time, ids ...OfferID) error { panic(0) }
 
 func (*Allocator) Charge(now Time, al Allocation, r resource.Resources) error { panic(0) }
-
-func (*Allocator) Release(now Time, al Allocation, r resource.Resources) error { panic(0) }
 
 func (*Allocator) Refuse(now Time, al Allocation, r resource.Resources, f Filter) error { panic(0) }
 
@@ -209,6 +208,12 @@ func (*Allocator) CheckWeights(ws []role.Weight) error { panic(0) }
 func (*Allocator) SetQuota(now Time, cs []quota.Config, force bool) error { panic(0) }
 
 func (*Allocator) CheckQuota(cs []quota.Config, force bool) error { panic(0) }
+
+func (*Allocator) DescribeTask(now Time, t Task) error { panic(0) }
+
+func (*Allocator) Release(now Time, al Allocation, r resource.Resources) error { panic(0) }
+
+func (*Allocator) ReleaseTask(now Time, t Task) error { panic(0) }
 
 func (*Allocator) WhatIf(now Time, changes func(*Allocator) error) (Difference, error) { panic(0) }
 
@@ -399,7 +404,7 @@ const Declined Answer = 2
 
 var DefaultFilter Filter
 
-func DefaultRules(Version) Rules { panic(0) }
+func DefaultRules(v Version) Rules { panic(0) }
 
 type Deprived struct {
 	Framework FrameworkID
@@ -407,6 +412,12 @@ type Deprived struct {
 	Agents    []AgentID
 	Resources resource.Resources
 }
+
+type DescribeTask struct {
+	Task Task "json:\"task\""
+}
+
+func (DescribeTask) do(a *Allocator, now Time) error { panic(0) }
 
 func Diff(before Batch, after Batch) Difference { panic(0) }
 
@@ -550,12 +561,13 @@ type GiveUp struct {
 func (GiveUp) do(a *Allocator, now Time) error { panic(0) }
 
 type Hint struct {
-	Unit     resource.Quantities "json:\"unit\""
-	Count    int                 "json:\"count\""
-	Shapes   []Shape             "json:\"shapes,omitempty\""
-	More     []Shape             "json:\"more,omitempty\""
-	Services []Service           "json:\"services,omitempty\""
-	Uncut    bool                "json:\"uncut,omitempty\""
+	Unit      resource.Quantities "json:\"unit\""
+	Count     int                 "json:\"count\""
+	Shapes    []Shape             "json:\"shapes,omitempty\""
+	More      []Shape             "json:\"more,omitempty\""
+	Services  []Service           "json:\"services,omitempty\""
+	Uncut     bool                "json:\"uncut,omitempty\""
+	CutIfMore bool                "json:\"cut_if_more,omitempty\""
 }
 
 type Hoard struct {
@@ -582,14 +594,16 @@ type InverseOffer struct {
 }
 
 type KeptRoom struct {
-	Framework FrameworkID
-	Role      role.Name
-	Unit      resource.Quantities
-	Agents    []AgentID
-	Limit     role.Name
-	WhyNot    string
-	Due       resource.Quantities
-	Holds     resource.Quantities
+	Framework     FrameworkID
+	Role          role.Name
+	Unit          resource.Quantities
+	Agents        []AgentID
+	Limit         role.Name
+	WhyNot        string
+	FreeIn        time.Duration
+	BackfillLimit time.Duration
+	Due           resource.Quantities
+	Holds         resource.Quantities
 }
 
 func Lottery(seed uint64, flat bool) drf.Orderer { panic(0) }
@@ -656,6 +670,7 @@ type Offer struct {
 	Deadline  Time
 	Window    Window
 	KeepsRoom bool
+	TimeLimit time.Duration "json:\",omitempty\""
 }
 
 type OfferID uint64
@@ -753,6 +768,12 @@ type Release struct {
 }
 
 func (Release) do(a *Allocator, now Time) error { panic(0) }
+
+type ReleaseTask struct {
+	Task Task "json:\"task\""
+}
+
+func (ReleaseTask) do(a *Allocator, now Time) error { panic(0) }
 
 type RemoveAgent struct {
 	Agent AgentID "json:\"agent\""
@@ -868,8 +889,10 @@ type Rules struct {
 	CapOffers         bool
 	Hints             bool
 	HintExact         bool
+	PackTasks         bool "json:\",omitempty\""
 	EveryAttribute    bool
 	KeepWhole         time.Duration
+	KeepUnhinted      bool "json:\",omitempty\""
 	Rescind           bool
 	HeadroomExpiry    time.Duration
 	CountReservations bool
@@ -960,6 +983,8 @@ type Shape struct {
 	Running     int                 "json:\"running,omitempty\""
 	Members     int                 "json:\"members,omitempty\""
 	Apart       bool                "json:\"apart,omitempty\""
+	TimeLimit   time.Duration       "json:\"time_limit_ns,omitempty\""
+	Service     bool                "json:\"service,omitempty\""
 	Constraints []ConstraintGroup   "json:\"constraints,omitempty\""
 	Hosts       []AgentID           "json:\"hosts,omitempty\""
 	Avoid       []AgentID           "json:\"avoid,omitempty\""
@@ -990,6 +1015,13 @@ type Suppress struct {
 }
 
 func (Suppress) do(a *Allocator, now Time) error { panic(0) }
+
+type Task struct {
+	Allocation Allocation         "json:\"allocation\""
+	Resources  resource.Resources "json:\"resources\""
+	Started    Time               "json:\"started_ns\""
+	TimeLimit  time.Duration      "json:\"time_limit_ns,omitempty\""
+}
 
 type Time int64
 
@@ -1026,6 +1058,8 @@ type Use struct {
 }
 
 const V1 Version = 1
+
+const V2 Version = 2
 
 type Verdict struct {
 	Gate   Gate

@@ -70,6 +70,8 @@ func Downgrade(w Wire) (Wire, error) { panic(0) }
 
 const Dynamic ReservationType = 2
 
+func DynamicBy(principal string) Option { panic(0) }
+
 const Endpoint Form = 2
 
 var ErrDisk error

@@ -4,6 +4,7 @@ package framework
 
 import offer "github.com/proffer-go/proffer/offer"
 import msg "github.com/proffer-go/proffer/offer/msg"
+import resource "github.com/proffer-go/proffer/resource"
 import role "github.com/proffer-go/proffer/role"
 import time "time"
 
@@ -339,6 +340,21 @@ type OperationHandler interface {
 	OperationUpdate(d Driver, s msg.OperationStatus)
 }
 
+func Plan(d Driver, o msg.Offer) *Planner { panic(0) }
+
+type Planner struct {
+	RefuseFor time.Duration
+	_         [0]func()
+}
+
+func (*Planner) Launch(t msg.TaskInfo, volumes ...Volume) bool { panic(0) }
+
+func (*Planner) Port() int { panic(0) }
+
+func (*Planner) Reserve(r resource.Resources) bool { panic(0) }
+
+func (*Planner) Answer() error { panic(0) }
+
 type Queue func(msg.Input) error
 
 type Reply struct {
@@ -403,5 +419,11 @@ func (*SchedulerSession) Ready(rd *SchedulerReady) bool { panic(0) }
 type StatusError struct{ Status msg.DriverStatus }
 
 func (*StatusError) Error() string { panic(0) }
+
+type Volume struct {
+	ID     string
+	MiB    int
+	Shared bool
+}
 
 type peering struct{ _ struct{} }

@@ -742,6 +742,7 @@ type UnreachableRow struct {
 	Since       offer.Time
 	Deactivated bool
 	Drain       *registry.Drain
+	Hostname    string "digest:\"-\""
 }
 
 func (UnreachableRow) String() string { panic(0) }

@@ -184,6 +184,8 @@ type CodecBounds struct {
 	Members int
 }
 
+func (CodecBounds) Check(m Message) (size int, err error) { panic(0) }
+
 const CodecVersion = 1
 
 type CommandInfo struct {
@@ -486,7 +488,9 @@ type GetMaster struct{}
 
 func (GetMaster) isOperatorCall() { panic(0) }
 
-type GetMetrics struct{}
+type GetMetrics struct {
+	Gates bool "json:\",omitempty\""
+}
 
 func (GetMetrics) isOperatorCall() { panic(0) }
 
@@ -762,6 +766,7 @@ type Offer struct {
 	Executors  []ExecutorID
 	Window     offer.Window
 	KeepsRoom  bool
+	TimeLimit  time.Duration "json:\",omitempty\""
 }
 
 type OfferID string

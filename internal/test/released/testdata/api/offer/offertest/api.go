@@ -48,6 +48,7 @@ type Call struct {
 	Off        bool
 	Op         string
 	For        time.Duration
+	Attributes string
 }
 
 func (Call) String() string { panic(0) }
@@ -61,6 +62,8 @@ func CheckConfig(t TB, newConfig func() offer.Config, except ...Property) { pani
 func CheckFairness(t TB, newConfig func() offer.Config, except ...Property) { panic(0) }
 
 func CheckPolicy(t TB, newPolicy func() offer.Policy, except ...Property) { panic(0) }
+
+func CheckPolicyOn(t TB, newPolicy func() offer.Policy, options ...PolicyOption) { panic(0) }
 
 func CheckScheduler(t TB, start func(c *Cluster) (want func() error), opts ...Option) { panic(0) }
 
@@ -196,6 +199,8 @@ const Limits Property = "P2 limit"
 
 func Live(t TB, opts ...Option) *Cluster { panic(0) }
 
+func Machines(n int, resources string, attributes ...string) PolicyOption { panic(0) }
+
 type Mistake string
 
 func New(t TB, opts ...Option) *Cluster { panic(0) }
@@ -210,11 +215,15 @@ const ParetoEfficiency Property = "Pareto efficiency"
 
 func ParseScript(s string) (Script, error) { panic(0) }
 
+type PolicyOption interface{ addTo(*site) error }
+
 const PopulationMonotonicity Property = "population monotonicity"
 
 func Properties() []Property { panic(0) }
 
 type Property string
+
+func (Property) addTo(s *site) error { panic(0) }
 
 func Quotas() *rapid.Generator[quota.Config] { panic(0) }
 
@@ -297,6 +306,8 @@ func (*Task) Message(data []byte) { panic(0) }
 
 func (*Task) After(d time.Duration, f func()) { panic(0) }
 
+func Teams(roles ...role.Name) PolicyOption { panic(0) }
+
 const Turns Property = "P10 turn"
 
 const UnacknowledgedUpdate Mistake = "UnacknowledgedUpdate"
@@ -344,6 +355,8 @@ func WithStandbys(n int) Option { panic(0) }
 
 func WithTasks(play func(*Task)) Option { panic(0) }
 
+func WithWorkDir(dir string) Option { panic(0) }
+
 func WithoutChecks(accepted ...Mistake) Option { panic(0) }
 
 type agentSpec struct{ _ [0]func() }
@@ -351,3 +364,5 @@ type agentSpec struct{ _ [0]func() }
 type config struct{ _ [0]func() }
 
 func (*config) master() master.Config { panic(0) }
+
+type site struct{ _ [0]func() }

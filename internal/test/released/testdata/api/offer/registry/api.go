@@ -21,6 +21,15 @@ func (Agent) isRecord() { panic(0) }
 
 func AgentKey(id offer.AgentID) string { panic(0) }
 
+type AgentName struct {
+	ID       offer.AgentID
+	Hostname string
+}
+
+func (AgentName) Key() string { panic(0) }
+
+func (AgentName) isRecord() { panic(0) }
+
 func Apply(data map[string][]byte, ops []Op) { panic(0) }
 
 type Capability struct{ Name string }
@@ -55,6 +64,7 @@ type Contents struct {
 	Quota        []quota.Config
 	Weights      []role.Weight
 	Capabilities []string
+	AgentNames   []AgentName
 }
 
 func (*Contents) Add(op Op) error { panic(0) }

@@ -60,6 +60,8 @@ func (*Daemon) SetAccess(credentials []mesosv1.Credential, authorize func(master
 
 func (*Daemon) SetAccounts(accounts []Account, authorize func(master.Request) error) error { panic(0) }
 
+func (*Daemon) SetAdmins(names []string) { panic(0) }
+
 func (*Daemon) SetAuthorities(authorities *x509.CertPool) { panic(0) }
 
 func (*Daemon) SetSecret(secret string) { panic(0) }
@@ -99,6 +101,8 @@ type MasterConfig struct {
 	RegistryDir      string
 	Registry         registry.Store
 	TicketKey        string
+	DefaultTime      time.Duration
+	MaxTime          time.Duration
 }
 
 func (MasterConfig) Check() error { panic(0) }

@@ -148,6 +148,10 @@ type Fetcher interface {
 	Launcher
 }
 
+func Func(f func(ctx context.Context, task msg.TaskInfo) ([]byte, error)) func(StartInfo) framework.Executor {
+	panic(0)
+}
+
 type FunctionLauncher struct{ _ [0]func() }
 
 func (*FunctionLauncher) Start(s agent.Start, exited func(Exit)) error { panic(0) }
@@ -331,6 +335,8 @@ func RunMaster(ctx context.Context, tr transport.Transport, cfg master.Config, o
 func RunScheduler(ctx context.Context, tr transport.Transport, info msg.FrameworkInfo, s framework.Scheduler, opts ...Option) error {
 	panic(0)
 }
+
+func Sandbox(ctx context.Context) (string, error) { panic(0) }
 
 type SchedulerNode struct {
 	*node

@@ -45,6 +45,14 @@ type Harness struct {
 	Quiet     time.Duration
 	Patience  time.Duration
 	Fill      int
+	Pair      func(t TB) Pair
+}
+
+type Pair struct {
+	Server    transport.Transport
+	Client    transport.Transport
+	Address   msg.Node
+	Principal string
 }
 
 func Run(t *testing.T, h Harness) { panic(0) }

@@ -31,6 +31,8 @@ type LastingLauncher struct{ *Launcher }
 
 func (LastingLauncher) Leave() { panic(0) }
 
+func (LastingLauncher) SetAgent(node msg.Node) { panic(0) }
+
 func (LastingLauncher) Adopt(keep []msg.ContainerID, exited func(msg.ContainerID, host.Exit)) []msg.ContainerID {
 	panic(0)
 }

@@ -127,7 +127,18 @@ func (p procFS) memoryLimits(g cgroup.Dirs, l *CgroupLimits) error {
 	if err := p.each(g[""], "memory.max", use); err != nil {
 		return err
 	}
-	return p.each(g["memory"], "memory.limit_in_bytes", use)
+	if err := p.each(g["memory"], "memory.limit_in_bytes", use); err != nil {
+		return err
+	}
+	// A container does not see the groups above its own. Version 1 reports their lowest limit here.
+	return p.each(g["memory"], "memory.stat", func(_, text string) error {
+		for line := range strings.SplitSeq(text, "\n") {
+			if limit, found := strings.CutPrefix(line, "hierarchical_memory_limit "); found {
+				return l.memory(limit)
+			}
+		}
+		return nil
+	})
 }
 
 // unlimitedMemory is the smallest value that means "no limit" in version 1. Its default is almost the largest int64.

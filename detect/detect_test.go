@@ -75,7 +75,7 @@ func TestSuppression(t *testing.T) {
 	}{
 		{"", []string{cpus, mem, disk, ports}},
 		{";", []string{cpus, mem, disk, ports}},
-		{"cpus(tuyucheng):8", []string{"cpus(tuyucheng):8", mem, disk, ports}},
+		{"cpus(web):8", []string{"cpus(web):8", mem, disk, ports}},
 		{"cpus:0;mem(*):0;disk:0;ports:[]", nil},
 		{"mem:0", []string{cpus, disk, ports}},
 		{"ports:[1-2]", []string{cpus, mem, disk, "ports:[1-2]"}},
@@ -100,7 +100,7 @@ func TestStatedNames(t *testing.T) {
 		{"", nil},
 		{" ;\n; ", nil},
 		{"cpus:0;mem(*):0;disk:0;ports:[]", []string{"cpus", "disk", "mem", "ports"}},
-		{"\tcpus (tuyucheng) : 8", []string{"cpus"}},
+		{"\tcpus (web) : 8", []string{"cpus"}},
 		{"my.cpus:1;cpus-suffix:1;diskports:1;c pus:1", []string{"c pus", "cpus-suffix", "diskports", "my.cpus"}},
 		{"bugs:{};bugs(r):{a}", []string{"bugs"}},
 		{` [{"name":"cpus","type":"SCALAR","scalar":{"value":0}},{"name":"disk","type":"SCALAR","scalar":{"value":1},"role":"r"}]`, []string{"cpus", "disk"}},

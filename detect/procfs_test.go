@@ -193,3 +193,17 @@ func TestMalformedCgroupFiles(t *testing.T) {
 	_, err = procFS{fstest.MapFS{"proc/self/cgroup": {Data: []byte(all)}}}.cgroupLimits()
 	require.ErrorIs(t, err, fs.ErrNotExist, "no mounts")
 }
+
+func TestMemoryLimitOfAHiddenParent(t *testing.T) {
+	const none = "9223372036854771712"
+	for parent, want := range map[string]uint64{"1073741824": 1 << 30, none: 0} {
+		limits, err := procFS{fstest.MapFS{
+			"proc/self/cgroup":        {Data: []byte("3:memory:/pod/box\n")},
+			"proc/self/mountinfo":     {Data: []byte("1 2 3 /pod/box /m rw - cgroup c rw,memory\n")},
+			"m/memory.limit_in_bytes": {Data: []byte(none + "\n")},
+			"m/memory.stat":           {Data: []byte("cache 0\nhierarchical_memory_limit " + parent + "\nhierarchical_memsw_limit 4096\n")},
+		}}.cgroupLimits()
+		require.NoError(t, err)
+		require.Equal(t, want, limits.MemoryBytes)
+	}
+}

@@ -26,12 +26,12 @@ func (l TimeLimits) Apply(s *runner.Spec) error {
 	return nil
 }
 
-// TimeLimits asks the leader for its limits. An older master has none. They are also zero if no master listens or the login fails,
-// because the caller's next request reports that.
-func (c *Client) TimeLimits(ctx context.Context) (TimeLimits, error) {
-	limits, err := ask[TimeLimits](ctx, c, timeLimitsPath, nil)
+// TimeLimits asks the leader for its limits. answered is false if no master listens, or if the request is refused. An older master refuses
+// it, because it has no limits.
+func (c *Client) TimeLimits(ctx context.Context) (limits TimeLimits, answered bool, err error) {
+	limits, err = ask[TimeLimits](ctx, c, timeLimitsPath, nil)
 	if final(err) || unreachable(err) {
-		return limits, nil
+		return limits, err == nil, nil
 	}
-	return limits, err
+	return limits, false, err
 }

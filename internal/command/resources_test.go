@@ -15,7 +15,7 @@ import (
 // The article's two flag texts (docs/resources.md §1).
 const (
 	articleAgent    = "cpus:24;gpus:2;mem:24576;disk:409600;ports:[21000-24000,30000-34000];bugs(debug_role):{a,b,c}"
-	articleReserved = "cpus:4;mem:2048;cpus(tuyucheng):8;mem(tuyucheng):4096"
+	articleReserved = "cpus:4;mem:2048;cpus(web):8;mem(web):4096"
 )
 
 // line is one object that proffer resources prints.

@@ -72,7 +72,7 @@ func (o *simOptions) run(c *cli.Call) error {
 		fmt.Fprint(c.Stdout, simSample)
 	}
 	s := &simulation{
-		simOptions: *o, ctx: c.Ctx, stdin: c.Stdin, out: bufio.NewWriterSize(c.Stdout, 1<<16),
+		simOptions: *o, ctx: c.Ctx, stdin: c.Stdin, tell: c.Tell, out: bufio.NewWriterSize(c.Stdout, 1<<16),
 		progress: progress{out: c.Stderr, now: time.Now, last: time.Now()},
 	}
 	for _, name := range c.Args {
@@ -114,6 +114,7 @@ type simulation struct {
 	simOptions
 	ctx      context.Context
 	stdin    io.Reader
+	tell     func(string)
 	out      *bufio.Writer
 	progress progress
 }
@@ -133,6 +134,9 @@ func (s *simulation) file(name string) error {
 		}
 		if err := s.play(&f.Cases[i]); err != nil {
 			return err
+		}
+		for _, unknown := range unknownNames(f.Cases[i].Steps) {
+			s.tell(fmt.Sprintf("warning: %s: case %.100q: %s", name, f.Cases[i].Name, unknown))
 		}
 	}
 	return nil

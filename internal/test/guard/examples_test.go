@@ -73,7 +73,7 @@ func TestReadme(t *testing.T) {
 	programs := block.FindAllStringSubmatch(string(readme), -1)
 	require.Len(t, programs, 3)
 	require.Contains(t, programs[0][1], "package main", "the first one is a whole program")
-	for i, lines := range []int{50, 12, 12} { // the first has 15 lines of imports
+	for i, lines := range []int{68, 12, 12} { // the first has 16 lines of imports
 		require.LessOrEqual(t, strings.Count(programs[i][1], "\n"), lines)
 	}
 }

@@ -3,9 +3,13 @@
 // platform.
 //
 // A client is a path in a tree: a role ("eng/ml") in the sorter of roles, a framework's id in the sorter of one role. Its share is the
-// largest fraction of any one resource that its subtree holds, divided by its weight ([docs/roles.md §2]). [New] returns a [Sorter] with
-// that order, and [NewRandom] a weighted lottery over the same tree. The package knows no names of resources: the caller maps each name to
-// an index of a [Vec]. Most programs use it through package [github.com/proffer-go/proffer/offer].
+// largest fraction of any one resource that its subtree holds, divided by its weight ([docs/roles.md §2]).
+//
+// Begin with [New], which returns a [Sorter]. Call [Sorter.SetTotals], and [Sorter.Add] for each client. [Sorter.Ascend] then says who is
+// next, and [Sorter.Grant] and [Sorter.Release] change what a client holds. [NewRandom] is a weighted lottery over the same tree.
+//
+// The package knows no names of resources: the caller maps each name to an index of a [Vec]. Most programs use it through package
+// [github.com/proffer-go/proffer/offer].
 //
 // Nothing in this package is safe for concurrent use, and nothing keeps or changes a *Vec that it is passed.
 //

@@ -180,7 +180,7 @@ func reprintLimits(t failer, text string) {
 // textSeeds has the inputs from the documentation.
 var textSeeds = []string{
 	"", ";", "cpus:24;gpus:2;mem:24576;disk:409600;ports:[21000-24000,30000-34000];bugs(debug_role):{a,b,c}",
-	"cpus:4;mem:2048;cpus(tuyucheng):8;mem(tuyucheng):4096", "cpus:1;cpus(*):2", "ports:[1-5];ports:[4-9]", "cpus:0;ports:[];bugs:{}",
+	"cpus:4;mem:2048;cpus(web):8;mem(web):4096", "cpus:1;cpus(*):2", "ports:[1-5];ports:[4-9]", "cpus:0;ports:[];bugs:{}",
 	"cpus", "cpus:", ":1", "cpus:1:2", "cpus(r:1", "cpus)(r:1", "cpus(r)x:1", "cpus(a(b)):1", "cpus():1", "cpus(-a):1", "(r):1",
 	"cpus:a", "cpus:-1", "cpus:inf", "gpus:1.5", "ports:5", "ports:[70000-70001]", "c pus:8", "[x]:5", "{}", "x",
 	"a:1.", "a:.5", "a:+5", "a:1e3", "a:1e400", "a:4.9e-324", "a:0.0004", "a:0x1p3", "a:1_000", "a:18446744073709551616",

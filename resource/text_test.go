@@ -72,7 +72,7 @@ func TestClassifyRangesAndSets(t *testing.T) {
 func TestTextItems(t *testing.T) {
 	parses(t, map[string]any{
 		"": "{}", ";": "{}", " ": "{}", "; ;cpus:1": "cpus:1", "cpus:1\n": "cpus:1", "\tcpus : 1 ;\r\nmem:\t2": "cpus:1; mem:2",
-		"cpus:4;mem:2048;cpus(tuyucheng):8;mem(tuyucheng):4096": "cpus:4; cpus(reservations: [(STATIC,tuyucheng)]):8; mem:2048; mem(reservations: [(STATIC,tuyucheng)]):4096",
+		"cpus:4;mem:2048;cpus(web):8;mem(web):4096": "cpus:4; cpus(reservations: [(STATIC,web)]):8; mem:2048; mem(reservations: [(STATIC,web)]):4096",
 		"cpus:1;cpus:2": "cpus:3", "cpus:1;cpus(*):2": "cpus:3", "ports:[1-5];ports:[4-9]": "ports:[1-9]", "cpus:0;ports:[];bugs:{}": "{}",
 		"cpus": resource.ErrSyntax, "cpus:": resource.ErrSyntax, ":1": resource.ErrName, "cpus:1:2": resource.ErrSyntax,
 		"cpus::1": resource.ErrSyntax, ":cpus:1": resource.ErrSyntax, "cpus:1:": resource.ErrSyntax, "x": resource.ErrSyntax,

@@ -1,7 +1,9 @@
 // Package role names your teams, and has their hierarchy and their weights.
 //
-// A role is a group of users that shares resources. Slashes in the names make a tree: "eng/web" is below "eng". [Parse] checks a [Name],
-// and a [Weight] sets the share of a role ([docs/roles.md §1], [docs/roles.md §2]).
+// A role is a group of users that shares resources. Slashes in the names make a tree: "eng/web" is below "eng".
+//
+// Begin with [Name], and with [Parse] for a name that a user has typed ([docs/roles.md §1]). A [Weight] sets the share of a role
+// ([docs/roles.md §2]). For a guarantee or a limit, see [github.com/proffer-go/proffer/role/quota.Parse].
 //
 // Everything here is a value or a pure function, so any number of goroutines may use it at once.
 //

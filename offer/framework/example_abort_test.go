@@ -23,7 +23,7 @@ func (broken) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 
 // Use Abort in a scheduler that must not continue. No callback follows, and all calls do nothing. Its offers are
 // returned. Its framework stays for the failover timeout, as if the process had died.
-func ExampleDriver_Abort() {
+func ExampleDriver_abort() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
 	c.AddMaster(master.Config{})

@@ -56,7 +56,7 @@ func (reports) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 
 // With ExplicitAck the agent keeps a status until the scheduler acknowledges it. It sends the status again after 10
 // seconds, and then at growing intervals.
-func ExampleDriver_Acknowledge() {
+func ExampleDriver_acknowledge() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
 	c.AddMaster(master.Config{})

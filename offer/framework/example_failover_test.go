@@ -72,7 +72,7 @@ func (jobs) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 // A scheduler stops for an upgrade. With Stop(true), its framework and tasks continue for the failover timeout. In this
 // time, the next version takes over with the framework's id, and learns of the running tasks by Reconcile. Stop(false)
 // ends everything.
-func ExampleDriver_Stop() {
+func ExampleDriver_stop() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
 	c.AddMaster(master.Config{})

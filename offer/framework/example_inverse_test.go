@@ -57,7 +57,7 @@ func (servers) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 
 // An operator plans to shut a machine down in an hour. The frameworks that use it are asked to leave it, and are asked
 // again when a refusal is over. The operator sees their answers. The master does not take away any resources.
-func ExampleDriver_AcceptInverseOffers() {
+func ExampleDriver_acceptInverseOffers() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
 	c.AddMaster(master.Config{})

@@ -67,7 +67,7 @@ func (games) Shutdown(framework.ExecutorDriver) { fmt.Println("executor: goodbye
 
 // A scheduler can control a running task by messages, a kill and a shutdown. Messages may get lost, so ask for an
 // answer. Repeat a kill until a status says that the task ended. A shutdown ends the executor.
-func ExampleDriver_Kill() {
+func ExampleDriver_kill() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
 	c.AddMaster(master.Config{})

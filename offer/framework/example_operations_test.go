@@ -47,7 +47,7 @@ func (l *ledger) OperationUpdate(d framework.Driver, s msg.OperationStatus) {
 // The result of an operation is sent again until it is acknowledged: after 10 seconds, and then at growing intervals.
 // With ExplicitAck the scheduler decides when to acknowledge it. Here it waits until its own disk has stored the
 // result.
-func ExampleDriver_AcknowledgeOperation() {
+func ExampleDriver_acknowledgeOperation() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
 	c.AddMaster(master.Config{})

@@ -55,7 +55,7 @@ func (s careful) OperationUpdate(_ framework.Driver, x msg.OperationStatus) {
 // A scheduler dies between two operations. It had written down both. The next instance asks for them. It learns that
 // the first one is done, and that the master does not know the second. It also gets the status of the first one that
 // was never acknowledged.
-func ExampleDriver_ReconcileOperations() {
+func ExampleDriver_reconcileOperations() {
 	c := inproc.NewClusterOn(inproc.Config{Seed: 1, Latency: 10 * time.Millisecond})
 	defer c.Close()
 	c.AddMaster(master.Config{})

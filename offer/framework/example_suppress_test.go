@@ -24,7 +24,7 @@ func (idle) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 
 // A scheduler without work suppresses its offers, so that no resources wait for its answer. When it has work, it
 // revives them. This also clears its refusals.
-func ExampleDriver_Suppress() {
+func ExampleDriver_suppress() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
 	c.AddMaster(master.Config{})

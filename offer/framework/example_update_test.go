@@ -23,7 +23,7 @@ func (roles) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 }
 
 // A running framework gets another role without a new subscription. It keeps its tasks and resources.
-func ExampleDriver_UpdateFramework() {
+func ExampleDriver_updateFramework() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
 	c.AddMaster(master.Config{})

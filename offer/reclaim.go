@@ -29,7 +29,8 @@ type GiveBack struct {
 //
 // It lists exactly the missing amounts, in whole units for Rules.Integral. It starts with the role with the largest weighted share, that
 // role's framework with the largest share, and that framework's largest uses, so that few are affected. It compares sums over the whole
-// cluster, so the freed resources may be on agents that do not suit a framework's constraints or tasks.
+// cluster, so the freed resources may be on agents that do not suit a framework's constraints or tasks. But they are in the pools of
+// [Ranking.Allow], and the lowest priority gives first.
 func (a *Allocator) ReclaimGuarantees() Reclaim {
 	p := a.newPlan()
 	f := p.a
@@ -41,7 +42,9 @@ func (a *Allocator) ReclaimGuarantees() Reclaim {
 				short.Set(i, short.Get(i)+p.take(n, i, missing))
 			}
 		}
-		if missing := f.quota.Lacking().Get(i) - f.quota.Free.Get(i); missing > 0 {
+		if f.quota.HasPools() {
+			short.Set(i, short.Get(i)+p.takeInPools(i))
+		} else if missing := f.quota.Lacking().Get(i) - f.quota.Free.Get(i); missing > 0 {
 			short.Set(i, short.Get(i)+p.take(nil, i, missing))
 		}
 	}
@@ -83,6 +86,7 @@ func (a *Allocator) newPlan() *reclaiming {
 	}
 	slices.SortFunc(p.uses, func(x, y *use) int {
 		return cmp.Or(
+			cmp.Compare(f.order.Priority(x.client.index), f.order.Priority(y.client.index)),
 			cmp.Compare(ofRole[y.client.role], ofRole[x.client.role]), cmp.Compare(x.client.role.name, y.client.role.name),
 			cmp.Compare(ofClient[y.client], ofClient[x.client]), cmp.Compare(x.client.framework.id, y.client.framework.id),
 			cmp.Compare(f.order.ShareOf(&y.b.Unres), f.order.ShareOf(&x.b.Unres)), cmp.Compare(x.agent.id, y.agent.id),

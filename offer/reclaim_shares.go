@@ -23,7 +23,7 @@ const mostWished = 10_000
 // ReclaimShares lists the resources to give back so that the wishing roles get their fair share, for example after weights changed, or
 // for a new role in a full cluster. Units go one by one to the wishing role with the smallest share. They come first from free
 // resources beyond the guarantees, then from the role with the largest share. A giver's weighted share never falls below a receiver's,
-// and a giver keeps its guarantees.
+// and a giver keeps its guarantees. It ignores the priorities and pools of a [Ranking].
 //
 // Short lists the wishes that cannot be met. The call is slow: it checks every use for every unit. It returns ErrSpec if a role
 // is not known or named twice, a unit is empty or a count negative, and ErrTooMany for more than 10,000 units.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/offertest"
 )
@@ -34,6 +35,7 @@ func TestByRack(t *testing.T) {
 }
 
 func TestByRackOnInventedClusters(t *testing.T) {
+	long.Only(t, "repeats TestByRack on other clusters")
 	offertest.CheckPolicy(t, func() offer.Policy { return byRack{} })
 }
 

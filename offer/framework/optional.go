@@ -52,7 +52,7 @@ type HostDriver interface {
 	// After calls f after d, in real or virtual time. f runs like a callback: one at a time, and never after Stop or Abort. Use it to
 	// repeat Reconcile or Kill.
 	After(d time.Duration, f func())
-	// Framework returns the description that the program gave last, at the start or to UpdateFramework. Its ID is set only if the
-	// scheduler has taken over a framework.
+	// Framework returns the description that the program gave last, at the start or to UpdateFramework. A refusal of the master
+	// undoes an update. The ID is set only if the scheduler has taken over a framework.
 	Framework() msg.FrameworkInfo
 }

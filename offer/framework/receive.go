@@ -12,6 +12,9 @@ func (s *SchedulerSession) receive(m msg.Message) error {
 	case msg.Subscribed:
 		return s.accept(m)
 	case msg.Error:
+		if s.retryWithFirstRoles(m) {
+			return nil
+		}
 		s.end(msg.DriverAborted)
 		s.emit(OnError(m))
 		return nil
@@ -38,6 +41,8 @@ func (s *SchedulerSession) receive(m msg.Message) error {
 		s.emit(OnInverseRescinded(m))
 	case msg.FromExecutor:
 		s.emit(OnMessage{From: m.Executor, Data: m.Data})
+	case msg.UpdateFrameworkAnswer:
+		return s.updateAnswered(m)
 	case msg.Failure:
 		s.fail(m)
 	}
@@ -47,7 +52,7 @@ func (s *SchedulerSession) receive(m msg.Message) error {
 func isEvent(m msg.Message) bool {
 	switch m.(type) {
 	case msg.Offers, msg.Rescind, msg.Update, msg.FromExecutor, msg.Failure, msg.Heartbeat,
-		msg.UpdateOperation, msg.InverseOffers, msg.RescindInverse:
+		msg.UpdateOperation, msg.InverseOffers, msg.RescindInverse, msg.UpdateFrameworkAnswer:
 		return true
 	}
 	return false

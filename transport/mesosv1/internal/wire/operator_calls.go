@@ -81,7 +81,7 @@ var operatorCalls = map[string]operatorKind{
 	"GET_EXECUTORS":            reads(msg.GetExecutors{}, executorsResult),
 	"GET_TASKS":                reads(msg.GetTasks{}, tasksResult),
 	"GET_OPERATIONS":           reads(msg.GetOperations{}, func(o *Object, r *master.OperationsResult) { List(o, "operations", &r.Operations, operationRow) }),
-	"GET_ROLES":                reads(msg.GetRoles{}, func(o *Object, r *master.RolesResult) { List(o, "roles", &r.Roles, roleRow) }),
+	"GET_ROLES":                reads(msg.GetRoles{}, rolesResult),
 	"GET_WEIGHTS":              reads(msg.GetWeights{}, func(o *Object, r *master.WeightsResult) { List(o, "weight_infos", &r.Weights, weight) }),
 	"GET_WAITING":              getWaiting(),
 	"GET_QUOTA":                reads(msg.GetQuota{}, quotaResult),

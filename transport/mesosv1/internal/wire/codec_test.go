@@ -154,7 +154,7 @@ func sample(t *rapid.T, k kind, full bool) msg.Message {
 }
 
 // forms are all that a master writes in.
-var forms = []Form{{}, {Master: &Address{}}, {Master: &Address{}, MultiRole: true, Refinement: true}, {Master: &Address{}, Refinement: true}}
+var forms = []Form{{}, {Master: &Address{}}, {Master: &Address{}, MultiRole: true, Refinement: true, Extended: true}, {Master: &Address{}, Refinement: true}}
 
 // apis are the messages of the scheduler API by the name of their type.
 var apis = map[string]map[string]kind{"scheduler.Call": calls, "scheduler.Event": events}
@@ -206,7 +206,8 @@ func TestRoundTrip(t *testing.T) {
 
 // notOnTheWire are fields that the API has no place for, or not beside the others of the message.
 var notOnTheWire = []string{"ExecutorRef.Framework", "MasterInfo.Node", "Filters.Refuse", "Filters.None",
-	"CheckInfo.Command", "CheckInfo.HTTP", "CheckStatus.ExitCode", "CheckStatus.Connected", "Error.Code"}
+	"CheckInfo.Command", "CheckInfo.HTTP", "CheckStatus.ExitCode", "CheckStatus.Connected", "Error.Code",
+	"Subscribe.Session", "Subscribe.Attempt", "Subscribed.AnswersUpdates", "UpdateFramework.WantsAnswer"}
 
 // Every field of a message that the API has a place for arrives.
 func TestEveryFieldArrives(t *testing.T) {

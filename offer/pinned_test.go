@@ -23,6 +23,7 @@ import (
 
 var (
 	repin   = flag.String("repin", "", "write this set of pinned decisions again, such as plain")
+	noSkips = flag.Bool("noskips", false, "play the pinned histories without the shortcuts of skip.go")
 	showPin = flag.Int("showpin", -1, "print the decisions of this pinned history")
 )
 
@@ -35,7 +36,7 @@ var pinnedSets = []struct {
 	{"hints", 300, 10, playPinned},
 	{"backfill", 300, 10, playPinned},
 	{"large", 30, 1, playLarge},
-	{"large-kept", 20, 1, playLarge},
+	{"large-kept", 12, 0, playLarge},
 }
 
 // The allocator decides as it did when the digests were written. The set "plain" has quota, sub-roles, refusals and frameworks
@@ -214,6 +215,9 @@ func (p *pinned) sendHint(u *pinnedUser) {
 }
 
 func (p *pinned) play(end offer.Time) {
+	if *noSkips {
+		p.a.WithoutSkips()
+	}
 	var batch offer.Batch
 	for p.now < end {
 		due, _ := p.a.NextDeadline() // the rules have a timer

@@ -5,7 +5,7 @@ import (
 	"github.com/proffer-go/proffer/offer/internal/next"
 )
 
-// backfill ends a cycle. It lends kept room, one job at a time in the order of the shares (docs/large-tasks.md).
+// backfill ends a cycle. It offers kept room to other jobs, one job at a time in the order of the shares (docs/large-tasks.md).
 func (cy *cycle) backfill(b *keep.Backfill) {
 	cy.beginJobs()
 	cy.offerJobs(next.Who{Cycle: cy.number, Among: b.Borrowers}, func(c *client) bool {

@@ -12,7 +12,7 @@ import (
 	"github.com/proffer-go/proffer/reservation"
 )
 
-// A reservation would hold lent room for ever.
+// A reservation would hold kept room for ever.
 func TestLentRoomCannotBeReserved(t *testing.T) {
 	for _, lent := range []bool{false, true} {
 		r := newRig(t, func(c *master.Config) { c.Allocator.Rules = offer.DefaultRules(offer.V2) })

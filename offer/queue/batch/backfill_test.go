@@ -193,7 +193,7 @@ func TestALaunchCannotExtendALoan(t *testing.T) {
 			MemberEnded: func(_ queue.JobID, _ int, last msg.TaskStatus) { refusal = last.Message },
 		})
 		l.submit("eve", 1, work{cpus: 1, runs: time.Minute, limit: time.Minute})
-		require.Contains(t, refusal, "is on lent room, so it needs a maximum completion time of at most 1m0s")
+		require.Contains(t, refusal, "uses a backfill offer, so it needs a maximum completion time of at most 1m0s")
 		require.Empty(t, l.starts["eve"])
 		l.startsBy("eve", 91*time.Minute)
 	}
@@ -216,11 +216,25 @@ func TestKeptRoomOutlastsShortOutages(t *testing.T) {
 				outage(l)
 				l.Advance(time.Minute)
 				l.submit("ann", 1, work{cpus: 1, runs: time.Minute, limit: 5 * time.Minute})
-				require.Len(t, l.starts["ann"], 2, "seed %d: it is still lent", seed)
+				require.Len(t, l.starts["ann"], 2, "seed %d: backfill goes on", seed)
 				l.startsBy("bob", 31*time.Minute)
 			}
 		})
 	}
+}
+
+func TestExplainNamesTheWaitAfterAFailover(t *testing.T) {
+	l := newLab(t, 1, 1)
+	l.submit("ann", 1, work{cpus: 1, runs: time.Hour})
+	l.Kill(host.DefaultMaster)
+	l.AddMaster(l.cfg)
+	l.Advance(6 * time.Second)
+	l.submit("ann", 2, work{cpus: 2, runs: time.Hour})
+	require.Contains(t, l.users["ann"].Explain("3"), "after a failover")
+	require.Equal(t, queue.NoAgents, l.users["ann"].Why("3").Cause)
+	l.Advance(30 * time.Second)
+	require.Len(t, l.starts["ann"], 2)
+	require.Contains(t, l.users["ann"].Explain("3"), "too full")
 }
 
 // A gang waits while its user's earlier jobs end one by one. Later jobs do not take their room.

@@ -44,6 +44,9 @@ func (s *Server) scheduler(w http.ResponseWriter, r *http.Request) {
 // a stream that has an unknown one.
 const hintsHeader = "Proffer-Hints"
 
+// extendedHeader in a SUBSCRIBE asks for the fields of offers that only Proffer has. Some clients of Mesos refuse unknown fields.
+const extendedHeader = "Proffer-Extended"
+
 // batchesHeader saves system calls under load. In a SUBSCRIBE it says that the client reads several events from one HTTP chunk. The master
 // repeats it in its answer, to say that it takes wire.Acknowledgements.
 const batchesHeader = "Proffer-Batches"
@@ -68,6 +71,7 @@ func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c wi
 	}
 	address := s.address(r)
 	how := wire.FormOf(first.Framework.Capabilities, &address, content)
+	how.Extended = r.Header.Get(extendedHeader) != ""
 	stream := newStream(w, principal, how, first.Framework.FailoverTimeout)
 	batches := r.Header.Get(batchesHeader) != ""
 	begin := func() error {

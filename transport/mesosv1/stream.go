@@ -124,7 +124,9 @@ func (s *stream) end(why error, d time.Duration) {
 func (s *stream) adopt(f msg.FrameworkInfo) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.form, s.failover = wire.FormOf(f.Capabilities, s.form.Master, s.form.Content), f.FailoverTimeout
+	form := wire.FormOf(f.Capabilities, s.form.Master, s.form.Content)
+	form.Extended = s.form.Extended
+	s.form, s.failover = form, f.FailoverTimeout
 }
 
 // wait returns the time that the master waits for the framework after the end of the stream.

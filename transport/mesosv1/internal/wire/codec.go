@@ -73,7 +73,7 @@ type Form struct {
 	MultiRole  bool     // offers carry their role
 	Refinement bool     // reservations are lists
 	Operator   bool     // resources have the form for operators
-	Extended   bool     // answers to operators have the fields that only Proffer knows
+	Extended   bool     // offers and answers to operators have the fields that only Proffer knows
 	Master     *Address // address of the master for clients; nil: a client writes the message
 }
 

@@ -13,10 +13,12 @@ import (
 	"github.com/proffer-go/proffer/transport/inproc"
 )
 
-// database creates a volume from its first offer, and launches a server on it, in one call.
+// database creates a volume from its first offer, and launches a server on it, in one call. Later servers return to that machine.
 type database struct {
 	framework.NopScheduler
-	launched bool
+	server   msg.TaskID // empty while there is no server
+	launches int
+	home     string // the machine with the data; a real scheduler stores it
 }
 
 // Reregistered asks for the states of its tasks, because updates can get lost with a connection.
@@ -26,10 +28,13 @@ func (s *database) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
 		fmt.Println("offered", o.Resources)
 		p := framework.Plan(d, o)
-		if !s.launched {
-			server := msg.TaskInfo{ID: "server", Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "servers"},
+		if s.server == "" && (s.home == "" || s.home == o.Hostname) {
+			id := msg.TaskID(fmt.Sprint("server-", s.launches+1))
+			task := msg.TaskInfo{ID: id, Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "servers"},
 				Data: fmt.Append(nil, "port ", p.Port())}
-			s.launched = p.Launch(server, framework.Volume{ID: "data", MiB: 100})
+			if p.Launch(task, framework.Volume{ID: "data", MiB: 100}) {
+				s.server, s.launches, s.home = id, s.launches+1, o.Hostname
+			}
 		}
 		if err := p.Answer(); err != nil {
 			fmt.Println(err)
@@ -37,7 +42,12 @@ func (s *database) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	}
 }
 
-func (s *database) StatusUpdate(_ framework.Driver, t msg.TaskStatus) { fmt.Println(t.Task, t.State) }
+func (s *database) StatusUpdate(_ framework.Driver, t msg.TaskStatus) {
+	fmt.Println(t.Task, t.State)
+	if t.Task == s.server && t.State.Terminal() {
+		s.server = ""
+	}
+}
 
 // server is an executor whose tasks run until the end.
 type server struct{ framework.NopExecutor }
@@ -58,6 +68,6 @@ func ExamplePlan() {
 	c.Advance(10 * time.Second)
 	// Output:
 	// offered cpus:2; disk:500; ports:[80-89]
-	// server TASK_RUNNING
+	// server-1 TASK_RUNNING
 	// offered cpus:1; disk:400; ports:[81-89]
 }

@@ -29,18 +29,21 @@ func Amount(offered resource.Resources, name string, need resource.Scalar) (got 
 }
 
 // Volume returns the volume with this id, mounted as at says. If at is nil, it is writable, and its path is its id.
+// If several roles have one, it takes that of the lowest role.
 func Volume(offered resource.Resources, id string, at *resource.Volume) (resource.Resources, bool) {
+	var v resource.Resource
 	for e := range offered.Items() {
-		if e.VolumeID() != id {
-			continue
+		if e.VolumeID() == id && (v.Disk == nil || e.Owner().IsWithin(v.Owner())) {
+			v = e.Resource().Clone()
 		}
-		v := e.Resource().Clone()
-		v.Disk.Volume = at
-		if at == nil {
-			v.Disk.Volume = &resource.Volume{ContainerPath: id, Mode: resource.ReadWrite}
-		}
-		got, err := resource.New(v)
-		return got, err == nil
 	}
-	return resource.Resources{}, false
+	if v.Disk == nil {
+		return resource.Resources{}, false
+	}
+	v.Disk.Volume = at
+	if at == nil {
+		v.Disk.Volume = &resource.Volume{ContainerPath: id, Mode: resource.ReadWrite}
+	}
+	got, err := resource.New(v)
+	return got, err == nil
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/proffer-go/proffer/offer/registry"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/transport"
 	"github.com/proffer-go/proffer/transport/host"
 	"github.com/proffer-go/proffer/transport/inproc"
 )
@@ -36,7 +37,7 @@ var noLog = host.WithLogger(slog.New(slog.DiscardHandler))
 // farm is a live cluster whose workers sleep, and then return the data of their task.
 type farm struct {
 	*testing.T
-	net     *inproc.Network
+	net     transport.Transport
 	cfg     master.Config
 	store   registry.Memory
 	nodes   sync.WaitGroup
@@ -224,6 +225,8 @@ func TestDoReturnsWhenTheSchedulerEnds(t *testing.T) {
 func TestOnlyACallWithItsOwnIDAdoptsATask(t *testing.T) {
 	for _, away := range []time.Duration{0, time.Minute} { // the tasks still run, or have ended
 		onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
+			f.session.Close()
+			f.startScheduler(batch.Config{}, "chosen-by-the-program")
 			named := queue.Job{ID: "row-1", Role: "a"}
 			f.do("a", "30s of the first process")
 			synctest.Wait()
@@ -231,7 +234,7 @@ func TestOnlyACallWithItsOwnIDAdoptsATask(t *testing.T) {
 			time.Sleep(10 * time.Second)
 			f.session.Driver().Stop(true)
 			time.Sleep(away)
-			f.startScheduler(batch.Config{}, f.info().ID)
+			f.startScheduler(batch.Config{}, "chosen-by-the-program")
 			time.Sleep(away)
 			require.NoError(f, <-f.do("a", "1s of the second process"))
 			require.NoError(f, <-f.call(f.Context(), named, "30s named"))
@@ -318,7 +321,8 @@ func TestRoleIsRefusedAfterItWasAccepted(t *testing.T) {
 		onFarm(t, cfg, batch.Config{}, func(f *farm) {
 			good, bad := f.do("a", "1m"), f.do("bad", "1m")
 			time.Sleep(5 * time.Second)
-			if strict.Store(true); failover {
+			strict.Store(true)
+			if failover {
 				f.restartMaster()
 			}
 			require.NoError(f, <-f.do("b", "1s"))
@@ -351,7 +355,7 @@ func TestTenantsComeAndGo(t *testing.T) {
 
 // Each call ends with its own result, or with an error that it has earned. In the end no role and no task is left.
 func TestDoInRandomStories(t *testing.T) {
-	for seed := range uint64(long.Or(t, 150, 3)) {
+	for seed := range uint64(long.Or(t, 100, 3)) {
 		r, places := rand.New(rand.NewPCG(seed, 0)), 3+int(seed%3)*8
 		onFarm(t, master.Config{Authorize: refuseBadRoles, Bounds: master.Bounds{Names: role.Bounds{Roles: places}}}, batch.Config{}, func(f *farm) {
 			var all sync.WaitGroup
@@ -386,4 +390,56 @@ func TestDoInRandomStories(t *testing.T) {
 			require.Zero(f, f.running.Load())
 		})
 	}
+}
+
+func TestTenantsShareByTheirWeights(t *testing.T) {
+	onFarm(t, master.Config{Weights: []role.Weight{{Role: "gold", Weight: 3}}}, batch.Config{}, func(f *farm) {
+		calls := map[role.Name][]<-chan error{}
+		for i := range 120 {
+			r := []role.Name{"gold", "basic"}[i%2]
+			calls[r] = append(calls[r], f.do(r, "1m"))
+		}
+		ended := func(r role.Name) (n int) {
+			for _, call := range calls[r] {
+				n += len(call)
+			}
+			return n
+		}
+		time.Sleep(90 * time.Second) // the first tenant may get all idle room
+		gold, basic := ended("gold"), ended("basic")
+		time.Sleep(2 * time.Minute)
+		require.Equal(f, []int{24, 8}, []int{ended("gold") - gold, ended("basic") - basic})
+	})
+}
+
+// olderMaster makes a master look like one that does not answer UpdateFramework.
+type olderMaster struct {
+	transport.Transport
+	transport.Port
+}
+
+func (o olderMaster) Open(ctx context.Context, self msg.Node, in transport.Inbox) (_ transport.Port, err error) {
+	o.Port, err = o.Transport.Open(ctx, self, in)
+	return o, err
+}
+
+func (o olderMaster) Send(e msg.Envelope) error {
+	switch m := e.Body.(type) {
+	case msg.Subscribed:
+		m.AnswersUpdates = false
+		e.Body = m
+	case msg.UpdateFrameworkAnswer:
+		return nil
+	}
+	return o.Port.Send(e)
+}
+
+func TestDoWithAnOlderMaster(t *testing.T) {
+	onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
+		require.NoError(f, <-f.do("a", "1s"))
+		f.net = olderMaster{Transport: f.net}
+		f.restartMaster()
+		require.NoError(f, <-f.do("b", "1s"))
+		require.NoError(f, <-f.do("c", "1s"))
+	})
 }

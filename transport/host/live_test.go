@@ -25,17 +25,17 @@ import (
 	"github.com/proffer-go/proffer/transport/inproc"
 )
 
-// batch launches n tasks, as many as fit each offer, and stops its driver when all have finished.
-type batch struct {
+// taskBatch launches n tasks, as many as fit each offer, and stops its driver when all have finished.
+type taskBatch struct {
 	framework.NopScheduler
 	left, running int
 	id            offer.FrameworkID
 	failover      bool
 }
 
-func (b *batch) Registered(_ framework.Driver, id offer.FrameworkID, _ msg.MasterInfo) { b.id = id }
+func (b *taskBatch) Registered(_ framework.Driver, id offer.FrameworkID, _ msg.MasterInfo) { b.id = id }
 
-func (b *batch) ResourceOffers(d framework.Driver, offers []msg.Offer) {
+func (b *taskBatch) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	need := resource.MustParse("cpus:1;mem:32")
 	for _, o := range offers {
 		var tasks []msg.TaskInfo
@@ -49,7 +49,7 @@ func (b *batch) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	}
 }
 
-func (b *batch) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
+func (b *taskBatch) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
 	if !s.State.Terminal() {
 		return
 	}
@@ -109,7 +109,7 @@ func (c *crew) wait(t *testing.T) {
 }
 
 // live runs a master, two agents and a scheduler over tr until the batch has finished, and then ends them all.
-func live(t *testing.T, tr transport.Transport, b *batch) {
+func live(t *testing.T, tr transport.Transport, b *taskBatch) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	var servers crew
@@ -136,7 +136,7 @@ func live(t *testing.T, tr transport.Transport, b *batch) {
 // docs/frameworks.md §3
 func TestLive(t *testing.T) {
 	before := goroutines()
-	live(t, inproc.NewLive(inproc.Config{}), &batch{left: 12})
+	live(t, inproc.NewLive(inproc.Config{}), &taskBatch{left: 12})
 	require.Empty(t, leftOver(before))
 }
 
@@ -144,7 +144,7 @@ func TestLive(t *testing.T) {
 // docs/frameworks.md §3
 func TestLiveWithLatency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		live(t, inproc.NewLive(inproc.Config{Seed: 1, Latency: 30 * time.Millisecond, Jitter: 50 * time.Millisecond}), &batch{left: 12})
+		live(t, inproc.NewLive(inproc.Config{Seed: 1, Latency: 30 * time.Millisecond, Jitter: 50 * time.Millisecond}), &taskBatch{left: 12})
 	})
 }
 
@@ -162,7 +162,7 @@ func TestLiveFailover(t *testing.T) {
 		servers.run(func() error { return host.RunAgent(ctx, tr, agentConfig("agent-1"), sleepers(&tasks)) })
 		info := msg.FrameworkInfo{Name: "batch", Roles: []role.Name{"batch"}, FailoverTimeout: time.Hour}
 		first, stop := context.WithTimeout(ctx, time.Second)
-		b := &batch{left: 1, running: 1} // never done
+		b := &taskBatch{left: 1, running: 1} // never done
 		require.NoError(t, host.RunScheduler(first, tr, info, b))
 		stop()
 		states := func() (out []string) {
@@ -176,7 +176,7 @@ func TestLiveFailover(t *testing.T) {
 		synctest.Wait()
 		require.Equal(t, []string{"disconnected"}, states())
 		info.ID = b.id
-		next := &batch{left: 3, failover: true}
+		next := &taskBatch{left: 3, failover: true}
 		require.NoError(t, host.RunScheduler(ctx, tr, info, next))
 		require.Equal(t, b.id, next.id)
 		synctest.Wait()
@@ -250,7 +250,7 @@ func TestLiveCallbacksOneAtATime(t *testing.T) {
 		var tasks sync.WaitGroup
 		servers.run(func() error { return host.RunMaster(ctx, tr, master.Config{}) })
 		servers.run(func() error { return host.RunAgent(ctx, tr, agentConfig("agent-1"), sleepers(&tasks)) })
-		s := &slow{batch: batch{left: 6}}
+		s := &slow{taskBatch: taskBatch{left: 6}}
 		require.NoError(t, host.RunScheduler(ctx, tr, msg.FrameworkInfo{Name: "x", Roles: []role.Name{"x"}}, s))
 		require.False(t, s.met)
 		cancel()
@@ -259,9 +259,9 @@ func TestLiveCallbacksOneAtATime(t *testing.T) {
 	})
 }
 
-// slow is a batch whose callbacks take a while.
+// slow is a taskBatch whose callbacks take a while.
 type slow struct {
-	batch
+	taskBatch
 	inside, met bool
 }
 
@@ -273,11 +273,11 @@ func (s *slow) enter() func() {
 }
 func (s *slow) ResourceOffers(d framework.Driver, o []msg.Offer) {
 	defer s.enter()()
-	s.batch.ResourceOffers(d, o)
+	s.taskBatch.ResourceOffers(d, o)
 }
 func (s *slow) StatusUpdate(d framework.Driver, x msg.TaskStatus) {
 	defer s.enter()()
-	s.batch.StatusUpdate(d, x)
+	s.taskBatch.StatusUpdate(d, x)
 }
 
 // Directories makes, links and removes real directories. It replaces nothing but links.

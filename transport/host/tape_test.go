@@ -66,7 +66,7 @@ func TestLiveRunReplays(t *testing.T) {
 			servers.run(func() error { return host.RunAgent(ctx, tr, agentConfig(name), sleepers(&tasks), tape) })
 		}
 		info := msg.FrameworkInfo{Name: "batch", Roles: []role.Name{"batch"}}
-		require.NoError(t, host.RunScheduler(ctx, tr, info, &batch{left: 12}, tape))
+		require.NoError(t, host.RunScheduler(ctx, tr, info, &taskBatch{left: 12}, tape))
 		cancel()
 		servers.wait(t)
 		tasks.Wait()

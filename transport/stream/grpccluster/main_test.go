@@ -97,17 +97,22 @@ func TestWorkFinishesAfterKills(t *testing.T) {
 	scheduler := start(t, address, "-jobs=24", "scheduler")
 	worker.await("starts job")
 	master = master.restart(address, dir, "master")
-	worker.await("starts job 7")
+	worker.await("(?s)(starts job.*){7}")
+	first := worker
 	worker = worker.restart(address, dir, "-name=one", "worker")
 	worker.await("starts job")
 
 	// Now both, so that the new master never hears of the running tasks.
 	require.NoError(t, worker.Process.Signal(syscall.SIGSTOP))
 	master.restart(address, dir, "master")
-	worker.restart(address, dir, "-name=one", "worker")
-	start(t, address, dir, "-name=two", "worker")
+	third := worker.restart(address, dir, "-name=one", "worker")
+	other := start(t, address, dir, "-name=two", "worker")
 	scheduler.finishes(24)
-	require.NotEmpty(t, scheduler.said("runs again"))
+	starts := 0
+	for _, p := range []process{first, worker, third, other} {
+		starts += len(p.said("starts job"))
+	}
+	require.Greater(t, starts, 24, "no job ran again")
 }
 
 func TestWorkerStopsInOrder(t *testing.T) {
@@ -119,6 +124,7 @@ func TestWorkerStopsInOrder(t *testing.T) {
 	require.NoError(t, first.Wait())
 	started := len(first.said("starts job"))
 	require.Less(t, started, 12, "it went on taking tasks")
+	scheduler.await(fmt.Sprintf("(?s)(squared is.*){%d}", started))
 	require.Len(t, scheduler.said("squared is"), started, "it finishes what it has started")
 	start(t, address, dir, "-name=two", "worker")
 	scheduler.finishes(12)

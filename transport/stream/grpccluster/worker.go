@@ -32,18 +32,6 @@ func runWorker(ctx context.Context) error {
 	machine := must(detect.Host(ctx, detect.Options{Resources: *stated}))
 	cfg := agent.Config{Info: msg.AgentInfo{Hostname: *name, Resources: machine.Resources, Attributes: machine.Attributes}}
 	node := must(host.OpenAgent(ctx, client(*address), cfg, host.Executors{"square": host.Func(square)}, host.WithCheckpoint(checkpoint)))
-	context.AfterFunc(ctx, func() { stopInOrder(node) })
+	context.AfterFunc(ctx, func() { node.StopInOrder(context.Background()) })
 	return node.Run(context.Background()) // the end of this context would kill the tasks
-}
-
-// stopInOrder ends the offers of a worker. The worker leaves when the results of all its tasks are acknowledged.
-func stopInOrder(node *host.AgentNode) {
-	node.SetSick("it is stopping")
-	for range time.Tick(100 * time.Millisecond) {
-		tasks := 0
-		if err := node.Do(context.Background(), func(m *agent.Machine) { tasks = len(m.Tasks()) }); err != nil || tasks == 0 {
-			node.Stop()
-			return
-		}
-	}
 }

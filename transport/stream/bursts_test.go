@@ -1,0 +1,112 @@
+package stream_test
+
+import (
+	"context"
+	"runtime/metrics"
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/transport/host"
+	"github.com/proffer-go/proffer/transport/inproc"
+	"github.com/proffer-go/proffer/transport/stream"
+)
+
+// A burst is tasks that start together and end together, on lines of 1 Gbit/s.
+type burst struct{ agents, cpus, input, result int }
+
+func (b burst) run(s *site) {
+	for range b.agents {
+		s.addAgent(s.line("", gigabit), b.cpus, returning(b.result, time.Second))
+	}
+	s.finish(s.line("", gigabit), &taskSet{tasks: b.agents * b.cpus, input: make([]byte, b.input)}, b.result)
+}
+
+func TestBurstsLoseNoTask(t *testing.T) {
+	long.Only(t, "each burst has more than 64 MiB")
+	for _, b := range []burst{{1, 64, 0, 1 << 20}, {10, 64, 0, 100 << 10}, {32, 2, 1 << 20, 0}} {
+		synctest.Test(t, func(t *testing.T) { b.run(newSite(t, stream.New(nil))) })
+	}
+}
+
+// The burst exceeds all bounds: the links are full, the master leaves results out, and the scheduler slows its link down.
+func TestBurstOnShortQueues(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, inproc.NewLive(inproc.Config{Queue: 4}), host.Backlog(1<<20))
+		s.addAgent(s.server, 40, returning(20_000, time.Second))
+		slow := &taskSet{tasks: 40, updated: func(framework.Driver, msg.TaskStatus) { time.Sleep(10 * time.Millisecond) }}
+		s.finish(s.server, slow, 20_000, host.Inbound(4))
+	})
+}
+
+// Four minutes of data wait on one line. Pings wait behind them, and the agent repeats its updates meanwhile.
+func TestSlowLineStaysAndCarriesEachResultOnce(t *testing.T) {
+	const tasks, size, slow = 12, 30_000, 2_000
+	for name, x := range map[string]struct{ agent, scheduler, input, result int }{
+		"results of an agent":     {slow, gigabit, 0, size},
+		"results for a scheduler": {gigabit, slow, 0, size},
+		"launches for an agent":   {slow, gigabit, size, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, start := newSite(t, stream.New(nil)), time.Now()
+				s.addAgent(s.line("", x.agent), tasks, host.Func(func(_ context.Context, task msg.TaskInfo) ([]byte, error) {
+					number, err := strconv.Atoi(string(task.ID))
+					if x.result > 0 {
+						time.Sleep(time.Duration(number+1) * 5 * time.Second) // so later results would wait behind repeats
+					}
+					return make([]byte, x.result), err
+				}))
+				s.finish(s.line("", x.scheduler), &taskSet{tasks: tasks, input: make([]byte, x.input)}, x.result)
+				const once = tasks * size * 4 / 3 * time.Second / slow // in base64
+				require.Less(t, time.Since(start), once*5/4)
+			})
+		})
+	}
+}
+
+// A stream of messages that need no answer must not hide the agent from its master either.
+func TestAgentBehindManyMessagesStaysRegistered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, sent := newSite(t, stream.New(nil)), 0
+		s.addAgent(s.line("", 1000), 1, returning(0, 5*time.Minute))
+		s.finish(s.line("", gigabit), &taskSet{tasks: 1, updated: func(d framework.Driver, u msg.TaskStatus) {
+			for ; sent < 20; sent++ {
+				require.NoError(t, d.Message(msg.ExecutorRef{Agent: u.Agent, Executor: u.Executor}, make([]byte, 10_000)))
+			}
+		}}, 0)
+	})
+}
+
+// BenchmarkBurst reports the largest live heap of a process with all nodes. Run it once, with -benchtime 1x.
+func BenchmarkBurst(b *testing.B) {
+	for name, x := range map[string]burst{"640x1MiB": {10, 64, 0, 1 << 20}, "6400x100KiB": {100, 64, 0, 100 << 10}} {
+		b.Run(name, func(b *testing.B) {
+			done, peak := make(chan struct{}), make(chan uint64, 1)
+			go func() {
+				heap, most := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}, uint64(0)
+				for {
+					select {
+					case <-time.After(10 * time.Millisecond):
+						metrics.Read(heap)
+						most = max(most, heap[0].Value.Uint64())
+					case <-done:
+						peak <- most
+						return
+					}
+				}
+			}()
+			defer func() {
+				close(done)
+				b.ReportMetric(float64(<-peak>>20), "peak-MiB")
+			}()
+			x.run(newSite(b, stream.New(nil)))
+		})
+	}
+}

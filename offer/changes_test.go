@@ -86,7 +86,7 @@ func (c *campus) isTrueReason(u *campusUser, h *campusHost, v offer.Verdict) boo
 	case offer.GateRefused, offer.GateBackoff:
 		return u.silent
 	case offer.GateHeld:
-		return c.awaitsHosts()
+		return c.awaitsHosts() || says("free room waits") && c.now.Sub(c.elected) <= 30*time.Second
 	case offer.GateLimit:
 		return u.team.limit > 0 && c.consumed(u.team)+need > u.team.limit
 	case offer.GateHeadroom:
@@ -95,7 +95,6 @@ func (c *campus) isTrueReason(u *campusUser, h *campusHost, v offer.Verdict) boo
 		return says("do not fit") && free < u.jobs[0].cpus || says("start together") && u.jobs[0].Members > 1
 	case offer.GateKept:
 		return says("just ended") && c.now.Sub(h.ended) < time.Second || says("guarantees") ||
-			says("failover") && c.now.Sub(c.elected) <= 30*time.Second ||
 			slices.ContainsFunc(c.a.KeptRoom(), func(k offer.KeptRoom) bool {
 				return says(fmt.Sprintf("%q", k.Framework)) && (slices.Contains(k.Agents, h.id) || says("limit") && k.Limit == u.team.name)
 			})

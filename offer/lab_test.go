@@ -35,6 +35,7 @@ type kind struct {
 	members int // of a gang, each on its own agent; 0: single tasks
 	left    int // jobs that wait
 	service bool
+	hosts   []offer.AgentID
 	limit   time.Duration
 	lasts   func() time.Duration
 
@@ -88,7 +89,7 @@ func (l *lab) hint(m *member) {
 	h := offer.Hint{Unit: oneTask.Quantities()}
 	for _, k := range m.kinds {
 		s := offer.Shape{Unit: k.task.Quantities(), Count: k.left * max(k.members, 1), Running: k.running, Members: k.members, Apart: k.members > 0}
-		switch s.TimeLimit = k.limit; {
+		switch s.TimeLimit, s.Hosts = k.limit, k.hosts; {
 		case k.left == 0:
 		case len(h.Shapes) < offer.MaxShapes:
 			h.Shapes = append(h.Shapes, s)

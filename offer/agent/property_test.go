@@ -89,8 +89,9 @@ func (c *chaos) prelude(t *rapid.T) {
 	c.step(t, msg.LinkUp{Link: 1, Peer: "m1"})
 	c.now, _ = c.m.NextDeadline()
 	c.step(t, msg.Tick{})
-	c.step(t, msg.Envelope{Link: 1, Body: msg.AgentRegistered{Agent: "S1", PingTimeout: time.Minute}})
+	c.step(t, msg.Envelope{Link: 1, Body: msg.AgentRegistered{Agent: "S1", PingTimeout: time.Minute, Lend: pick(t, "lend", 0, time.Second)}})
 	b := run(true, "t1")
+	b.Framework.Labels = someLabel(t, msg.PreemptibleLabel)
 	b.Framework.Checkpoint = rapid.Bool().Draw(t, "checkpoint")
 	c.step(t, msg.Envelope{Link: 1, Body: b})
 	c.step(t, msg.LinkUp{Link: 2, Peer: "x"})
@@ -116,8 +117,9 @@ func (c *chaos) state() string {
 
 func (c *chaos) task(t *rapid.T) msg.TaskInfo {
 	i := msg.TaskInfo{ID: pick[msg.TaskID](t, "task", "t1", "t2", "t3", "t4", "../x")}
-	i.Resources = pick(t, "resources", resource.Resources{}, resource.MustParse("cpus:1"), resource.MustParse("cpus:100"),
+	i.Resources = pick(t, "resources", resource.Resources{}, resource.MustParse("cpus:1"), resource.MustParse("cpus:4"), resource.MustParse("cpus:100"),
 		volume("v1", "d", 5), volume("v2", "d", 5), volume("v2", "d/e", 5), volume("v3", "../up", 5), volume("v3", "x", 5))
+	i.Labels = someLabel(t, msg.GangLabel)
 	if pick(t, "command", false, false, true) {
 		i.Command = &msg.CommandInfo{Value: "x"}
 	}
@@ -128,8 +130,13 @@ func (c *chaos) framework(t *rapid.T) msg.FrameworkInfo {
 	return msg.FrameworkInfo{
 		ID:           pick[offer.FrameworkID](t, "framework", "F1", "F1", "F1", "F1", "F2", "F3", ""),
 		Capabilities: msg.Capabilities{PartitionAware: rapid.Bool().Draw(t, "pa")},
+		Labels:       someLabel(t, msg.PreemptibleLabel),
 		Checkpoint:   rapid.Bool().Draw(t, "checkpoint"),
 	}
+}
+
+func someLabel(t *rapid.T, key string) []resource.Label {
+	return pick(t, key, nil, []resource.Label{{Key: key, Value: new("2/x")}})
 }
 
 func (c *chaos) uuid(t *rapid.T) msg.UUID {
@@ -201,7 +208,7 @@ func (c *chaos) message(t *rapid.T) msg.Message {
 	case 19:
 		return msg.AwaitRelease{Holders: []msg.Holder{{Framework: f.ID, Task: id}, {Framework: f.ID, Executor: exec}}, Now: id == "t1"}
 	}
-	return pick[msg.Message](t, "other", msg.ShutdownFramework{Framework: f.ID}, msg.Subscribe{}, msg.Heartbeat{}, nil)
+	return pick[msg.Message](t, "other", msg.ShutdownFramework{Framework: f.ID}, msg.StartMember{Framework: f.ID, Task: id}, msg.Subscribe{}, msg.Heartbeat{}, nil)
 }
 
 func (c *chaos) input(t *rapid.T) msg.Input {

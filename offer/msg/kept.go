@@ -49,7 +49,8 @@ type (
 		Executor  ExecutorID
 		Container ContainerID
 		Info      TaskInfo
-		Devices   []string // its GPUs
+		Devices   []string    // its GPUs
+		Preempted *KillPolicy // nil unless the agent has killed it for regular work
 	}
 	// KeptUpdate is the N-th status of a task, counted from 1. Acked means acknowledged by the scheduler; then its Data is removed.
 	KeptUpdate struct {

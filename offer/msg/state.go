@@ -126,7 +126,7 @@ const (
 	ReasonContainerLimitation       Reason = "CONTAINER_LIMITATION"        // it exceeded a limit that no other reason names: FAILED
 	ReasonContainerLimitationDisk   Reason = "CONTAINER_LIMITATION_DISK"   // it exceeded its disk limit: FAILED
 	ReasonContainerLimitationMemory Reason = "CONTAINER_LIMITATION_MEMORY" // it exceeded its memory limit: FAILED
-	ReasonContainerPreempted        Reason = "CONTAINER_PREEMPTED"         // it was ended to free its resources for others: GONE/LOST
+	ReasonContainerPreempted        Reason = "CONTAINER_PREEMPTED"         // it was ended to free its resources for others: GONE/LOST, or KILLED by lending
 	ReasonContainerUpdateFailed     Reason = "CONTAINER_UPDATE_FAILED"     // its resource limits could not be changed: GONE/LOST
 )
 

@@ -21,7 +21,7 @@ var messageTypes = []msg.Message{
 	msg.StopExecutor{}, msg.ShutdownFramework{}, msg.FrameworkUpdated{}, msg.StatusAck{}, msg.ApplyOperation{},
 	msg.SubscribeExecutor{}, msg.ExecutorUpdate{}, msg.ExecutorMessage{}, msg.ExecutorSubscribed{}, msg.LaunchOnExecutor{},
 	msg.KillOnExecutor{}, msg.UpdateAcked{}, msg.ExecutorShutdown{}, msg.ReadFile{}, msg.FileData{}, msg.AwaitRelease{},
-	msg.Released{}, msg.UpdateFrameworkAnswer{},
+	msg.Released{}, msg.MemberReady{}, msg.StartMember{}, msg.UpdateFrameworkAnswer{},
 }
 
 // choices has the types of the interfaces within messages.

@@ -65,6 +65,9 @@ func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c wi
 		return refuse(http.StatusBadRequest, "framework_id is %.80q and subscribe.framework_info.id is %.80q: "+
 			"they must be the same, or both absent", c.Framework, first.Framework.ID)
 	}
+	if err := readAttempt(r, &first); err != nil {
+		return err
+	}
 	principal := Principal(r.Context())
 	if err := s.ownPrincipal(&first.Framework, principal); err != nil {
 		return err

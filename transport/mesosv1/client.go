@@ -100,7 +100,7 @@ func (c *Client) open(ctx context.Context, masters string, sub msg.Subscribe) (*
 		return nil, err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	answer, master, err := c.post(ctx, masters, schedulerPath, "", body)
+	answer, master, err := c.post(withAttempt(ctx, sub), masters, schedulerPath, "", body)
 	if err != nil {
 		cancel(nil)
 		return nil, err

@@ -1,0 +1,134 @@
+package service_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/agent"
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/offer/queue/batch"
+	"github.com/proffer-go/proffer/offer/registry"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
+	"github.com/proffer-go/proffer/transport/host"
+	"github.com/proffer-go/proffer/transport/stream"
+)
+
+// This file has the programs of the service. Only they use the library.
+
+func (w *world) serverProgram() func(*process) {
+	store := registry.NewMemory()
+	return func(p *process) {
+		tr := stream.New(nil)
+		cfg := master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}}
+		n, err := host.OpenMaster(p.ctx, tr, cfg, w.options(p, host.WithStore(store))...)
+		assert.NoError(w.t, err)
+		w.runNode(p, n)
+		p.serve = func(conn io.ReadWriteCloser) { _ = tr.Serve(stream.Framed(conn), "") }
+		if w.quota && p.machine.starts == 1 {
+			set, err := quota.Parse("jobs", "cpus:1", "cpus:1000")
+			assert.NoError(w.t, err)
+			assert.NoError(w.t, n.Operate(p.ctx, "", msg.UpdateQuota{Configs: []quota.Config{set}, Force: true}))
+		}
+		if w.scheduler == nil {
+			w.startScheduler(p, tr)
+		}
+	}
+}
+
+func (w *world) schedulerProgram(p *process) { w.startScheduler(p, w.client(p)) }
+
+func (w *world) startScheduler(p *process, tr *stream.Transport) {
+	jobs, err := batch.New(batch.Config{
+		Now: func() offer.Time { return offer.Time(time.Now().UnixNano()) },
+		Ended: func(id queue.JobID, last msg.TaskStatus) {
+			failure := ""
+			if last.State != msg.TaskFinished {
+				failure = fmt.Sprint(last.State, " ", last.Reason, " ", last.Message)
+			}
+			if !p.dead.Load() {
+				w.judgeEnd(string(id), failure, last.Data)
+			}
+		},
+	})
+	assert.NoError(w.t, err)
+	id := w.table.handOver(func(j *job) {
+		spec := queue.Job{ID: queue.JobID(j.id), Role: "jobs", Needs: resource.MustParse("cpus:1;mem:64;slots:1")}
+		if j.id == probe {
+			spec.Needs, spec.Priority = resource.MustParse("cpus:1;mem:64"), 1
+		}
+		assert.NoError(w.t, jobs.Submit(spec, msg.TaskInfo{Name: j.id, Data: j.inputBytes(), Executor: &msg.ExecutorInfo{ID: "work"}}))
+	}, func(j *job) string { return jobs.Explain(queue.JobID(j.id)) })
+	info := msg.FrameworkInfo{ID: offer.FrameworkID(id), Name: "service", Roles: []role.Name{"jobs"}, FailoverTimeout: 24 * time.Hour,
+		Checkpoint: w.checkpoint, Capabilities: msg.Capabilities{PartitionAware: w.aware}}
+	n, err := host.OpenScheduler(p.ctx, tr, framework.SchedulerConfig{Framework: info}, storesID{jobs, &w.table}, w.options(p)...)
+	assert.NoError(w.t, err)
+	w.runNode(p, n)
+}
+
+// storesID keeps the id of its framework for the next scheduler.
+type storesID struct {
+	*batch.Scheduler
+	table *jobTable
+}
+
+func (s storesID) Registered(d framework.Driver, id offer.FrameworkID, m msg.MasterInfo) {
+	s.table.mu.Lock()
+	s.table.framework = string(id)
+	s.table.mu.Unlock()
+	s.Scheduler.Registered(d, id, m)
+}
+
+func (w *world) workerProgram(spec workerSpec) func(*process) {
+	disks := map[string]*agent.Memory{}
+	work := host.Func(func(ctx context.Context, t msg.TaskInfo) ([]byte, error) { return w.work(ctx, t.Name, t.Data) })
+	has := resource.MustParse(fmt.Sprintf("cpus:%d;mem:%d;slots:%d", spec.slots+1, 64*(spec.slots+1), spec.slots))
+	return func(p *process) {
+		name, opts := p.machine.name, w.options(p)
+		if disks[name] == nil {
+			disks[name] = agent.NewMemory()
+		}
+		if spec.disk {
+			opts = append(opts, host.WithCheckpoint(disks[name]))
+		}
+		cfg := agent.Config{BootID: fmt.Sprint(p.machine.boots), Info: msg.AgentInfo{Hostname: name, Resources: has}}
+		n, err := host.OpenAgent(p.ctx, w.client(p), cfg, host.Executors{"work": work}, opts...)
+		assert.NoError(w.t, err)
+		w.runNode(p, n)
+	}
+}
+
+func (w *world) client(p *process) *stream.Transport {
+	return stream.New(func(ctx context.Context, _ msg.Node) (stream.Stream, error) {
+		conn, err := w.dial(ctx, p)
+		if err != nil {
+			return stream.Stream{}, err
+		}
+		return stream.Framed(conn), nil
+	})
+}
+
+func (w *world) options(p *process, opts ...host.Option) []host.Option {
+	if *trace {
+		opts = append(opts, host.Observe(func(o host.Observation) {
+			got, _ := o.What.(host.Delivered)
+			if u, ok := got.Body.(msg.Update); ok {
+				w.tracef("%.20s: gets %s %v %s %q", o.Node, u.Status.Task, u.Status.State, u.Status.Reason, u.Status.Message)
+			} else {
+				w.tracef("%.20s: %s", o.Node, o.What)
+			}
+		}))
+	}
+	entropy := msg.DeriveUUID([16]byte{}, fmt.Sprintln(p.machine.name, p.machine.starts, len(p.nodes)), w.seed)
+	return append(opts, host.Entropy(entropy), host.WithLogger(slog.New(slog.DiscardHandler)))
+}

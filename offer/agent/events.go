@@ -55,12 +55,14 @@ const (
 	EventRefused
 	// EventSurvivors: the result of Machine.Survivors has changed; Text describes it, and is empty if none is left.
 	EventSurvivors
+	// EventDropped: a link or a message of an executor, or a message for one, was dropped without an answer; Text says why.
+	EventDropped
 )
 
 var eventNames = [...]string{"none", "registered", "reregistered", "disconnected", "executor started", "executor subscribed",
 	"executor stopping", "executor exited", "task received", "task delivered", "task updated", "task forgotten", "task refused",
 	"operation applied", "operation failed", "framework removed", "recovered", "stopped", "draining", "drain ended", "refused",
-	"survivors"}
+	"survivors", "dropped"}
 
 // String returns the name of the kind.
 func (k EventKind) String() string {

@@ -133,6 +133,11 @@ type (
 		Op        reservation.Op  // nil: an unsupported one
 		Why       string
 	}
+	// CallDropped: a call had no effect, and neither an answer nor the error of Step says why.
+	CallDropped struct {
+		From msg.Node
+		Why  string
+	}
 	// InverseOfferMade: a framework was asked to leave an agent.
 	InverseOfferMade struct{ Offer msg.InverseOffer }
 	// InverseOfferEnded: an inverse offer has ended. If the framework answered it, AgentUpdated follows.
@@ -303,6 +308,10 @@ func (e OperationRefused) String() string {
 	return fmt.Sprintf("operation of %s on %s refused: %s: %s", who(e.Framework), e.Agent, opText(e.Op), e.Why)
 }
 func (OperationRefused) apply(*Snapshot) {} // it was not in the snapshot
+
+// String returns one line of text.
+func (e CallDropped) String() string { return fmt.Sprintf("call of %s dropped: %s", e.From, e.Why) }
+func (CallDropped) apply(*Snapshot)  {}
 
 func (e InverseOfferMade) String() string {
 	return fmt.Sprintf("inverse offer %s made to %s: to leave %s", e.Offer.ID, e.Offer.Framework, e.Offer.Agent)

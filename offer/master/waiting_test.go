@@ -15,6 +15,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/reservation"
 	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
 )
 
@@ -92,6 +93,20 @@ func TestTheReasonForWaitingIsTheTrueOne(t *testing.T) {
 		r.say("s", msg.Suppress{})
 		require.Empty(t, read[master.WaitingResult](r, msg.GetWaiting{}).Frameworks)
 	}
+}
+
+func TestAPoolIsTheReasonOnlyIfItHasNoAgentForTheTask(t *testing.T) {
+	r := newRig(t, func(c *master.Config) {
+		c.Allocator.Policy = offer.Ranking{Allow: func(_ role.Name, g offer.Agent) bool { return g.Hostname() != "spot.example" }}
+	})
+	r.agent("spot", "cpus:4;mem:1024")
+	f := r.scheduler("s", info("ann"))
+	r.say("s", msg.SetHint{Role: "ann", Hint: &offer.Hint{Unit: cpus(4), Count: 2}})
+	reason := func() string { return read[master.WaitingResult](r, msg.GetWaiting{}).Frameworks[0].Reason }
+	require.Contains(t, reason(), `not in the pool of role "ann"`)
+	own := r.agent("own", "cpus:4;mem:1024")
+	r.launch("s", r.offers(f)[0], task("t", own, "cpus:4"))
+	require.Contains(t, reason(), "other tasks use the resources")
 }
 
 func TestASmallTaskIsToldThatRoomIsKept(t *testing.T) {

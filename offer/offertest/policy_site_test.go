@@ -121,7 +121,7 @@ func TestCheckPolicyOnFindsMistakes(t *testing.T) {
 		"no spot":        {forgetting(isSpot), offertest.Conserving},
 	} {
 		t.Run(mistake, func(t *testing.T) {
-			longUnless(t, mistake, "zones in a map", "no spot")
+			longUnless(t, mistake, "zones in a map")
 			for seed := range cmp.Or(*sites, long.Or(t, 3, 1)) {
 				r := checkOn(t, x.policy, randomSite(seed)...)
 				require.Equal(t, 1, r.said(x.breaks), "seed %d", seed)
@@ -141,6 +141,7 @@ func TestCheckPolicyOnFindsMistakes(t *testing.T) {
 //
 // docs/policies.md §1
 func TestCheckPolicyOnPlaysRandomHistories(t *testing.T) {
+	long.Only(t, "is one of many whole checks")
 	p := forgetting(func(g offer.Agent) bool { return isSpot(g) && !g.Total().Reserved().IsEmpty() })
 	r := recordCheck(t, "40", func(r *recorder) { offertest.CheckPolicyOn(r, each(p.Plan), twoZones...) })
 	require.Equal(t, []offertest.Property{offertest.Conserving}, r.failures())
@@ -149,10 +150,11 @@ func TestCheckPolicyOnPlaysRandomHistories(t *testing.T) {
 
 // docs/policies.md §1
 func TestCheckPolicyOnAcceptsCorrectPolicies(t *testing.T) {
+	long.Only(t, "is one of many whole checks")
 	needsAZone := forgetting(func(g offer.Agent) bool { return attributeOf(g, "zone") == "" })
 	policies := []offer.Policy{needsAZone, offer.ByUnits(), nil, offer.Pack(), offer.Spread(), ranked{rank: fairRank}}
-	for seed := range cmp.Or(*sites, long.Or(t, 3, 1)) {
-		for i, p := range policies[:long.Or(t, len(policies), 1)] {
+	for seed := range cmp.Or(*sites, 3) {
+		for i, p := range policies {
 			t.Run(fmt.Sprintf("policy%d/seed%d", i, seed), func(t *testing.T) { require.False(t, checkOn(t, p, randomSite(seed)...).Failed()) })
 		}
 	}
@@ -160,6 +162,7 @@ func TestCheckPolicyOnAcceptsCorrectPolicies(t *testing.T) {
 
 // docs/policies.md §1
 func TestCheckPolicyOnLeavesOutProperties(t *testing.T) {
+	long.Only(t, "is one of many whole checks")
 	machine, prod := offertest.Machines(1, "cpus:4"), offertest.Teams("prod")
 	require.Empty(t, checkOn(t, prodAt(-1), machine, prod, offertest.Fair).reports)
 	r := checkOn(t, prodAt(-1), machine, prod, offertest.Turns)

@@ -20,7 +20,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// The allocator's own policy has all properties, under both sets of rules.
+// The allocator's own policy has all properties, under all rules.
 //
 // docs/policies.md §1
 func TestCheckPolicyDRF(t *testing.T) {

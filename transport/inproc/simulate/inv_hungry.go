@@ -16,7 +16,7 @@ func (h *hungry) sated() error {
 		return nil
 	}
 	for _, t := range h.w.tenants {
-		if t.ended || t.id == "" || len(t.wants) == 0 {
+		if t.ended || t.id == "" || len(t.wants) == 0 || t.borrows() { // the invariant starts knows what is free for borrowers
 			continue
 		}
 		need := t.wants[0].size.Add(executorSize)

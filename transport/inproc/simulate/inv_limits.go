@@ -75,8 +75,9 @@ func (l *limits) stepped() error {
 	if len(l.set) == 0 {
 		return nil
 	}
-	s := m.Snapshot()
+	all := m.Snapshot()
 	for _, o := range made {
+		s := l.w.viewOf(o.Offer.Framework, all)
 		plain := rationed(o.Offer.Resources)
 		for _, r := range append(o.Offer.Role.Ancestors(), o.Offer.Role) {
 			for name, most := range l.set[r].All() {

@@ -105,6 +105,9 @@ func (*usage) name() string { return "use counted wrongly" }
 func (x *usage) takes(u spaceUse) {
 	if j := x.jobs[u.holder()]; j != nil {
 		j.ran = span{x.w.c.Now(), endless}
+		if x.w.plan.Lend > 0 { // it may have waited for borrowers to stop
+			x.slack.add(j, j.ran.from.Sub(j.launched))
+		}
 	}
 }
 

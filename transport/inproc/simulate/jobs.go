@@ -44,7 +44,7 @@ type batchScheduler struct {
 func (t *tenant) startBatch() framework.Scheduler {
 	t.batch, _ = batch.New(batch.Config{ // these settings are valid
 		Now:       t.w.c.Now,
-		Ended:     func(id queue.JobID, _ msg.TaskStatus) { t.forget(id) },
+		Ended:     t.jobEnded,
 		IsService: func(id queue.JobID) bool { return t.spec.Modest && t.jobs[t.jobAt(id)].run == 0 },
 		Launch:    func(_ queue.JobID, task *msg.TaskInfo, o msg.Offer) { t.noteLaunch(task.ID, o.Agent) },
 	})
@@ -105,6 +105,9 @@ func (t *tenant) addJob(d Work, members int) {
 func (t *tenant) submit(j batchJob) {
 	task := msg.TaskInfo{Name: string(j.ID), Data: []byte(j.run.String()), MaxCompletion: j.limit,
 		Labels: []resource.Label{{Key: limitLabel, Value: new(j.limit.String())}}}
+	if t.spec.Preemptible {
+		task.Kill.Grace = 20 * time.Second
+	}
 	if t.spec.Alone || j.Needs.Quantity("gpus") > 0 {
 		task.Command = &msg.CommandInfo{Value: "work"}
 	} else {
@@ -113,6 +116,13 @@ func (t *tenant) submit(j batchJob) {
 	if err := t.batch.Submit(j.Job, task); err != nil {
 		t.w.c.Fail(fmt.Errorf("simulate: %s: %w", t.spec.Name, err))
 	}
+}
+
+func (t *tenant) jobEnded(id queue.JobID, last msg.TaskStatus) {
+	if cancelled := t.jobAt(id) < 0; !cancelled {
+		t.w.judge(t.w.starts, checkEnd(id, last))
+	}
+	t.forget(id)
 }
 
 // jobAt returns the index of a job, or -1.

@@ -76,11 +76,14 @@ func (p *player) finishIn(d time.Duration, id msg.TaskID) {
 	})
 }
 
-// KillTask ends a task at once or after a while, depending on its id, but within its grace period.
+// KillTask ends a task at once or after a while, depending on its id, but within its grace period. Some borrowers take much longer.
 func (p *player) KillTask(_ framework.ExecutorDriver, id msg.TaskID, k msg.KillPolicy) {
 	d := time.Duration(id[len(id)-1]%4) * time.Second
 	if k.Grace > 0 {
 		d = min(d, k.Grace)
+	}
+	if p.w.borrowers[p.info.Framework.ID] && id[len(id)-1]%5 == 0 {
+		d = 2 * time.Minute
 	}
 	if d == 0 {
 		p.end(id, msg.TaskKilled)

@@ -105,7 +105,11 @@ func (s Snapshot) String() string {
 	}
 	for i, a := range s.Master.Agents {
 		k := s.Books[i]
-		put("agent", "%s: total %s | used %s | offered %s | free %s", a, k.Total, k.Allocated.Unallocate(), k.Offered.Unallocate(), k.Free)
+		borrowed := ""
+		if !k.Borrowed.IsEmpty() {
+			borrowed = " | borrowed " + k.Borrowed.Unallocate().String()
+		}
+		put("agent", "%s: total %s | used %s | offered %s | free %s%s", a, k.Total, k.Allocated.Unallocate(), k.Offered.Unallocate(), k.Free, borrowed)
 	}
 	for _, a := range s.Master.Recovered {
 		put("agent", "%s", a)

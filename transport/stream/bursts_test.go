@@ -2,6 +2,7 @@ package stream_test
 
 import (
 	"context"
+	"runtime"
 	"runtime/metrics"
 	"strconv"
 	"testing"
@@ -18,21 +19,33 @@ import (
 	"github.com/proffer-go/proffer/transport/stream"
 )
 
-// A burst is tasks that start together and end together, on lines of 1 Gbit/s.
-type burst struct{ agents, cpus, input, result int }
-
-func (b burst) run(s *site) {
-	for range b.agents {
-		s.addAgent(s.line("", gigabit), b.cpus, returning(b.result, time.Second))
-	}
-	s.finish(s.line("", gigabit), &taskSet{tasks: b.agents * b.cpus, input: make([]byte, b.input)}, b.result)
-}
-
+// Tasks start together and end together, on lines of 1 Gbit/s. The test logs the peak memory of all nodes together.
 func TestBurstsLoseNoTask(t *testing.T) {
 	long.Only(t, "each burst has more than 64 MiB")
-	for _, b := range []burst{{1, 64, 0, 1 << 20}, {10, 64, 0, 100 << 10}, {32, 2, 1 << 20, 0}} {
-		synctest.Test(t, func(t *testing.T) { b.run(newSite(t, stream.New(nil))) })
+	times := long.OrMore(t, 10, 1)
+	for _, b := range []struct{ agents, cpus, input, result int }{{times, 64, 0, 1 << 20}, {10 * times, 64, 0, 100 << 10}, {32, 2 * times, 1 << 20, 0}} {
+		synctest.Test(t, func(t *testing.T) {
+			s, start := newSite(t, stream.New(nil)), time.Now()
+			s.nodes.Go(func() {
+				peak := peakHeap(s.ctx)
+				t.Logf("%+v: %v, at most %d MiB", b, time.Since(start).Round(time.Second), peak>>20)
+			})
+			for range b.agents {
+				s.addAgent(s.line("", gigabit), b.cpus, returning(b.result, time.Second))
+			}
+			s.finish(s.line("", gigabit), &taskSet{tasks: b.agents * b.cpus, input: make([]byte, b.input)}, b.result)
+		})
 	}
+}
+
+// peakHeap returns the largest live heap that a garbage collection finds until ctx ends.
+func peakHeap(ctx context.Context) (peak uint64) {
+	runtime.GC()
+	for heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
+		metrics.Read(heap)
+		peak = max(peak, heap[0].Value.Uint64())
+	}
+	return peak
 }
 
 // The burst exceeds all bounds: the links are full, the master leaves results out, and the scheduler slows its link down.
@@ -82,31 +95,4 @@ func TestAgentBehindManyMessagesStaysRegistered(t *testing.T) {
 			}
 		}}, 0)
 	})
-}
-
-// BenchmarkBurst reports the largest live heap of a process with all nodes. Run it once, with -benchtime 1x.
-func BenchmarkBurst(b *testing.B) {
-	for name, x := range map[string]burst{"640x1MiB": {10, 64, 0, 1 << 20}, "6400x100KiB": {100, 64, 0, 100 << 10}} {
-		b.Run(name, func(b *testing.B) {
-			done, peak := make(chan struct{}), make(chan uint64, 1)
-			go func() {
-				heap, most := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}, uint64(0)
-				for {
-					select {
-					case <-time.After(10 * time.Millisecond):
-						metrics.Read(heap)
-						most = max(most, heap[0].Value.Uint64())
-					case <-done:
-						peak <- most
-						return
-					}
-				}
-			}()
-			defer func() {
-				close(done)
-				b.ReportMetric(float64(<-peak>>20), "peak-MiB")
-			}()
-			x.run(newSite(b, stream.New(nil)))
-		})
-	}
 }

@@ -48,12 +48,9 @@ const gigabit = 125_000_000 // bytes a second
 func (s *site) line(principal string, speed int) transport.Transport {
 	slow := func(conn net.Conn) stream.Stream {
 		framed := stream.Framed(conn)
-		send, owed := framed.Send, time.Duration(0)
+		send := framed.Send
 		framed.Send = func(piece []byte) error {
-			if owed += time.Duration(len(piece)) * time.Second / time.Duration(speed); owed > 10*time.Millisecond {
-				time.Sleep(owed) // a real clock cannot sleep much less
-				owed = 0
-			}
+			time.Sleep(time.Duration(len(piece)) * time.Second / time.Duration(speed))
 			return send(piece)
 		}
 		return framed

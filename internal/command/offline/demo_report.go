@@ -1,91 +1,77 @@
 package offline
 
 import (
-	"errors"
 	"fmt"
+	"math"
+	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 )
 
-// tellWhyNot prints, for each framework and each agent that it got no offer from, the first gate that refuses.
-func (d *demo) tellWhyNot() {
-	m := d.cluster.Master()
-	for _, f := range []*tenant{&d.hello.tenant, &d.producer.tenant, &d.consumer.tenant, &d.greedy.tenant} {
-		for _, a := range m.Agents() {
-			if f.id == "" || d.story.offered[pair{f.id, a.Info.ID}] {
-				continue
-			}
-			if v := m.Explain(f.id, f.info.Roles[0], a.Info.ID); v.Gate != 0 {
-				why := strings.ReplaceAll(v.Reason, string(f.id), f.info.Name)
-				why = strings.ReplaceAll(why, string(a.Info.ID), a.Info.Hostname)
-				d.story.say("why not", "%s gets nothing from %s: %s (gate %d)", f.info.Name, a.Info.Hostname, why, v.Gate)
-			}
-		}
+const (
+	demoColumns = 100
+	barColumns  = 40 // for all cpus of the cluster
+)
+
+func (d *demo) say(format string, args ...any) {
+	fmt.Fprintln(d.out, shorten(fmt.Sprintf(format, args...), demoColumns))
+}
+
+// sayAgent prints the amounts, ports and attributes of an agent.
+func (d *demo) sayAgent(a msg.AgentInfo) {
+	d.say("   %-14s %s", a.Hostname, brief(a.Resources.Filter(func(r resource.Resource) bool { return r.Kind != resource.KindSet })))
+	if a.Attributes.Len() > 0 {
+		d.say("   %-14s %s", "", a.Attributes)
 	}
 }
 
-// tellRoles prints the operator's table.
-func (d *demo) tellRoles(when string) {
-	fmt.Fprintf(d.story.out, "\nroles %s\n", when)
-	w := tabwriter.NewWriter(d.story.out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "role\tweight\tguarantee\tlimit\tallocated\tdominant share")
+// sayBars prints the cpus of each team.
+func (d *demo) sayBars() {
+	total := d.cluster.Master().Totals().Get("cpus").Float()
+	width := func(cpus resource.Scalar) int { return int(math.Round(barColumns * cpus.Float() / total)) }
+	for _, t := range []*tenant{d.web, d.sales, d.research} {
+		r := d.roleOf(t)
+		all, borrowed := r.Allocated.Get("cpus"), r.Borrowed.Get("cpus")
+		bar := strings.Repeat("#", width(all-borrowed)) + strings.Repeat("+", width(all)-width(all-borrowed))
+		figure := fmt.Sprintf("%2v cpus", all-borrowed)
+		if borrowed > 0 {
+			figure += fmt.Sprintf(" + %v borrowed", borrowed)
+		}
+		d.say("     %-9s |%-*s| %s", t.team, barColumns, bar, figure)
+	}
+}
+
+func (d *demo) roleOf(t *tenant) offer.RoleReport {
 	for _, r := range d.cluster.Master().Roles() {
-		fmt.Fprintf(w, "%s\t%g\t%s\t%s\t%s\t%.3f\n", r.Role, r.Weight, orDash(r.Guarantee), orDash(r.Limit), orDash(r.Allocated), r.Share)
-	}
-	w.Flush()
-	fmt.Fprintln(d.story.out)
-}
-
-func orDash(q interface {
-	fmt.Stringer
-	IsEmpty() bool
-}) string {
-	if q.IsEmpty() {
-		return "-"
-	}
-	return q.String()
-}
-
-// verdict returns an error if a task did not finish or resources were not returned.
-func (d *demo) verdict() error {
-	var unfinished error
-	tasks := 0
-	for _, f := range []*tenant{&d.hello.tenant, &d.producer.tenant, &d.consumer.tenant, &d.greedy.tenant} {
-		tasks += f.finished
-		if f.finished < f.want {
-			unfinished = errors.Join(unfinished, fmt.Errorf("%s finished %d of %d tasks", f.info.Name, f.finished, f.want))
+		if r.Role == t.team {
+			return r
 		}
 	}
-	if unfinished == nil && !d.done() {
-		unfinished = errors.New("some resources were not returned in time")
-	}
-	err := errors.Join(unfinished, d.failed(), d.balance())
-	if err == nil {
-		d.story.say("demo", "all %d tasks finished and the books balance", tasks)
-	}
-	return err
+	return offer.RoleReport{}
 }
 
-// balance returns an error unless every agent has all its resources back: none are in use, and the frameworks have removed their
-// reservations and volumes.
-func (d *demo) balance() error {
-	for _, a := range d.cluster.Master().Agents() {
-		b, ok := d.cluster.Master().Books(a.Info.ID)
-		if !ok {
-			return fmt.Errorf("the master has no record of agent %s", a.Info.Hostname)
-		}
-		if !b.Allocated.IsEmpty() || !b.Total.Equal(a.Info.Resources) || !b.Free.Add(b.Offered).Equal(b.Total) {
-			return fmt.Errorf("books of %s: total %s, free %s, offered %s, allocated %s; it was started with %s",
-				a.Info.Hostname, b.Total, b.Free, b.Offered, b.Allocated, a.Info.Resources)
+// registeredAgents returns the master's agents, in the order of their start.
+func (d *demo) registeredAgents() (all []msg.AgentInfo) {
+	for _, started := range d.agents {
+		for _, a := range d.cluster.Master().Agents() {
+			if a.Info.Hostname == started.Hostname {
+				all = append(all, a.Info)
+			}
 		}
 	}
-	return nil
+	return all
 }
 
-// pair is a framework and an agent.
-type pair struct {
-	framework offer.FrameworkID
-	agent     offer.AgentID
+// runningTasks returns sorted ids.
+func (d *demo) runningTasks() (ids []msg.TaskID) {
+	for _, t := range d.cluster.Master().Tasks() {
+		if t.State == msg.TaskRunning {
+			ids = append(ids, t.ID)
+		}
+	}
+	slices.Sort(ids)
+	return ids
 }

@@ -2,6 +2,9 @@ package offline
 
 import (
 	"bytes"
+	"fmt"
+	"os"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -21,53 +24,60 @@ func runDemo(t *testing.T, args ...string) (status int, out, errs string) {
 }
 
 // docs/design.md §3: the demo goes through all of it, and ends well only if the books balance.
-func TestDemoTellsTheWholeStory(t *testing.T) {
+func TestTheReadmeShowsTheDemo(t *testing.T) {
 	status, out, errs := runDemo(t, "--no-detect")
 	require.Equal(t, cli.ExitOK, status, errs)
 	require.Empty(t, errs)
-	for _, want := range []string{
-		"agent     this-host registers: cpus:4; disk:20480; mem:8192; ports:[31000-32000]",
-		"gpu-host is rack=abc;zone=west;os=centos5;level=10;keys=[1000-1500]",
-		"reserved-host registers: cpus:4; cpus(static tuyucheng):8; mem:2048; mem(static tuyucheng):4096",
-		"gives batch weight 2 and tuyucheng weight 1",
-		"producer reserves disk(dynamic etl):64",
-		"producer creates a volume: disk(dynamic etl)[exchange:exchange]:64",
-		`producer-executor writes "one two three four five"`,
-		`consumer-executor reads "one two three four five"`,
-		"consumer destroys a volume",
-		"consumer unreserves disk(dynamic etl):64",
-		"hello-executor prints: Hello from task hello-1",
-		`hears "Hello Framework"`,
-		"hello gets nothing from gpu-host",
-		"(gate 5)",
-		"greedy-1 is FINISHED",
-		"role        weight  guarantee                  limit   allocated",
-		"batch       2 ",
-		"all 12 tasks finished and the books balance",
-	} {
-		require.Contains(t, out, want)
+	readme, err := os.ReadFile("../../../README.md")
+	require.NoError(t, err)
+	require.True(t, strings.Contains(string(readme), "```\n"+out+"```\n"), "the README lacks this output:\n%s", out)
+}
+
+var demoBar = regexp.MustCompile(`(?m)\| +(\d+) cpus(?: \+ (\d+) borrowed)?$`)
+
+// requireStory checks the bars of a demo against its sentences. task is the size of a task.
+func requireStory(t *testing.T, task float64, args ...string) string {
+	status, out, errs := runDemo(t, args...)
+	told := fmt.Sprint(args, "\n", out, errs)
+	require.Equal(t, cli.ExitOK, status, told)
+	require.LessOrEqual(t, strings.Count(out, "\n"), 45, told)
+	require.NotRegexp(t, `.{101}`, out)
+	var steps [5]struct{ web, sales, borrowed, research float64 }
+	bars := demoBar.FindAllStringSubmatch(out, -1)
+	require.Len(t, bars, 3*len(steps), told)
+	number := func(text string) float64 { n, _ := strconv.ParseFloat(text, 64); return n }
+	for i := range steps {
+		s, b := &steps[i], bars[3*i:]
+		s.web, s.sales, s.borrowed, s.research = number(b[0][1]), number(b[1][1]), number(b[1][2]), number(b[2][1])
+		require.Equal(t, 8.0, s.web, told)
 	}
-	for line := range strings.Lines(out) {
-		if strings.Contains(line, "hello (tuyucheng) is offered") {
-			require.NotContains(t, line, "gpu-host", "hello cannot handle gpus")
-		}
-	}
+	shared, lent, back := steps[1], steps[2], steps[3]
+	guarantee := number(regexp.MustCompile(`guaranteed (\d+)`).FindStringSubmatch(out)[1])
+	require.InDelta(t, (shared.sales+shared.research)/3, shared.sales, task, told)
+	require.Equal(t, []float64{guarantee, 0, 0, guarantee}, []float64{lent.borrowed, lent.research, back.borrowed, back.research}, told)
+	require.Equal(t, back, steps[4], told)
+	return out
 }
 
 // docs/design.md §4: equal state and equal input give equal output, byte for byte.
 func TestDemoOfOneSeedPrintsTheSameBytes(t *testing.T) {
-	_, first, _ := runDemo(t, "--seed", "7", "--no-detect")
-	_, second, _ := runDemo(t, "--seed", "7", "--no-detect")
-	_, other, _ := runDemo(t, "--seed", "8", "--no-detect")
+	_, first, _ := runDemo(t, "--seed", "7", "--no-detect", "--events")
+	_, second, _ := runDemo(t, "--seed", "7", "--no-detect", "--events")
+	_, other, _ := runDemo(t, "--seed", "8", "--no-detect", "--events")
 	require.Equal(t, first, second)
 	require.NotEqual(t, first, other)
+	for _, event := range []string{"shop (web) is offered reserved-host", "reports-1 is RUNNING", "forecasts-1 is KILLED", "shop-1 is FINISHED"} {
+		require.Contains(t, first, event)
+	}
 }
 
-// The demo ends well whatever the seed.
-func TestDemoOfManySeeds(t *testing.T) {
-	for seed := range long.Or(t, 50, 4) {
-		status, out, errs := runDemo(t, "--no-detect", "--seed", strconv.Itoa(seed))
-		require.Equal(t, cli.ExitOK, status, "proffer demo --no-detect --seed %d\n%s%s", seed, out, errs)
+func TestTheStoryHoldsOnAnyMachine(t *testing.T) {
+	machines := []string{"cpus:0.5;mem:16", "cpus:13;mem:512;gpus:1", "mem:64", "cpus:1", "cpus:2;mem:1024;cpus(db):3", "cpus:64;mem:64", "cpus:384;mem:4000000"}
+	for seed := range long.Or(t, 28, 2) {
+		requireStory(t, 1, "--no-detect", "--seed", strconv.Itoa(seed), "--resources", machines[seed%len(machines)])
+	}
+	for range long.Or(t, 1, 0) {
+		requireStory(t, 2, "--no-detect", "--resources", "cpus:1152;mem:4000000")
 	}
 }
 
@@ -77,9 +87,8 @@ func TestDemoDetectsThisHost(t *testing.T) {
 	require.Equal(t, cli.ExitOK, status, "%s%s", out, errs)
 	require.Contains(t, out, "ports:[31000-32000]")
 
-	status, out, errs = runDemo(t, "--resources", "cpus:8;mem:4096;disk:4096;ports:[1-9]", "--attributes", "rack:r7")
-	require.Equal(t, cli.ExitOK, status, "%s%s", out, errs)
-	require.Contains(t, out, "this-host registers: cpus:8; disk:4096; mem:4096; ports:[1-9]")
+	out = requireStory(t, 1, "--resources", "cpus:8;mem:4096;disk:4096;ports:[1-9]", "--attributes", "rack:r7")
+	require.Contains(t, out, "this-host      cpus:8; disk:4096; mem:4096; ports:[1-9]")
 	require.Contains(t, out, "rack=r7")
 }
 
@@ -106,13 +115,6 @@ func TestDemoRefusesBadTexts(t *testing.T) {
 	}
 }
 
-// A demo that cannot finish says which framework did not, with status 1.
-func TestDemoThatCannotFinishFails(t *testing.T) {
-	status, out, errs := runDemo(t, "--no-detect", "--resources", "cpus:1;mem:512")
-	require.Equal(t, cli.ExitFail, status, out)
-	require.Contains(t, errs, "producer finished 0 of 1 tasks", "no disk, no volume")
-}
-
 func TestArticleAgents(t *testing.T) {
 	require.Equal(t, articleAgent, gpuHost)
 	require.Equal(t, articleReserved, reservedHost)
@@ -120,8 +122,8 @@ func TestArticleAgents(t *testing.T) {
 	require.Equal(t, 4, resource.MustParse(reservedHost).Len())
 }
 
-// The article's two flag texts (docs/resources.md §1).
+// The article's two flag texts (docs/resources.md §1), with the name of a team as the role.
 const (
 	articleAgent    = "cpus:24;gpus:2;mem:24576;disk:409600;ports:[21000-24000,30000-34000];bugs(debug_role):{a,b,c}"
-	articleReserved = "cpus:4;mem:2048;cpus(tuyucheng):8;mem(tuyucheng):4096"
+	articleReserved = "cpus:4;mem:2048;cpus(web):8;mem(web):4096"
 )

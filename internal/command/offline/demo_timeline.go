@@ -8,7 +8,6 @@ import (
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
-	"github.com/proffer-go/proffer/reservation"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -20,7 +19,6 @@ type timeline struct {
 	agents     map[offer.AgentID]string
 	frameworks map[offer.FrameworkID]string
 	offers     map[msg.OfferID]string
-	offered    map[pair]bool // pairs with at least one offer
 }
 
 func newTimeline(out io.Writer) *timeline {
@@ -29,7 +27,6 @@ func newTimeline(out io.Writer) *timeline {
 		agents:     map[offer.AgentID]string{},
 		frameworks: map[offer.FrameworkID]string{},
 		offers:     map[msg.OfferID]string{},
-		offered:    map[pair]bool{},
 	}
 }
 
@@ -43,12 +40,7 @@ func (t *timeline) say(who, format string, args ...any) {
 func (t *timeline) agent(id offer.AgentID) string { return nameOr(t.agents, id) }
 
 // framework returns a framework's name.
-func (t *timeline) framework(id offer.FrameworkID) string {
-	if id == "" {
-		return "operator"
-	}
-	return nameOr(t.frameworks, id)
-}
+func (t *timeline) framework(id offer.FrameworkID) string { return nameOr(t.frameworks, id) }
 
 func nameOr[K ~string](names map[K]string, id K) string {
 	if name, ok := names[id]; ok {
@@ -68,10 +60,9 @@ func (t *timeline) event(e master.Event) {
 		}
 	case master.FrameworkAdded:
 		t.frameworks[e.Framework.Info.ID] = e.Framework.Info.Name
-		t.say("framework", "%s subscribes to %v%s", e.Framework.Info.Name, e.Framework.Info.Roles[0], capable(e.Framework.Info))
+		t.say("framework", "%s subscribes to %v", e.Framework.Info.Name, e.Framework.Info.Roles[0])
 	case master.OfferMade:
 		o := e.Offer
-		t.offered[pair{o.Framework, o.Agent}] = true
 		t.offers[o.ID] = fmt.Sprintf("%s's offer on %s", t.framework(o.Framework), t.agent(o.Agent))
 		t.say("offer", "%s (%s) is offered %s: %s", t.framework(o.Framework), o.Role, t.agent(o.Agent), brief(o.Resources))
 	case master.OfferEnded:
@@ -85,11 +76,6 @@ func (t *timeline) event(e master.Event) {
 		}
 	case master.TaskRefused:
 		t.say("task", "%s of %s is refused: %s", e.Status.Task, t.framework(e.Framework), e.Status.Message)
-	case master.OperationAdded:
-		o := e.Operation
-		t.say("operation", "%s %s on %s", t.framework(o.Framework), operation(o.Op), t.agent(o.Agent))
-	case master.OperationRefused:
-		t.say("operation", "%s may not: it %s: %s", t.framework(e.Framework), operation(e.Op), e.Why)
 	}
 }
 
@@ -103,38 +89,16 @@ func (t *timeline) offerEnded(e master.OfferEnded) {
 	t.say("offer", "%s is %s", what, e.How)
 }
 
-// operation describes an operation in words.
-func operation(op reservation.Op) string {
-	switch o := op.(type) {
-	case reservation.Reserve:
-		return "reserves " + brief(o.Resources)
-	case reservation.Unreserve:
-		return "unreserves " + brief(o.Resources)
-	case reservation.Create:
-		return "creates a volume: " + brief(o.Volumes)
-	case reservation.Destroy:
-		return "destroys a volume: " + brief(o.Volumes)
-	}
-	return fmt.Sprintf("%T", op)
-}
-
 func word(s msg.TaskState) string { return strings.TrimPrefix(s.String(), "TASK_") }
-
-func capable(f msg.FrameworkInfo) string {
-	if f.Capabilities.GPUResources {
-		return ", able to use gpus"
-	}
-	return ""
-}
 
 // brief returns a short text of resources, without the repeated words of the diagnostic form.
 func brief(r resource.Resources) string {
 	var parts []string
-	for x := range r.All() {
+	for x := range r.Unallocate().All() {
 		s := x.String()
 		s = strings.ReplaceAll(s, "(reservations: [", "(")
 		s = strings.ReplaceAll(s, ")])", "))")
-		s = strings.ReplaceAll(s, "((STATIC,", "(static ")
+		s = strings.ReplaceAll(s, "((STATIC,", "(")
 		s = strings.ReplaceAll(s, "((DYNAMIC,", "(dynamic ")
 		parts = append(parts, strings.ReplaceAll(s, "))", ")"))
 	}
@@ -144,10 +108,10 @@ func brief(r resource.Resources) string {
 	return strings.Join(parts, "; ")
 }
 
-// shorten cuts a text after n bytes and adds dots.
+// shorten cuts a text to n characters, of which the last one is an ellipsis.
 func shorten(s string, n int) string {
-	if len(s) <= n {
-		return s
+	if all := []rune(s); len(all) > n {
+		return string(all[:n-1]) + "…"
 	}
-	return s[:n] + " …"
+	return s
 }

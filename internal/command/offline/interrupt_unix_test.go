@@ -50,9 +50,9 @@ func TestDemoInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	var out, told bytes.Buffer
-	require.Equal(t, cli.ExitFail, runUntil(ctx, []string{"demo", "--no-detect"}, nil, &out, &told))
-	require.Regexp(t, `^proffer demo: interrupted after 2\.\ds of the cluster's time\n$`, told.String())
-	require.Contains(t, out.String(), "registers", "what was printed by then stands")
+	require.Equal(t, cli.ExitFail, runUntil(ctx, []string{"demo", "--no-detect", "--events"}, nil, &out, &told))
+	require.Regexp(t, `^proffer demo: interrupted after 500ms of the cluster's time\n$`, told.String())
+	require.Contains(t, out.String(), "subscribes", "what was printed by then stands")
 	left, err := os.ReadDir(dir)
 	require.NoError(t, err)
 	require.Empty(t, left)

@@ -71,9 +71,9 @@ func TestReadme(t *testing.T) {
 	commands := regexp.MustCompile(`(?m)^go (?:run|test) .*$`).FindAllString(string(readme), -1)
 	require.Equal(t, []string{"go run ./cmd/proffer demo", "go test ./..."}, commands)
 	programs := block.FindAllStringSubmatch(string(readme), -1)
-	require.Len(t, programs, 3)
+	require.Len(t, programs, 4)
 	require.Contains(t, programs[0][1], "package main", "the first one is a whole program")
-	for i, lines := range []int{68, 12, 12} { // the first has 16 lines of imports
+	for i, lines := range []int{68, 12, 12, 18} { // the first has 16 lines of imports
 		require.LessOrEqual(t, strings.Count(programs[i][1], "\n"), lines)
 	}
 }

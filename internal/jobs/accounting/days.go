@@ -31,12 +31,14 @@ type Amounts struct {
 	CPUHours    float64 `json:"cpu_hours"`
 	GPUHours    float64 `json:"gpu_hours"`
 	MemGiBHours float64 `json:"mem_gib_hours"`
+	Preemptions int     `json:"preemptions,omitempty"` // of tasks
 }
 
 func (a *Amounts) add(b Amounts) {
 	a.CPUHours += b.CPUHours
 	a.GPUHours += b.GPUHours
 	a.MemGiBHours += b.MemGiBHours
+	a.Preemptions += b.Preemptions
 }
 
 // addAt adds b to an entry of a map.
@@ -88,7 +90,7 @@ func (m *Meter) count(k key, s size, from, to offer.Time) {
 		d := dayOf(from)
 		end := min(to, (d + 1).start())
 		hours := end.Sub(from).Hours()
-		used, r := Amounts{s[0].Float() * hours, s[1].Float() * hours, s[2].Float() / 1024 * hours}, m.record(d)
+		used, r := Amounts{CPUHours: s[0].Float() * hours, GPUHours: s[1].Float() * hours, MemGiBHours: s[2].Float() / 1024 * hours}, m.record(d)
 		r.changed, from = true, end
 		if k == (key{}) {
 			r.capacity.add(used)
@@ -126,4 +128,9 @@ func (r *dayRecord) place(k key) key {
 }
 
 // bytes returns the most that a row with this key takes in the store.
-func (k key) bytes() int { return rowBytes + len(encode(k)) }
+func (k key) bytes() int {
+	if k.Borrowed {
+		return rowBytes + len(encode(k)) + len(`,"preemptions":1000000000`)
+	}
+	return rowBytes + len(encode(k))
+}

@@ -27,6 +27,8 @@ type key struct {
 	Role     role.Name `json:"role"`
 	User     string    `json:"user"`           // the principal of its framework, or else UnixUser
 	UnixUser string    `json:"unix,omitempty"` // of its framework
+	// Borrowed is set for preemptible work. An older release ignores it, and adds both rows up.
+	Borrowed bool `json:"borrowed,omitempty"`
 }
 
 // size has amounts of cpus, gpus and mem. They are integers, so a sum returns to exactly zero.
@@ -79,11 +81,15 @@ const longestGuess = time.Hour
 
 // Meter counts for one master, from its first event on. The zero value is ready. It is safe for concurrent use.
 type Meter struct {
+	// Lends says that the master has offer.Rules.Lend. Set it before the first event.
+	Lends bool
+
 	mu  sync.Mutex
 	now offer.Time // never goes back
 
 	owners   map[offer.FrameworkID]key // without a role
 	holders  map[holder]holding
+	staging  map[holder]offer.Time // see lending.go
 	accounts map[key]*account
 	agents   map[offer.AgentID]size
 	capacity account
@@ -104,6 +110,7 @@ func (m *Meter) advance(now offer.Time) {
 	if m.days == nil {
 		m.owners, m.holders, m.accounts = map[offer.FrameworkID]key{}, map[holder]holding{}, map[key]*account{}
 		m.agents, m.awaited = map[offer.AgentID]size{}, map[offer.AgentID]bool{}
+		m.staging = map[holder]offer.Time{}
 		m.days, m.byRole = map[day]*dayRecord{}, map[role.Name]*Amounts{}
 	}
 	m.now = max(m.now, now)
@@ -119,18 +126,25 @@ func (m *Meter) Note(now offer.Time, e master.Event) {
 	}
 	switch e := e.(type) {
 	case master.TaskAdded:
-		m.noteTask(e.Task, true)
+		if m.Lends && isStaging(e.Task) {
+			m.staging[holderOf(e.Task)] = m.now
+		} else {
+			m.noteTask(e.Task, true)
+		}
 	case master.TaskUpdated:
+		m.noteStart(e.Task)
 		if !holds(e.Task) {
 			m.noteTask(e.Task, false)
 		}
 	case master.TaskRemoved:
+		delete(m.staging, holderOf(e.Task))
+		m.countPreemption(e.Task)
 		m.noteTask(e.Task, false)
 	case master.LeftoverChanged:
 		if e.Gone {
 			m.release(holderOf(e.Task))
 		} else {
-			m.hold(holderOf(e.Task), ownerOf(e.Framework), e.Task)
+			m.hold(holderOf(e.Task), m.ownerOf(e.Framework), e.Task)
 		}
 	case master.ExecutorAdded:
 		x := e.Executor
@@ -139,9 +153,9 @@ func (m *Meter) Note(now offer.Time, e master.Event) {
 	case master.ExecutorRemoved:
 		m.release(holder{Holder: msg.Holder{Framework: e.Executor.Framework, Executor: e.Executor.Executor}, agent: e.Executor.Agent})
 	case master.FrameworkAdded:
-		m.owners[e.Framework.Info.ID] = ownerOf(&e.Framework.Info)
+		m.owners[e.Framework.Info.ID] = m.ownerOf(&e.Framework.Info)
 	case master.FrameworkUpdated:
-		m.owners[e.Framework.Info.ID] = ownerOf(&e.Framework.Info)
+		m.owners[e.Framework.Info.ID] = m.ownerOf(&e.Framework.Info)
 	case master.FrameworkRemoved:
 		delete(m.owners, e.Framework)
 	default:
@@ -178,8 +192,14 @@ func (m *Meter) noteAgent(e master.Event) {
 // maxName limits the bytes of a role or a user.
 const maxName = 255
 
-func ownerOf(f *msg.FrameworkInfo) key {
-	return key{User: msg.CutText(cmp.Or(f.Principal, f.User), maxName), UnixUser: msg.CutText(f.User, maxName)}
+func (m *Meter) ownerOf(f *msg.FrameworkInfo) key {
+	return key{User: msg.CutText(cmp.Or(f.Principal, f.User), maxName), UnixUser: msg.CutText(f.User, maxName),
+		Borrowed: m.Lends && f.Preemptible()}
+}
+
+func (k key) inRole(r role.Name) key {
+	k.Role = role.Name(msg.CutText(string(r), maxName))
+	return k
 }
 
 func holds(t *master.TaskReport) bool { return !t.State.Terminal() && t.Unreachable == 0 }
@@ -202,7 +222,7 @@ func (m *Meter) noteTask(t *master.TaskReport, added bool) {
 
 func (m *Meter) hold(h holder, k key, t *master.TaskReport) {
 	m.release(h)
-	k.Role = role.Name(msg.CutText(string(t.Role), maxName))
+	k = k.inRole(t.Role)
 	s := sizeOf(t.Resources)
 	if k.Role == "" || s == (size{}) {
 		return

@@ -55,7 +55,7 @@ func start(m *Meter, now offer.Time, principal, user string, r role.Name) *maste
 	return t
 }
 
-func hours(n float64) Amounts { return Amounts{n, n, n} }
+func hours(n float64) Amounts { return Amounts{CPUHours: n, GPUHours: n, MemGiBHours: n} }
 
 func TestReports(t *testing.T) {
 	var m Meter
@@ -202,4 +202,34 @@ func TestBooksBeginWithTheTask(t *testing.T) {
 	m.Note(noon+3*hour, master.LeftoverChanged{Task: &task, Framework: &msg.FrameworkInfo{}})
 	require.NoError(t, m.Store(noon+4*hour, s.commit))
 	require.Equal(t, hours(3), s.report(t, noon+4*hour, ByRole).Total())
+}
+
+// Ann's regular task waits an hour for her preemptible one to stop. That hour counts once.
+func TestBorrowedHoursAndPreemptions(t *testing.T) {
+	m, s := Meter{Lends: true}, store{}
+	m.Load(noon, nil)
+	note := func(at offer.Time, f offer.FrameworkID, status msg.TaskStatus) {
+		task := &master.TaskReport{Framework: f, Agent: "a", ID: "t", Role: "ml", Resources: oneOfEach, State: status.State, Forwarded: status}
+		if status.State == msg.TaskStaging {
+			m.Note(noon+at*hour, master.TaskAdded{Task: task})
+		}
+		m.Note(noon+at*hour, master.TaskUpdated{Task: task})
+		if status.State.Terminal() {
+			m.Note(noon+at*hour, master.TaskRemoved{Task: task})
+		}
+	}
+	for id, labels := range map[offer.FrameworkID][]resource.Label{"owner": nil, "borrower": {{Key: msg.PreemptibleLabel}}} {
+		m.Note(noon, master.FrameworkAdded{Framework: master.FrameworkReport{Info: msg.FrameworkInfo{ID: id, User: "ann", Labels: labels}}})
+	}
+	note(0, "borrower", msg.TaskStatus{State: msg.TaskStaging})
+	note(0, "borrower", msg.TaskStatus{State: msg.TaskRunning})
+	note(1, "owner", msg.TaskStatus{State: msg.TaskStaging})
+	note(2, "borrower", msg.TaskStatus{State: msg.TaskKilled, Reason: msg.ReasonContainerPreempted})
+	note(2, "owner", msg.TaskStatus{State: msg.TaskRunning})
+	note(5, "owner", msg.TaskStatus{State: msg.TaskFinished})
+	note(6, "owner", msg.TaskStatus{State: msg.TaskStaging}) // it reports only its end
+	note(7, "owner", msg.TaskStatus{State: msg.TaskFinished})
+	require.NoError(t, m.Store(noon+8*hour, s.commit))
+	require.Equal(t, []Row{{User: "ann", Amounts: Amounts{6, 6, 6, 1}, Borrowed: Amounts{2, 2, 2, 1}}}, s.report(t, noon+8*hour, ByUser).Rows)
+	require.Empty(t, m.staging)
 }

@@ -36,6 +36,7 @@ type Row struct {
 	Role role.Name `json:"role,omitempty"`
 	Day  string    `json:"day,omitempty"`
 	Amounts
+	Borrowed Amounts `json:"borrowed,omitzero"` // the part of preemptible work
 }
 
 // Report answers a Query.
@@ -56,7 +57,15 @@ func (m *Meter) Report(now offer.Time, q Query, v Viewer) (report Report, _ erro
 		return report, fmt.Errorf("by must be user, role or day, not %.20q", q.By)
 	}
 	seesUser, seesRole := remembered(v.SeesUser), remembered(v.SeesRole)
-	sums := map[Row]*Amounts{}
+	sums := map[Row]Row{} // by their names
+	add := func(names Row, row storedRow) {
+		sum := cmp.Or(sums[names], names)
+		sum.add(row.Amounts)
+		if row.Borrowed {
+			sum.Borrowed.add(row.Amounts)
+		}
+		sums[names] = sum
+	}
 	for _, d := range m.daysIn(now, since, until) {
 		s, date := m.copyOf(d), d.String()
 		report.Capacity.add(s.Capacity)
@@ -64,21 +73,17 @@ func (m *Meter) Report(now offer.Time, q Query, v Viewer) (report Report, _ erro
 			report.Used.add(row.Amounts)
 			switch {
 			case q.By == ByUser && seesUser(row.UnixUser):
-				addAt(sums, Row{User: row.User}, row.Amounts)
+				add(Row{User: row.User}, row)
 			case q.By == ByDay && seesUser(row.UnixUser):
-				addAt(sums, Row{Day: date}, row.Amounts)
+				add(Row{Day: date}, row)
 			case q.By == ByRole && seesRole(row.Role):
-				addAt(sums, Row{Role: row.Role}, row.Amounts)
+				add(Row{Role: row.Role}, row)
 			case q.By == ByTeamDay && seesRole(row.Role) && seesRole(row.Role.Top()):
-				addAt(sums, Row{Role: row.Role.Top(), Day: date}, row.Amounts)
+				add(Row{Role: row.Role.Top(), Day: date}, row)
 			}
 		}
 	}
-	report.Rows = []Row{}
-	for row, sum := range sums { // any order: they are sorted below
-		row.Amounts = *sum
-		report.Rows = append(report.Rows, row)
-	}
+	report.Rows = slices.AppendSeq([]Row{}, maps.Values(sums))
 	slices.SortFunc(report.Rows, func(a, b Row) int {
 		return cmp.Or(cmp.Compare(a.Day, b.Day), cmp.Compare(b.largestPart(report.Used), a.largestPart(report.Used)),
 			cmp.Compare(a.User, b.User), cmp.Compare(a.Role, b.Role))

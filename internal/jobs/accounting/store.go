@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/proffer-go/proffer/offer"
@@ -125,7 +126,8 @@ func (r *dayRecord) stored() storedDay {
 }
 
 func (k key) compare(o key) int {
-	return cmp.Or(cmp.Compare(k.User, o.User), cmp.Compare(k.Role, o.Role), cmp.Compare(k.UnixUser, o.UnixUser))
+	return cmp.Or(cmp.Compare(k.User, o.User), cmp.Compare(k.Role, o.Role), cmp.Compare(k.UnixUser, o.UnixUser),
+		cmp.Compare(strconv.FormatBool(k.Borrowed), strconv.FormatBool(o.Borrowed)))
 }
 
 // Store passes all changes until now to commit, if there are any. After an error the next call passes them again. Call Load first, and

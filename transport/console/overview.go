@@ -32,6 +32,10 @@ type roleRow struct {
 	Declining  int                `json:"declining"` // frameworks without a hint that declined offers; they may wait for larger ones
 	Waiting    list[clientRow]    `json:"waiting"`   // the longest wait first
 	Users      list[userRow]      `json:"users"`     // of the role itself, the largest share first
+
+	Borrowed    map[string]float64 `json:"borrowed,omitempty"` // the part of Allocated that preemptible work has
+	Regular     float64            `json:"regular"`            // Share without that
+	Preemptions uint64             `json:"preemptions,omitempty"`
 }
 
 // userRow has what the tasks of one user hold in a role.
@@ -70,7 +74,8 @@ func (f *feed) overview(sample int64) overview {
 		row := roleRow{Role: string(r.Role), Depth: strings.Count(string(r.Role), "/"), Weight: r.Weight, Share: dominant(r.Allocated, total),
 			Offered: dominant(r.Allocated.Add(r.Offered), total), Fair: fair[r.Role], Allocated: quantities(r.Allocated),
 			Reserved: quantities(r.Reserved), Guarantee: quantities(r.Guarantee), Limit: limits(r.Limit), Frameworks: len(r.Frameworks),
-			Declining: declining[r.Role]}
+			Declining: declining[r.Role], Borrowed: quantities(r.Borrowed), Regular: dominant(r.Allocated.Sub(r.Borrowed), total),
+			Preemptions: f.roles.preemptions[r.Role]}
 		row.Waiting = cut(waiting[r.Role], maxClients, compareClients, func(c clientRow) clientRow { return c })
 		row.Users = cut(users[r.Role], maxUsers, func(x, y userRow) int {
 			return cmp.Or(cmp.Compare(y.Share, x.Share), cmp.Compare(x.Name, y.Name))

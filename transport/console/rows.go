@@ -154,6 +154,9 @@ func (b *books) taskRow(t *master.TaskReport) taskRow {
 	if t.Forwarded.Task != "" {
 		r.Reason, r.Message, r.Healthy = string(t.Forwarded.Reason), t.Forwarded.Message, t.Forwarded.Healthy
 	}
+	if t.Forwarded.Preempted() {
+		r.State = "PREEMPTED"
+	}
 	return r
 }
 
@@ -168,6 +171,8 @@ type frameworkRow struct {
 	Offers     int                `json:"offers"`
 	Registered int64              `json:"registered"`
 	TimeLimit  float64            `json:"time_limit,omitempty"` // of a proffer run, in seconds
+
+	Preemptible bool `json:"preemptible,omitempty"`
 }
 
 // clientRow is a framework in one role.
@@ -241,7 +246,7 @@ func (f *feed) frameworkRows(q query) list[frameworkRow] {
 	}, func(i msg.FrameworkInfo) frameworkRow {
 		r := frameworkRow{ID: string(i.ID), Name: i.Name, User: i.User, State: b.frameworks[i.ID].State.String(), Roles: []clientRow{},
 			Held: cmp.Or(b.held[i.ID], nothing).all.numbers(), Tasks: tasks[i.ID], Offers: offers[i.ID],
-			Registered: millis(b.frameworks[i.ID].Registered), TimeLimit: taskmeta.TimeLimitOf(i).Seconds()}
+			Registered: millis(b.frameworks[i.ID].Registered), TimeLimit: taskmeta.TimeLimitOf(i).Seconds(), Preemptible: i.Preemptible()}
 		for _, name := range i.Roles {
 			r.Roles = append(r.Roles, f.client(clientKey{i.ID, name}))
 		}

@@ -52,7 +52,9 @@ const roles = (list, now, backlogs) => table("Roles, their shares and who waits"
     cells: [
       h("span", { class: `role depth${Math.min(r.depth, 6)}` }, r.depth > 0 ? r.role.slice(r.role.lastIndexOf("/") + 1) : r.role),
       [h("span", { class: "figure" }, percent(r.share)),
-        bar(`${r.role} uses ${percent(r.share)}; its fair share is ${percent(r.fair)}`, [["used", r.share], ["offered", r.offered - r.share]], r.fair)],
+        bar(`${r.role} uses ${percent(r.share)}; its fair share is ${percent(r.fair)}`,
+          [["used", r.regular], ["borrowed", r.share - r.regular], ["offered", r.offered - r.share]], r.fair),
+        lending(r)],
       r.fair > 0 ? percent(r.fair) : "–",
       String(Math.round(r.weight * 1000) / 1000),
       amounts(r.allocated),
@@ -61,6 +63,10 @@ const roles = (list, now, backlogs) => table("Roles, their shares and who waits"
       clients(r, now, backlogs),
     ],
   }, ...users(r)]), "No framework has subscribed yet, and no role has quota.");
+
+/** lending tells what a role has borrowed, and how often its tasks were stopped. */
+const lending = (r) => Boolean(r.borrowed || r.preemptions) && h("div", { class: "note" },
+  [r.borrowed && `borrowed: ${amounts(r.borrowed)}`, r.preemptions && `${count(r.preemptions)} ${noun(r.preemptions, "task")} preempted`].filter(Boolean).join("; "));
 
 /** users returns the rows below a role: what each of its users holds. */
 function users({ role, depth, users: { rows, total } }) {

@@ -34,6 +34,7 @@ const some = (ids) => ids.slice(0, 5).join(", ") + (ids.length > 5 ? ", …" : "
 
 /** settings lists what is set for a run. */
 export const settings = (r) => [
+  r.preemptible && "preemptible",
   r.priority && `priority ${r.priority}`,
   r.time_limit && `time limit ${limit(r.time_limit)}`,
   r.nodes && `members: ${count(r.nodes)}`,

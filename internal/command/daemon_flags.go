@@ -221,6 +221,8 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 		"Without it, the rules v2 pack them onto the fullest agents, so that whole agents stay free for large tasks")
 	halfLife := f.Duration("half-life", 0, "`TIME` after which past use counts half in the shares of roles and users, such as 168h; "+
 		"0: only present use counts")
+	lend := f.Duration("lend", 0, "lend idle resources to preemptible work. `TIME`, such as 30s, is the longest grace period that it gets "+
+		"when regular work needs them; 0: lend nothing")
 	return func() error {
 		room, err := time.ParseDuration(*keep)
 		switch {
@@ -230,6 +232,10 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 			return fmt.Errorf("--keep-room %q: want minutes or hours, such as 30m, or 0", *keep)
 		case *halfLife < 0:
 			return fmt.Errorf("--half-life %v: want hours, such as 168h, or 0", *halfLife)
+		case *lend < 0:
+			return fmt.Errorf("--lend %v: want the longest grace period, such as 30s, or 0", *lend)
+		case *name == "mesos" && *lend > 0:
+			return errors.New("--lend needs --offer-rules v2, v1 or mesos+hints")
 		case *name == "mesos" && *halfLife > 0:
 			return errors.New("--half-life needs --offer-rules v2, v1 or mesos+hints")
 		case *name == "v2":
@@ -248,7 +254,7 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 		default:
 			return fmt.Errorf("--offer-rules %q: want v2, v1 or mesos+hints, or mesos for exactly the decisions of Mesos", *name)
 		}
-		cfg.Rules.HalfLife = *halfLife
+		cfg.Rules.HalfLife, cfg.Rules.Lend = *halfLife, *lend
 		cfg.Rules.PackTasks = cfg.Rules.PackTasks && !*spread
 		return nil
 	}

@@ -57,7 +57,7 @@ func (o *operator) logs(name string, rank *int, follow bool) error {
 			err = fmt.Errorf("%q has started no task; proffer why says why", name)
 		}
 	}
-	switch found = joinMembers(found); {
+	switch found = lastAttempts(joinMembers(found)); {
 	case err != nil:
 		return err
 	case len(found) == 0:
@@ -70,7 +70,15 @@ func (o *operator) logs(name string, rank *int, follow bool) error {
 			return err
 		}
 	}
-	members, err := membersNamed(rows, found[0], name, rank)
+	if t := found[0]; t.Preemptible && t.Run != "" && name != string(t.ID) {
+		return o.copyAttempts(rows, t, rank, follow)
+	}
+	return o.copyMembers(rows, found[0], name, rank, follow)
+}
+
+// copyMembers copies the output of the tasks that membersNamed returns.
+func (o *operator) copyMembers(rows []taskRow, found taskRow, name string, rank *int, follow bool) error {
+	members, err := membersNamed(rows, found, name, rank)
 	for _, t := range members {
 		err = cmp.Or(err, o.copyOutput(t, follow && !t.Ended))
 	}

@@ -42,7 +42,7 @@ func (t taskRow) launch() string {
 func byRank(a, b taskRow) int { return cmp.Compare(*a.Rank, *b.Rank) }
 
 // joinMembers joins the rows of all members of a command into one row, which lists their agents. The row shows the first member that has
-// not ended; otherwise the first that has failed, or the first that has not finished.
+// not ended; otherwise the first that was preempted or has failed, or the first that has not finished.
 func joinMembers(rows []taskRow) (joined []taskRow) {
 	launches := map[string][]taskRow{}
 	for _, t := range rows {
@@ -61,8 +61,9 @@ func joinMembers(rows []taskRow) (joined []taskRow) {
 			if len(hosts) > 4 {
 				hosts = append(hosts[:3], "…")
 			}
-			t = preferred(members, func(m taskRow) bool { return !m.Ended }, func(m taskRow) bool { return m.State == "failed" },
-				func(m taskRow) bool { return m.State != "finished" }, func(taskRow) bool { return true })[0]
+			t = preferred(members, func(m taskRow) bool { return !m.Ended }, func(m taskRow) bool { return m.State == statePreempted },
+				func(m taskRow) bool { return m.State == "failed" }, func(m taskRow) bool { return m.State != "finished" },
+				func(taskRow) bool { return true })[0]
 			t.Host, t.Nodes = strings.Join(hosts, ","), len(members)
 			delete(launches, key)
 		} else if key != "" {

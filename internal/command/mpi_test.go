@@ -16,8 +16,11 @@ import (
 )
 
 // freePorts returns the first of some ports that no program uses now.
-func freePorts(t *testing.T, n int) int {
-	first := 22000 + os.Getpid()%400*n
+func freePorts(t *testing.T, n int) int { return freePortsFrom(t, 22000, n) }
+
+// freePortsFrom is like freePorts. Tests that run in parallel need different lowest ports.
+func freePortsFrom(t *testing.T, lowest, n int) int {
+	first := lowest + os.Getpid()%400*n
 	for port := first; port < first+n; port++ {
 		require.Less(t, port, 1<<16)
 		if l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port)); err == nil {

@@ -125,7 +125,7 @@ type taskRow struct {
 	Nodes         int               `json:"nodes,omitempty"`       // of a submitted run with --nodes. Resources are those of each member
 	Rank          *int              `json:"rank,omitempty"`        // of a member
 	Ports         []int             `json:"ports,omitempty"`       // their numbers, at most the lowest 100
-	Restarts      *int              `json:"restarts,omitempty"`    // of a run with --restart or --retries
+	Restarts      *int              `json:"restarts,omitempty"`    // of a run with --restart, --retries or --preemptible
 	LastCause     string            `json:"last_cause,omitempty"`  // of these
 	runs.Settings
 	usedColumns
@@ -146,6 +146,9 @@ const (
 	stateWaiting = "waiting"
 	stateIdle    = "idle"
 )
+
+// statePreempted replaces "killed" for a task that has lost its borrowed resources.
+const statePreempted = "preempted"
 
 const taskHeader = "ID NAME STATE USER ROLE AGENT RESOURCES SINCE FRAMEWORK COMMAND PORTS"
 
@@ -241,6 +244,9 @@ func taskRows(state master.StateResult, waiting master.WaitingResult) (rows []ta
 			row := frameworks[t.Framework]
 			row.ID, row.Name, row.Role, row.Command, row.Message = t.ID, t.Name, t.Role, t.Command, cmp.Or(t.Forwarded.Message, string(t.Forwarded.Reason))
 			row.State, row.Ended = strings.ToLower(strings.TrimPrefix(t.State.String(), "TASK_")), i == 0 || i == 1 && t.State.Terminal()
+			if t.Forwarded.Preempted() {
+				row.State = statePreempted
+			}
 			row.User, row.Resources, row.Since = cmp.Or(t.User, row.User), amountsIn(t.Resources.Quantities().All()), timeOf(t.Launched)
 			row.Rank, row.Ports, row.usedColumns = rankOf(t), portsIn(t.Resources), usedColumnsOf(t)
 			if row.Agent, row.agent, row.report = t.Agent, agents[t.Agent], t; row.agent != nil {
@@ -287,7 +293,7 @@ func frameworkRows(r master.FrameworksResult) map[offer.FrameworkID]taskRow {
 		rows[f.Info.ID] = taskRow{Name: cmp.Or(run, f.Info.Name), User: f.Info.User, Resources: amountsByName{}, Since: timeOf(f.Registered),
 			Framework: f.Info.ID, FrameworkName: f.Info.Name, Run: run, short: short[f.Info.ID], roles: f.Info.Roles, principal: f.Info.Principal,
 			submitted: taskmeta.HasLabel(f.Info.Labels, runs.Label), avoids: runner.AvoidedBy(f.Info), removed: i < len(r.Completed),
-			Settings: runs.Settings{TimeLimit: taskmeta.TimeLimitOf(f.Info).Seconds()}}
+			Settings: runs.Settings{TimeLimit: taskmeta.TimeLimitOf(f.Info).Seconds(), Preemptible: f.Info.Preemptible()}}
 	}
 	return rows
 }

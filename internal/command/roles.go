@@ -2,7 +2,6 @@ package command
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
@@ -13,7 +12,8 @@ import (
 var rolesCommand = operatorCommand{name: "roles", summary: "list the teams with their weights, quota and use", prints: true,
 	help: `Lists the roles. A role exists while a framework, a weight, a quota or a reservation names it. SHARE is the largest part of any resource
 that the role has. The numbers of a role include the roles below it; mem and disk are in MiB. If the master has
---half-life, PAST_SHARE is the average share of the past, in which recent use counts most.`,
+--half-life, PAST_SHARE is the average share of the past, in which recent use counts most. With --lend, BORROWED is the part of
+USED that preemptible work has, and that SHARE leaves out. PREEMPTIONS counts its stopped tasks since the master started.`,
 	flags: noFlags(func(o *operator) error { return o.printRoles(offer.RoleReport{}) })}.command()
 
 type roleRow struct {
@@ -25,6 +25,9 @@ type roleRow struct {
 	Guarantee amountsByName `json:"guarantee"`
 	Limit     amountsByName `json:"limit"`
 	Reserved  amountsByName `json:"reserved"`
+
+	Borrowed    amountsByName `json:"borrowed,omitempty"`
+	Preemptions uint64        `json:"preemptions,omitempty"`
 }
 
 const roleHeader = "ROLE WEIGHT SHARE USED GUARANTEE LIMIT RESERVED"
@@ -47,21 +50,12 @@ func (o *operator) printRoles(changed offer.RoleReport) error {
 	var rows []roleRow
 	for _, r := range all.Roles {
 		rows = append(rows, roleRow{r.Role, r.Weight, r.Share, r.PastShare, amountsIn(r.Allocated.All()), amountsIn(r.Guarantee.All()),
-			amountsIn(r.Limit.All()), amountsIn(r.Reserved.All())})
+			amountsIn(r.Limit.All()), amountsIn(r.Reserved.All()), amountsIn(r.Borrowed.All()), all.Preemptions[r.Role]})
 	}
-	if !slices.ContainsFunc(rows, func(r roleRow) bool { return r.PastShare > 0 }) {
-		return printRows(o, roleHeader, rows)
-	}
-	withPast := make([]rowWithPast, len(rows))
-	for i, r := range rows {
-		withPast[i] = rowWithPast{r}
-	}
-	return printRows(o, roleHeader+" PAST_SHARE", withPast)
-}
-
-// rowWithPast is a row of a master with --half-life.
-type rowWithPast struct{ roleRow }
-
-func (r rowWithPast) cells() []string {
-	return append(r.roleRow.cells(), fmt.Sprintf("%.0f%%", 100*r.PastShare))
+	return printRowsWith(o, roleHeader, rows, []optionalColumns[roleRow]{
+		{"PAST_SHARE", func(r roleRow) bool { return r.PastShare > 0 },
+			func(r roleRow) []string { return []string{fmt.Sprintf("%.0f%%", 100*r.PastShare)} }},
+		{"BORROWED PREEMPTIONS", func(r roleRow) bool { return len(r.Borrowed) > 0 || r.Preemptions > 0 },
+			func(r roleRow) []string { return []string{r.Borrowed.String(), fmt.Sprint(r.Preemptions)} }},
+	}...)
 }

@@ -2,7 +2,7 @@ package command
 
 import (
 	"math"
-	"slices"
+	"strconv"
 	"time"
 
 	"github.com/proffer-go/proffer/internal/jobs/accounting"
@@ -37,27 +37,13 @@ func (t taskRow) usedCells() []string {
 	return []string{accounting.Duration(t.used.Took), accounting.Memory(*t.PeakMem)}
 }
 
-type cellsRow []string
-
-func (r cellsRow) cells() []string { return r }
-
-// writeTasks prints a table of tasks. Its last columns appear only if a task needs them.
+// writeTasks prints a table of tasks.
 func (o *operator) writeTasks(tasks []taskRow) error {
-	header, rows := "", make([]cellsRow, len(tasks))
-	add := func(names string, cells func(taskRow) []string) {
-		header += names
-		for i, t := range tasks {
-			rows[i] = append(rows[i], cells(t)...)
-		}
-	}
-	add(taskHeader, taskRow.cells)
-	if slices.ContainsFunc(tasks, func(t taskRow) bool { return t.TimeLimit > 0 }) {
-		add(" TIME_LIMIT", func(t taskRow) []string { return []string{t.timeLimit()} })
-	}
-	if slices.ContainsFunc(tasks, func(t taskRow) bool { return t.Ended }) {
-		add(" TOOK PEAK_MEM", taskRow.usedCells)
-	}
-	return writeTable(o.Stdout, header, rows)
+	return printRowsWith(o, taskHeader, tasks, []optionalColumns[taskRow]{
+		{"TIME_LIMIT", func(t taskRow) bool { return t.TimeLimit > 0 }, func(t taskRow) []string { return []string{t.timeLimit()} }},
+		{"TOOK PEAK_MEM", func(t taskRow) bool { return t.Ended }, taskRow.usedCells},
+		{"PREEMPTIBLE", func(t taskRow) bool { return t.Preemptible }, func(t taskRow) []string { return []string{strconv.FormatBool(t.Preemptible)} }},
+	}...)
 }
 
 // peakLines returns the line of proffer why that compares the ended tasks of a proffer run with their request, if there are figures.

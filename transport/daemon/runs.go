@@ -23,6 +23,7 @@ func (c *nodes) runsHost(cfg MasterConfig, self msg.Node) *runs.Host {
 	if !c.local {
 		h.Events = c.Log
 	}
+	h.Lends = cfg.Allocator.Rules.Lend > 0
 	h.TimeLimits = runs.TimeLimits{Default: cfg.DefaultTime, Max: cfg.MaxTime}
 	h.PrincipalIsUser = len(c.Admins) > 0
 	if c.authenticates() && c.Access.Verify == nil { // nothing lists the principals that Verify accepts

@@ -21,7 +21,9 @@ func (s *session) passTurn() {
 	for ; s.cfg.InOrder && s.turn < s.cfg.Count(); s.turn++ {
 		if f := s.followers[s.turn]; f != nil {
 			f.giveTurn()
-			return
+			if !f.preempted {
+				return
+			}
 		}
 		if s.run.mayEnd(s.turn) {
 			return

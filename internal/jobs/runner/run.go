@@ -89,6 +89,9 @@ func (s *Spec) Check() error {
 	if err := s.CheckMPI(); err != nil {
 		return err
 	}
+	if err := s.CheckPreemptible(); err != nil {
+		return err
+	}
 	r := &Run{Spec: s}
 	return NewScheduler(func() offer.Time { return 0 }, nil).Submit(r.describe(&Command{}))
 }

@@ -14,7 +14,14 @@ import (
 )
 
 // Options are the settings that only a submitted run has. They are stored as they are, and a retry copies them. An older master cannot
-// read a new field, so leave it out of the JSON while it is unused.
+// read a new field, so leave it out of the JSON while it is unused. To add a flag:
+//
+//  1. Add a field, with omitempty: to runner.Spec if run has the flag too, and else to Options. Both are stored whole, and retry
+//     copies them. An older master refuses a new run with the field, and sets a stored one aside.
+//  2. Declare the flag in specFlags or optionFlags of internal/command. Check its value in Spec.Check or Options.Check, because the
+//     master calls these, too.
+//  3. If it describes the work, list it in scriptFlags. If ps and the page should show it, add it to flaggedRow and to runs.js.
+//  4. Set the field in the tests of options_test.go. They fail until you do.
 type Options struct {
 	Priority int  `json:"priority,omitempty"` // among the runs of its owner
 	Restart  bool `json:"restart,omitempty"`  // its commands start again whenever they end
@@ -50,7 +57,7 @@ type Changes struct {
 
 // submit stores a new run, unless its key shows that this was done before. Its spec has passed check.
 func (s *Service) submit(principal string, q submission, list string) (Receipt, error) {
-	h := header{Owner: owner{principal, q.User, q.Spec.Role}, Key: q.Key, Spec: q.Spec, Options: q.Options}
+	h := header{Owner: owner{Principal: principal, User: q.User, Role: q.Spec.Role}, Key: q.Key, Spec: q.Spec, Options: q.Options}
 	if r := s.byKey[[2]string{h.Owner.account(), h.Key}]; r != nil {
 		return s.receipt(r), nil
 	}
@@ -122,6 +129,8 @@ func (c Changes) apply(s *spec) error {
 
 // accept stores a new run, if its owner has the rights and the room for it.
 func (s *Service) accept(h header, list string) (Receipt, error) {
+	h.Spec.Preemptible = h.Spec.Preemptible && s.cfg.Lends // else it is an ordinary run, which an older master can read
+	h.Owner.Preemptible = h.Spec.Preemptible
 	o := h.Owner
 	if err := s.mayRun(o); err != nil {
 		return Receipt{}, refuse(http.StatusForbidden, "%v", err)

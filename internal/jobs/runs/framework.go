@@ -77,6 +77,9 @@ func (fw *ownerFramework) open() {
 	info := msg.FrameworkInfo{ID: fw.id, Name: "proffer submit by " + cmp.Or(fw.Principal, fw.User), User: fw.User, Principal: fw.Principal, Roles: fw.roles(),
 		FailoverTimeout: failoverTimeout, Checkpoint: true, Labels: []resource.Label{{Key: Label}},
 		Capabilities: msg.Capabilities{MultiRole: true, ReservationRefinement: true, PartitionAware: true, SharedResources: true}}
+	if fw.Preemptible {
+		info.Name, info.Labels = info.Name+" (preemptible)", append(info.Labels, resource.Label{Key: msg.PreemptibleLabel})
+	}
 	if s.cfg.Temporary {
 		info.FailoverTimeout = temporaryFailover
 	}

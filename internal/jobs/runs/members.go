@@ -41,7 +41,7 @@ func (r *run) launchMembers(c *runner.Command) {
 // that out again, and may still launch the command again.
 func (r *run) memberEnded(c *runner.Command) {
 	heard := r.fates[r.membersOf(c.Position)[c.Rank]].State == Running
-	if !c.Status.NeverStarted(msg.TaskHistory{Checkpoint: true, Heard: heard}) {
+	if c.Status.Preempted() || !c.Status.NeverStarted(msg.TaskHistory{Checkpoint: true, Heard: heard}) {
 		r.endMember(c)
 	}
 }
@@ -75,7 +75,7 @@ func (r *run) endMembers(c *runner.Command) Fate {
 // undoUnsentLaunches finds the commands whose members are stored with a later launch than the command. Their write was interrupted, so
 // that launch was never sent, and the attempt before it had ended.
 func (r *run) undoUnsentLaunches() {
-	if r.Retries == 0 || r.Spec.Nodes == 0 {
+	if r.Retries == 0 && !r.Spec.Preemptible || r.Spec.Nodes == 0 {
 		return
 	}
 	for _, position := range r.positions(r.launched, Launched, Running) {
@@ -94,6 +94,8 @@ func (r *run) resumedMembers(position int) (all []runner.Member) {
 		f := r.fates[n]
 		m := r.resumed(position, f)
 		switch m.Ended = f.State.Ended(); {
+		case f.Preempted:
+			m.Status.State, m.Status.Reason, m.Cause = msg.TaskKilled, msg.ReasonContainerPreempted, f.Status != 0
 		case f.State == Failed:
 			m.Status.State, m.Cause = msg.TaskFailed, f.Status != 0
 		case f.State == Succeeded && f.Status != 0:
@@ -112,7 +114,7 @@ func (r *run) shownMembers(position int) (all []Command) {
 	whole := r.fate(position)
 	for _, n := range r.membersOf(position) {
 		f := r.fates[n]
-		if r.Retries > 0 && f.State.Ended() && !whole.State.Ended() { // it may run again
+		if (r.Retries > 0 || r.Spec.Preemptible) && f.State.Ended() && !whole.State.Ended() { // it may run again
 			f.State = whole.State
 		}
 		all = append(all, Command{Fate: f, Index: r.Spec.Many.Index(position), Task: r.task(position, f)})

@@ -25,6 +25,7 @@ func TestEveryFieldOutlastsARetryARestartAndABackup(t *testing.T) {
 	gang.On, gang.Env = []runner.Pair{{Name: "rack", Value: "a"}}, []runner.Pair{{Name: "A-B", Value: "1"}}
 	gang.Dir, gang.Umask, gang.OddNames, gang.Script, gang.Signal = "/home", "022", true, "exit 1", "USR1"
 	service.Time, service.Grace, service.Image = time.Hour, time.Minute, "/a.sif"
+	service.Preemptible = true
 	unset := map[string]bool{}
 	for _, v := range []any{runner.Spec{}, Options{}} {
 		for _, f := range reflect.VisibleFields(reflect.TypeOf(v)) {
@@ -39,6 +40,7 @@ func TestEveryFieldOutlastsARetryARestartAndABackup(t *testing.T) {
 			unset[name] = unset[name] && reflect.ValueOf(c).FieldByName(name).IsZero()
 		}
 		w, _ := calmWorld(t, 1)
+		w.service.cfg.Lends = true
 		first := w.submit("ann", c.Spec, c.Options)
 		w.kill("ann", first)
 		id, err := w.retry("ann", first, Changes{})
@@ -92,6 +94,7 @@ func TestAWaitingRunTakesLittleMemory(t *testing.T) {
 		},
 		"AtOnce MaxFails":             func(s *runner.Spec, _ *Options) { s.AtOnce, s.MaxFails = 1<<31-1, 1<<31-1 },
 		"Priority Retries":            func(_ *runner.Spec, o *Options) { o.Priority, o.Retries = MaxPriority, MaxRetries },
+		"Preemptible":                 func(s *runner.Spec, _ *Options) { s.Preemptible = true },
 		"Restart":                     func(_ *runner.Spec, o *Options) { o.Restart = true },
 		"Command":                     func(s *runner.Spec, _ *Options) { s.Command = []string{text(most)} },
 		"Command with many arguments": func(s *runner.Spec, _ *Options) { s.Command = strings.Split(text(most/4), "") },

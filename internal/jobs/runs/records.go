@@ -43,6 +43,8 @@ type owner struct {
 	Principal string    `json:"principal"` // "": the master has no credentials
 	User      string    `json:"user"`
 	Role      role.Name `json:"role"`
+	// Preemptible runs need another framework than regular ones.
+	Preemptible bool `json:"preemptible,omitempty"`
 }
 
 // header describes a run.
@@ -93,9 +95,10 @@ type Fate struct {
 	NoStderr bool   `json:"no_stderr,omitempty"`
 
 	// An older master cannot read these fields, so they are left out if they are not used.
-	Ports    string   `json:"ports,omitempty"` // the first ones of a launched command, with commas
-	Attempts Attempts `json:"attempts,omitzero"`
-	Final    bool     `json:"final,omitempty"` // with Options.Retries: it has reached its limit of time or memory
+	Ports     string   `json:"ports,omitempty"` // the first ones of a launched command, with commas
+	Attempts  Attempts `json:"attempts,omitzero"`
+	Final     bool     `json:"final,omitempty"`     // with Options.Retries: it has reached its limit of time or memory
+	Preempted bool     `json:"preempted,omitempty"` // its last task was
 }
 
 // Place is an agent, with the address that it had at a launch.

@@ -321,12 +321,17 @@ func (r *run) Returned(c *runner.Command) {
 
 // Ended implements [runner.Listener].
 func (r *run) Ended(c *runner.Command) {
-	live, f := r.live, r.outcome(c)
-	if r.Spec.Nodes > 0 {
-		f = r.endMembers(c)
-	}
-	r.endAttempt(c, f)
+	live := r.live
+	r.endAttempt(c, r.outcomeOfAll(c))
 	live.Release()
+}
+
+// outcomeOfAll returns the fate of a command whose members have all ended, and stores their ends.
+func (r *run) outcomeOfAll(c *runner.Command) Fate {
+	if r.Spec.Nodes > 0 {
+		return r.endMembers(c)
+	}
+	return r.outcome(c)
 }
 
 // outcome returns the fate of a command or a member that has ended.
@@ -337,8 +342,9 @@ func (r *run) outcome(c *runner.Command) Fate {
 		f.State, f.Status, f.Text = Failed, cmp.Or(status, 1), msg.CutText(text, maxTextBytes)
 	}
 	f.Final = r.Retries > 0 && c.ReachedLimit()
+	f.Preempted = last.Preempted()
 	noFiles := last.State == msg.TaskError || last.State == msg.TaskDropped || last.Reason == msg.ReasonContainerLaunchFailed ||
-		last.Reason == msg.ReasonTaskKilledDuringLaunch
+		last.Reason == msg.ReasonTaskKilledDuringLaunch || f.Preempted && last.NeverStarted(msg.TaskHistory{})
 	f.NoStdout, f.NoStderr = noFiles || taskmeta.IsEmpty(last, "stdout"), noFiles || taskmeta.IsEmpty(last, "stderr")
 	return f
 }

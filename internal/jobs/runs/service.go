@@ -56,6 +56,7 @@ type Config struct {
 	MaxBytes   int        // limits the size of all runs together; 0: no limit
 	Temporary  bool       // the store ends with the process
 	TimeLimits TimeLimits // for new runs, except services
+	Lends      bool       // the master has offer.Rules.Lend
 	// Log gets faults, and Events the beginning and the end of each run. They may be nil.
 	Log, Events *slog.Logger
 }

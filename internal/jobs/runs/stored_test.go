@@ -126,7 +126,7 @@ func TestOversizedStoredCommandsFail(t *testing.T) {
 	list := "1-2\nx\n" + strings.Repeat("x", 100_000)
 	w.crash()
 	w.data["list/1/0"] = []byte(list)
-	w.data["run/1"] = encode(header{Owner: owner{"ann", "ann", "dev"}, Framework: "runs-000000000000", Spec: s, ListBytes: len(list)})
+	w.data["run/1"] = encode(header{Owner: owner{Principal: "ann", User: "ann", Role: "dev"}, Framework: "runs-000000000000", Spec: s, ListBytes: len(list)})
 	w.start()
 	w.Advance(time.Minute)
 	require.Equal(t, []string{"a.1"}, *started)

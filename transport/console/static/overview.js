@@ -65,7 +65,7 @@ const roles = (list, now, backlogs) => table("Roles, their shares and who waits"
   }, ...users(r)]), "No framework has subscribed yet, and no role has quota.");
 
 /** lending tells what a role has borrowed, and how often its tasks were stopped. */
-const lending = (r) => Boolean(r.borrowed || r.preemptions) && h("div", { class: "note" },
+const lending = (r) => Boolean(r.borrowed || r.preemptions) && h("div", { class: "note borrowed" },
   [r.borrowed && `borrowed: ${amounts(r.borrowed)}`, r.preemptions && `${count(r.preemptions)} ${noun(r.preemptions, "task")} preempted`].filter(Boolean).join("; "));
 
 /** users returns the rows below a role: what each of its users holds. */

@@ -132,7 +132,7 @@ func (d driver) SetHint(r role.Name, h *offer.Hint) error {
 			own.Unit, own.Count = h.Shapes[0].Unit, h.Shapes[0].Count
 		}
 		if len(h.Shapes) > offer.MaxShapes {
-			return fmt.Errorf("hint for role %s: %w: %d shapes; list only the first %d", r, ErrCall, len(h.Shapes), offer.MaxShapes)
+			return fmt.Errorf("hint for role %s: %w: %d shapes; list the first %d, and put the next ones into More", r, ErrCall, len(h.Shapes), offer.MaxShapes)
 		}
 		if most := 3 * offer.MaxShapes; len(h.More) > most {
 			return fmt.Errorf("hint for role %s: %w: %d shapes in More; list only the first %d", r, ErrCall, len(h.More), most)

@@ -20,10 +20,34 @@ var (
 
 // Every job ends once, with its own result. No healthy link breaks, work goes on soon after the last fault, and no goroutine is left.
 func TestNoWorkIsLost(t *testing.T) {
-	seeds, waveBytes := long.Rand(t), long.Or(t, 8<<20, 256<<10)
-	for i := range max(*stories, long.Or(t, 80, 8)) {
+	seeds, waveBytes := long.Rand(t), long.Or(t, 4<<20, 256<<10)
+	for i := range max(*stories, long.Or(t, 60, 5)) {
 		s := newStory(seeds.Uint64(), waveBytes)
 		t.Run(fmt.Sprint(i), s.play)
+	}
+}
+
+// These situations are too rare among the few stories of a plain run.
+func TestRareStories(t *testing.T) {
+	const sec = time.Second
+	for name, c := range map[string]struct {
+		input  int
+		faults []fault
+	}{
+		"a worker stops":              {0, []fault{{10 * sec, 0, stop, 1}}},
+		"a worker crashes":            {0, []fault{{10 * sec, 0, crash, 1}}},
+		"all crash":                   {0, []fault{{10 * sec, 0, crash, 0}, {10 * sec, 0, crash, 1}, {10 * sec, 20 * sec, crash, 2}}},
+		"a result is lost":            {0, []fault{{10 * sec, 50 * sec, crash, 2}, {55 * sec, 0, replace, 1}}},
+		"a long outage":               {0, []fault{{10 * sec, 900 * sec, crash, 0}, {11 * sec, 0, replace, 1}, {11 * sec, 0, crash, 2}}},
+		"a return with a large input": {1 << 20, []fault{{30 * sec, 0, reset, 1}}},
+	} {
+		t.Run(name, story{
+			checkpoint: true,
+			scheduler:  &lineSpec{mbit: 1000, delay: 20 * time.Millisecond},
+			workers:    []workerSpec{{slots: 2, line: lineSpec{mbit: 1}, disk: true}},
+			waves:      []wave{{jobs: 2, takes: 40 * sec, input: c.input, slowToStop: true}},
+			faults:     c.faults,
+		}.play)
 	}
 }
 
@@ -90,10 +114,10 @@ func newStory(seed uint64, waveBytes int) story {
 	line := func() lineSpec {
 		return lineSpec{mbit: oneOf(r, 1, 10, 1000, 1000), delay: oneOf[time.Duration](r, 0, 1, 20, 150) * time.Millisecond}
 	}
-	s := story{seed: seed, checkpoint: r.IntN(2) == 0, aware: r.IntN(2) == 0, quota: r.IntN(4) == 0}
+	s := story{seed: seed, checkpoint: r.IntN(3) > 0, aware: r.IntN(2) == 0, quota: r.IntN(4) == 0}
 	slots := 0
 	for range 1 + r.IntN(3) {
-		w := workerSpec{slots: oneOf(r, 1, 4, 24), line: line(), disk: r.IntN(2) == 0}
+		w := workerSpec{slots: oneOf(r, 1, 4, 24), line: line(), disk: r.IntN(3) > 0}
 		s.workers, slots = append(s.workers, w), slots+w.slots
 	}
 	machines := 1 + len(s.workers)
@@ -101,7 +125,7 @@ func newStory(seed uint64, waveBytes int) story {
 		s.scheduler, machines = new(line()), machines+1
 	}
 	for range 1 + r.IntN(3) {
-		w := wave{at: upTo(60), takes: upTo(1, 10, 40), jobs: 1 + r.IntN(2*slots), slowToStop: r.IntN(3) == 0}
+		w := wave{at: upTo(60), takes: upTo(1, 40, 40), jobs: 1 + r.IntN(2*slots), slowToStop: r.IntN(3) == 0}
 		most := min(waveBytes/w.jobs, 1<<20)
 		w.input, w.result = oneOf(r, 0, 0, 100, most/8, most), oneOf(r, 0, 0, 100, most/8, most)
 		s.waves = append(s.waves, w)
@@ -113,6 +137,11 @@ func newStory(seed uint64, waveBytes int) story {
 			s.faults = append(s.faults, fault{at: at + upTo(1, 1, 10), lasts: upTo(1, 10, 10, 100, 900),
 				kind: oneOf(r, reset, freeze, stop, crash, powerOff, replace), machine: r.IntN(machines)})
 		}
+	}
+	if w := s.waves[0]; s.scheduler != nil && r.IntN(2) == 0 { // a worker fails with results that the scheduler has not seen
+		away := fault{at: w.at + w.takes/2, lasts: w.takes, kind: crash, machine: machines - 1}
+		s.faults = append(s.faults, away,
+			fault{at: away.at + w.takes*3/4, lasts: upTo(10, 200), kind: oneOf(r, freeze, crash, powerOff, replace), machine: 1})
 	}
 	return s
 }

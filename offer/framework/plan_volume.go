@@ -40,7 +40,7 @@ func (s *stock) volume(v Volume) (got resource.Resources, err error) {
 		return got, fmt.Errorf("%w: volume %q is shared; set FrameworkInfo.Capabilities.SharedResources", ErrCall, v.ID)
 	}
 	got, found := take.Volume(s.left, v.ID, nil)
-	if slices.Contains(s.busy, v.ID) || !found && (v.MiB == 0 || s.lent) {
+	if slices.Contains(s.busy, v.ID) || !found && (v.MiB == 0 || s.backfill) {
 		return got, errNoRoom
 	}
 	if !found {

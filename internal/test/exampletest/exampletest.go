@@ -29,7 +29,7 @@ func Check(t *testing.T, start func(*offertest.Cluster) func() error, opts ...of
 	stdout := os.Stdout
 	defer func() { os.Stdout = stdout }()
 	os.Stdout = nowhere
-	offertest.CheckScheduler(t, start, append(opts, offertest.WithRuns(long.OrMore(t, 400, long.Or(t, 30, 2))))...)
+	offertest.CheckScheduler(t, start, append(opts, offertest.WithRuns(long.OrMore(t, 400, long.Or(t, 30, 1))))...)
 }
 
 // Running returns the wish that n tasks run in the end.

@@ -38,6 +38,7 @@ func TestOnlyASuccessorEndsAScheduler(t *testing.T) {
 	}
 }
 
+// docs/failures.md §1 two agents with one name
 func TestOneOfTwoAgentsKeepsTheirName(t *testing.T) {
 	r, i := newRig(t), info("web")
 	i.Checkpoint = true

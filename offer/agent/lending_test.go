@@ -179,3 +179,39 @@ func TestGangsOnOneExecutor(t *testing.T) {
 	r.step(msg.Exited{Container: r.starts["e1"].Container})
 	require.Equal(t, msg.TaskDropped, r.lastStatus("m2").State)
 }
+
+func TestAgentIsSickWhileAVictimDoesNotExit(t *testing.T) {
+	r := lent(t, 4)
+	r.launchRegular("own", someCPUs(1))
+	r.advance(55 * time.Second)
+	require.True(t, r.lastStatus("own").NeverStarted(msg.TaskHistory{}))
+	require.NotEmpty(t, r.last.Sends[0].Body.(msg.Pong).Health.Sick, "the master must hear that before it offers the room again")
+	r.step(msg.Exited{Container: r.starts["e1"].Container})
+	require.True(t, r.sent(msg.Pong{}))
+}
+
+func TestPauseEndsNoWait(t *testing.T) {
+	r := lent(t, 4)
+	r.launchRegular("own", someCPUs(1))
+	r.now = r.now.Add(time.Minute)
+	r.step(msg.Tick{Paused: time.Minute})
+	r.step(msg.Exited{Container: r.starts["e1"].Container})
+	require.True(t, r.hasStarted("own"))
+}
+
+// The second task has room, but is queued behind the first.
+func TestWaitingLaunchesCanGoElsewhere(t *testing.T) {
+	for _, drains := range []bool{true, false} {
+		r, b := lent(t, 1), borrow(false, "first", "second")
+		b.Tasks[0].Labels = []resource.Label{{Key: msg.GangLabel, Value: new("2/g")}}
+		r.master(b)
+		if drains {
+			r.master(msg.Drain{})
+		} else {
+			r.step(msg.Exited{Container: r.starts["e1"].Container})
+		}
+		for _, task := range b.Tasks {
+			require.True(t, r.lastStatus(task.ID).NeverStarted(msg.TaskHistory{Checkpoint: true}), "%s, drain: %v", task.ID, drains)
+		}
+	}
+}

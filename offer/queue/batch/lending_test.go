@@ -51,7 +51,7 @@ type lendingTask struct {
 
 var lendingAgent = resource.MustParse("cpus:8;mem:8192;disk:1000")
 
-func newLendingSite(t testing.TB, agents int, lend time.Duration) *lendingSite {
+func newLendingSite(t testing.TB, agents int, lend time.Duration, changes ...func(*batch.Config)) *lendingSite {
 	s := &lendingSite{Cluster: inproc.NewClusterOn(inproc.Config{Seed: 1, Latency: time.Millisecond}), t: t,
 		schedulers: map[role.Name]*batch.Scheduler{}, jobs: map[queue.JobID]*lendingJob{}, running: map[msg.TaskID]*lendingTask{}}
 	t.Cleanup(s.Close)
@@ -61,14 +61,18 @@ func newLendingSite(t testing.TB, agents int, lend time.Duration) *lendingSite {
 			host.Executors{"": func(host.StartInfo) framework.Executor { return &lendingExecutor{s: s, agent: i} }})
 	}
 	for _, r := range []role.Name{"owner", "guest"} {
-		b, err := batch.New(batch.Config{Now: s.Now, AtMostOnce: true, StoredLaunches: true,
+		cfg := batch.Config{Now: s.Now, AtMostOnce: true, StoredLaunches: true,
 			Returned:  func(queue.JobID, msg.TaskStatus, []offer.AgentID) {},
 			Preempted: func(id queue.JobID, _ msg.TaskStatus) { s.jobs[id].preempted++ },
 			Ended: func(id queue.JobID, last msg.TaskStatus) {
 				if s.jobs[id].ended = true; last.State != msg.TaskFinished {
 					s.Fail(fmt.Errorf("job %s is lost: %v, %s, %s", id, last.State, last.Reason, last.Message))
 				}
-			}})
+			}}
+		for _, change := range changes {
+			change(&cfg)
+		}
+		b, err := batch.New(cfg)
 		require.NoError(t, err)
 		info := msg.FrameworkInfo{Name: string(r), User: "u", Roles: []role.Name{r}, Checkpoint: true, FailoverTimeout: time.Hour,
 			Capabilities: msg.Capabilities{PartitionAware: true}}
@@ -184,6 +188,18 @@ func TestGangStartsTogetherAfterAPreemption(t *testing.T) {
 	require.Regexp(t, "{master/cpus_borrowed 8}.*{master/tasks_preempted 1}", fmt.Sprint(metrics))
 	s.pass(5 * time.Minute)
 	require.True(t, guest.ended && gang.ended)
+}
+
+func TestWaitingGangOutlastsAnAgentsRestart(t *testing.T) {
+	s := newLendingSite(t, 2, time.Minute, func(c *batch.Config) { c.Returned = nil })
+	s.submit("guest", 1, 8, time.Hour)
+	s.pass(time.Second)
+	gang := s.submit("owner", 2, 8, time.Minute)
+	s.pass(30 * time.Second)
+	s.RestartAgent("a0")
+	s.pass(5 * time.Minute)
+	require.True(t, gang.ended)
+	require.Len(t, gang.starts, 2)
 }
 
 // volumeMaker reserves the resources of its task, makes a volume of the disk, and launches the task, all in one answer.

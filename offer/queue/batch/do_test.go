@@ -443,3 +443,66 @@ func TestDoWithAnOlderMaster(t *testing.T) {
 		require.NoError(f, <-f.do("c", "1s"))
 	})
 }
+
+// The task finishes while its scheduler is away, and its worker crashes before it can repeat the result.
+func TestDoWithALostResult(t *testing.T) {
+	for _, once := range []bool{false, true} {
+		cfg, j := batch.Config{AtMostOnce: once}, queue.Job{ID: "x", Role: "own"}
+		onFarm(t, master.Config{}, cfg, func(f *farm) {
+			f.call(f.Context(), j, "10s")
+			time.Sleep(5 * time.Second)
+			f.session.Close()
+			time.Sleep(10 * time.Second)
+			f.net.(*inproc.Network).Slow("worker", host.DefaultMaster, 5*time.Second)
+			f.startScheduler(cfg, f.info().ID)
+			call := f.call(f.Context(), j, "10s")
+			time.Sleep(time.Second)
+			f.worker.Close()
+			f.startWorker()
+			if once {
+				var failure *batch.JobError
+				require.ErrorAs(f, <-call, &failure)
+				require.Equal(f, msg.TaskFinished, failure.Last.State)
+				require.Equal(f, batch.ReasonResultLost, failure.Last.Reason)
+				require.EqualValues(f, 1, f.starts.Load())
+			} else {
+				require.NoError(f, <-call)
+				require.EqualValues(f, 2, f.starts.Load())
+			}
+		})
+	}
+}
+
+func TestOnlyANewSessionUndoesTheEnd(t *testing.T) {
+	onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
+		f.session.Close()
+		f.jobs.Reregistered(f.session.Driver(), msg.MasterInfo{}) // Close does not wait for a callback that has begun
+		require.ErrorIs(f, <-f.do("a", "1s"), batch.ErrEnded)
+		f.run(host.OpenScheduler(f.Context(), f.net, framework.SchedulerConfig{}, f.jobs, noLog))
+		time.Sleep(time.Second)
+		require.NoError(f, <-f.do("a", "1s"))
+	})
+}
+
+// timerCount counts the timers that have not fired.
+type timerCount struct {
+	framework.HostDriver
+	atomic.Int64
+}
+
+func (d *timerCount) After(wait time.Duration, f func()) {
+	d.Add(1)
+	d.HostDriver.After(wait, func() { d.Add(-1); f() })
+}
+
+func TestCallsLeaveNoTimersBehind(t *testing.T) {
+	onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
+		time.Sleep(time.Second)
+		timers := &timerCount{HostDriver: f.session.Driver().(framework.HostDriver)}
+		f.jobs.Reregistered(timers, msg.MasterInfo{})
+		for range 20 {
+			require.NoError(f, <-f.do("a", "1s"))
+		}
+		require.Less(f, timers.Load(), int64(5))
+	})
+}

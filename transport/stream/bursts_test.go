@@ -5,15 +5,23 @@ import (
 	"runtime"
 	"runtime/metrics"
 	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/offer/queue/batch"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/transport/host"
 	"github.com/proffer-go/proffer/transport/inproc"
 	"github.com/proffer-go/proffer/transport/stream"
@@ -95,4 +103,62 @@ func TestAgentBehindManyMessagesStaysRegistered(t *testing.T) {
 			}
 		}}, 0)
 	})
+}
+
+// The master has no room for some results, and loses their agent before it can repeat them.
+func TestTaskEndsAlthoughItsResultWasLeftOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network, leftOut := inproc.NewLive(inproc.Config{Queue: 4}), 0
+		network.Slow("far", host.DefaultMaster, 100*time.Millisecond)
+		s, tasks := newSite(t, network, host.Backlog(100_000)), &taskSet{tasks: 10}
+		s.addAgent(network, 10, returning(50_000, 5*time.Second))
+		time.AfterFunc(12*time.Second, func() { network.Cut("worker-1", host.DefaultMaster) })
+		s.run(network, tasks, host.As("far"))
+		for _, end := range tasks.ends {
+			if strings.HasPrefix(end, "TASK_LOST") {
+				leftOut++
+			}
+		}
+		require.Positive(t, leftOut)
+	})
+}
+
+// Inputs or results fill the scheduler's line for minutes, and an offer lasts only one.
+func TestJobsGoOnAlthoughOffersExpireOnASlowLine(t *testing.T) {
+	const calls, size, slow = 16, 30_000, 2_000
+	for _, x := range []struct{ agents, input, result int }{{1, 0, size}, {1, size, 0}, {8, size, 0}} {
+		synctest.Test(t, func(t *testing.T) {
+			var starts, dropped atomic.Int64
+			s, start := newSite(t, stream.New(nil)), time.Now()
+			for range x.agents {
+				s.addAgent(s.server, 8/x.agents, host.Func(func(context.Context, msg.TaskInfo) ([]byte, error) {
+					time.Sleep(time.Duration(starts.Add(1)) * 5 * time.Second)
+					return make([]byte, x.result), nil
+				}))
+			}
+			jobs, err := batch.New(batch.Config{AtMostOnce: true, MemberEnded: func(_ queue.JobID, _ int, last msg.TaskStatus) {
+				if last.Reason == msg.ReasonInvalidOffers {
+					dropped.Add(1)
+				}
+			}})
+			require.NoError(t, err)
+			ctx, cancel := context.WithTimeout(s.ctx, 30*time.Minute)
+			defer cancel()
+			var all sync.WaitGroup
+			for i := range calls {
+				all.Go(func() {
+					job := queue.Job{Role: role.Name(strconv.Itoa(i % 2)), Needs: resource.MustParse("cpus:1;mem:32")}
+					result, err := jobs.Do(ctx, job, msg.TaskInfo{Executor: &msg.ExecutorInfo{ID: "work"}, Data: make([]byte, x.input)})
+					assert.NoError(t, err, x)
+					assert.Equal(t, x.result, len(result))
+				})
+			}
+			time.Sleep(2 * time.Second)
+			s.nodes.Go(func() { _ = host.RunScheduler(ctx, s.line("", slow), msg.FrameworkInfo{}, jobs, unlogged) })
+			all.Wait()
+			t.Logf("%+v: %v, %d launches dropped", x, time.Since(start), dropped.Load())
+			assert.EqualValues(t, calls, starts.Load())
+			assert.Positive(t, dropped.Load())
+		})
+	}
 }

@@ -61,14 +61,24 @@ func TestRunsDoNotCostAgentsTimesClients(t *testing.T) {
 	const agents, users = 100, 20
 	for _, q := range busyQuotas[2:] {
 		c := newBusyCluster(t, agents, users, q, true)
+		before := c.a.Stats()
 		for range 30 {
 			c.event()
 		}
+		after := c.a.Stats()
+		require.Less(t, (after.Visits-before.Visits)/(after.Runs-before.Runs), uint64(agents/5), q.name)
 		refused := c.a.Metrics().WhyNot
 		looks := refused[offer.GateHint] + refused[offer.GateKept] + refused[offer.GateLimit] + refused[offer.GateHeadroom]
 		require.Less(t, looks/c.a.Stats().Runs, uint64(4*users), q.name)
 		require.Greater(t, c.percentUsed(), .85*float64(q.fills), q.name)
 	}
+}
+
+// A plan of the whole cluster would allocate for each task that runs.
+func TestTheEndOfASmallTaskNeedsNoNewPlan(t *testing.T) {
+	c := newBusyCluster(t, 300, 4, busyQuotas[0], true)
+	require.Less(t, testing.AllocsPerRun(100, c.event), 250.)
+	require.Greater(t, c.percentUsed(), 95.)
 }
 
 func processorTime() time.Duration {

@@ -219,7 +219,8 @@ func (s *scheduler) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 		p := framework.Plan(d, o)
 		for ; s.waiting > 0; s.waiting-- {
 			s.e.number++
-			if t.ID = msg.TaskID(strconv.Itoa(s.e.number)); !p.Launch(t) {
+			t.ID = msg.TaskID(strconv.Itoa(s.e.number))
+			if !p.Launch(t) {
 				break
 			}
 		}

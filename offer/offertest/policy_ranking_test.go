@@ -119,6 +119,21 @@ func TestOwnPropertiesFindMistakes(t *testing.T) {
 	}
 }
 
+// The cycle keeps m2 for f2, and frees it again when f2 gets room on m1.
+func TestRoomThatWasKeptIsNoAlternative(t *testing.T) {
+	offertest.CheckPolicyOn(t, each(offer.Ranking{Cost: priceOf, Priority: prodTier}.Plan), pricedSite(noneCheaper, offertest.History(`
+		pause
+		add-agent agent=m1 resources=cpus:8;mem:8192 attributes=price:5
+		add-agent agent=m2 resources=cpus:4;mem:4096 attributes=price:3
+		add-framework framework=f3 roles=dev
+		add-framework framework=f1 roles=prod/web
+		add-framework framework=f2 roles=prod/db
+		charge agent=m1 framework=f1 role=prod/web resources=cpus:1;mem:1024
+		hint framework=f2 role=prod/db unit=cpus:4;mem:4096 n=7
+		charge agent=m2 framework=f3 role=dev resources=cpus:1;mem:1024
+		resume`))...)
+}
+
 // logbook is a test that records what is logged.
 type logbook struct {
 	*recorder

@@ -75,7 +75,9 @@ func (s *space) began(p *player, t msg.TaskInfo) error {
 		return nil // its process has ended, so messages to it do not count
 	}
 	sum := s.used(a)
-	if total := m.Total(); !total.Contains(sum) {
+	// Regular work may reserve what is borrowed, so for borrowers only the amounts count.
+	regular := slices.DeleteFunc(slices.Clone(s.uses[a]), func(u spaceUse) bool { return s.w.borrowers[u.holder().Framework] })
+	if total := m.Total(); !total.Contains(sumOf(regular)) || !total.ContainsQuantities(sum.Quantities()) {
 		return fmt.Errorf("with task %s, the tasks and executors on %s use %s; the agent has %s: %v", t.ID, a, sum, total, s.uses[a])
 	}
 	for _, u := range others {
@@ -92,9 +94,11 @@ func (s *space) add(u spaceUse) {
 	s.usage.takes(u)
 }
 
-// used returns the sum of all resources in use. A shared volume counts once, however many tasks use it (docs/resources.md §7).
-func (s *space) used(a msg.Node) (sum resource.Resources) {
-	for _, u := range s.uses[a] {
+func (s *space) used(a msg.Node) resource.Resources { return sumOf(s.uses[a]) }
+
+// sumOf adds up resources in use. A shared volume counts once, however many tasks use it (docs/resources.md §7).
+func sumOf(uses []spaceUse) (sum resource.Resources) {
+	for _, u := range uses {
 		r := u.r.Unallocate()
 		sum = sum.Add(r.NonShared())
 		if shared := r.Shared(); !sum.Contains(shared) {

@@ -108,7 +108,7 @@ func brief(r resource.Resources) string {
 	return strings.Join(parts, "; ")
 }
 
-// shorten cuts a text to n characters, of which the last one is an ellipsis.
+// shorten cuts a text to n characters, including an ellipsis.
 func shorten(s string, n int) string {
 	if all := []rune(s); len(all) > n {
 		return string(all[:n-1]) + "…"

@@ -250,6 +250,7 @@ func account(dir string, killed map[string]bool) accounts {
 			a.open = append(a.open, line+", and its agent has not told")
 		case is(id, ".ended") && end.State != want:
 			a.wrong = append(a.wrong, line+", not "+want)
+		case !is(id, ".began") && end.Reason == msg.ReasonExecutorTerminated: // its agent was killed between TASK_STARTING and the start
 		case !is(id, ".began") && end.State == want:
 			a.wrong = append(a.wrong, line+", and it never began")
 		}

@@ -33,9 +33,14 @@ type rounds struct {
 
 // RefuseRemainder stops offers of r on agent g to client c until its round ends. first is the length of a first round.
 func (k *Book) RefuseRemainder(now time.Duration, g, c int32, r Remainder, first time.Duration) {
-	x := &k.clients[c].rounds
-	if x.agents != nil && (r.Name != x.Name || r.Amount > x.Amount) { // it has not declined that much on the other agents
+	x := k.clients[c].rounds
+	if x != nil && x.agents != nil && (r.Name != x.Name || r.Amount > x.Amount) { // it has not declined that much on the other agents
 		k.EndRounds(c)
+		x = nil
+	}
+	if x == nil {
+		x = &rounds{}
+		k.clients[c].rounds = x
 	}
 	if x.agents == nil {
 		if x.until > 0 && now-x.until <= first<<x.doublings {
@@ -54,13 +59,13 @@ func (k *Book) RefusesRemainder(g, c int32, b *amount.Bundle) bool {
 	if !k.inRound.Has(c) {
 		return false
 	}
-	x := &k.clients[c].rounds
+	x := k.clients[c].rounds
 	return x.agents.Has(g) && (b == nil || x.covers(b))
 }
 
 // RemainderRefusedOn returns the agents on which client c refuses every part of these unreserved scalars; read-only.
 func (k *Book) RemainderRefusedOn(c int32, room *amount.Vec) amount.Set {
-	if x := &k.clients[c].rounds; room.Get(x.Name) <= x.Amount {
+	if x := k.clients[c].rounds; x != nil && room.Get(x.Name) <= x.Amount {
 		return x.agents
 	}
 	return nil
@@ -68,13 +73,15 @@ func (k *Book) RemainderRefusedOn(c int32, room *amount.Vec) amount.Set {
 
 // EndRounds forgets the remainders that client c has declined.
 func (k *Book) EndRounds(c int32) {
-	k.endRound(c, func(int32) {})
-	k.clients[c].rounds = rounds{}
+	if k.clients[c].rounds != nil {
+		k.endRound(c, func(int32) {})
+		k.clients[c].rounds = nil
+	}
 }
 
 // endRound calls ended for the agents of the round of c.
 func (k *Book) endRound(c int32, ended func(g int32)) {
-	x := &k.clients[c].rounds
+	x := k.clients[c].rounds
 	for g := range x.agents.All() {
 		k.on(g).all.who.Drop(c)
 		ended(g)

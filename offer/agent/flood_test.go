@@ -73,7 +73,7 @@ func TestAgentsThatComeBackTogether(t *testing.T) {
 		{"links that break", 0, false, 3 * time.Second, 55},
 		{"a partition", 30 * time.Second, false, 8 * time.Second, 30},
 		{"a partition that nobody notices", 30 * time.Second, true, 2 * time.Second, 55},
-		{"a quarter of an hour", 15 * time.Minute, false, time.Minute + 4*time.Second, 10},
+		{"a quarter of an hour", 15 * time.Minute, false, 20 * time.Second, 12},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if c.outage > 0 {

@@ -479,7 +479,7 @@ func TestOnlyANewSessionUndoesTheEnd(t *testing.T) {
 		f.jobs.Reregistered(f.session.Driver(), msg.MasterInfo{}) // Close does not wait for a callback that has begun
 		require.ErrorIs(f, <-f.do("a", "1s"), batch.ErrEnded)
 		f.run(host.OpenScheduler(f.Context(), f.net, framework.SchedulerConfig{}, f.jobs, noLog))
-		time.Sleep(time.Second)
+		time.Sleep(time.Minute) // if the master does not lead yet, the session tries again after a random time
 		require.NoError(f, <-f.do("a", "1s"))
 	})
 }
@@ -497,7 +497,7 @@ func (d *timerCount) After(wait time.Duration, f func()) {
 
 func TestCallsLeaveNoTimersBehind(t *testing.T) {
 	onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
-		time.Sleep(time.Second)
+		time.Sleep(time.Minute)
 		timers := &timerCount{HostDriver: f.session.Driver().(framework.HostDriver)}
 		f.jobs.Reregistered(timers, msg.MasterInfo{})
 		for range 20 {

@@ -154,3 +154,15 @@ func TestLossOfGangsIsOnlyLogged(t *testing.T) {
 	require.Equal(t, 1, strings.Count(logOf(ranked{rank: fairRank}), "gangs can starve"))
 	require.Empty(t, logOf(byRack{}))
 }
+
+// prod/web refuses m2, which prod may not use. It then meets its own guarantee on m1, with room that is held for prod.
+func TestSubRoleMayHaveAWiderPoolThanItsParent(t *testing.T) {
+	policy := offer.Ranking{Allow: func(r role.Name, g offer.Agent) bool { return r != "prod" || g.ID() == "m1" }}
+	offertest.ReplayPolicy(t, func() offer.Policy { return policy }, `
+		add-agent agent=m2 resources=cpus:2;mem:2048
+		add-framework framework=f1 roles=prod/web
+		decline for=1m
+		quota role=prod guarantee=cpus:2;mem:2048
+		quota role=prod/web guarantee=cpus:1;mem:1024
+		add-agent agent=m1 resources=cpus:1;mem:1024`)
+}

@@ -134,6 +134,21 @@ func TestRoomThatWasKeptIsNoAlternative(t *testing.T) {
 		resume`))...)
 }
 
+// f2 gets all of m3 but the room of the task that has just ended. Then it is at its limit, so Explain does not mention that room.
+func TestRoomOfAnEndedTaskIsNoAlternative(t *testing.T) {
+	offertest.CheckPolicyOn(t, func() offer.Policy { return offer.Ranking{Cost: priceOf} }, pricedSite(noneCheaper, offertest.History(`
+		add-agent agent=m1 resources=cpus:8;mem:8192 attributes=price:5
+		add-agent agent=m2 resources=cpus:4;mem:4096 attributes=price:1
+		add-agent agent=m3 resources=cpus:4;mem:4096 attributes=price:3
+		add-framework framework=f1 roles=dev
+		add-framework framework=f2 roles=dev
+		charge agent=m3 framework=f1 role=dev resources=cpus:0.5;mem:512
+		hint framework=f1 role=dev unit=cpus:1;mem:1024 n=1
+		quota role=dev limit=cpus:4;mem:4096
+		release
+		quota role=dev limit=cpus:8;mem:8192`))...)
+}
+
 // logbook is a test that records what is logged.
 type logbook struct {
 	*recorder

@@ -66,3 +66,18 @@ func TestByUnitsServesEveryHint(t *testing.T) {
 			"add-framework framework=f1 roles=x\nhint framework=f1 role=x n=3 unit="+unit+"\nadd-agent agent=a1 resources="+total)
 	}
 }
+
+// f2 comes first, and is dealt its two tasks. f1 has had its turn on m1, and must still be offered the rest.
+func TestShareOutOffersWhatDealingLeaves(t *testing.T) {
+	for _, policy := range []func() offer.Policy{offer.Pack, offer.ByUnits} {
+		offertest.ReplayPolicy(t, policy, `
+			pause
+			add-agent agent=m1 resources=cpus:8;mem:8192
+			add-framework framework=f1 roles=x
+			charge agent=m1 framework=f1 role=x resources=cpus:1;mem:1024
+			resume
+			add-framework framework=f2 roles=y
+			hint framework=f2 role=y unit=cpus:1;mem:1024 n=2
+			decline`)
+	}
+}

@@ -181,3 +181,18 @@ func TestSubRoleMayHaveAWiderPoolThanItsParent(t *testing.T) {
 		quota role=prod/web guarantee=cpus:1;mem:1024
 		add-agent agent=m1 resources=cpus:1;mem:1024`)
 }
+
+// Room is kept for f1, whose task fits into the guarantee of prod. But that guarantee is all for prod/db, so f3 may have the room.
+func TestKeptRoomYieldsToTheGuaranteeOfASibling(t *testing.T) {
+	policy := offer.Ranking{Priority: func(f offer.FrameworkID, _ role.Name) int { return -int(f[1]) }}
+	offertest.ReplayPolicy(t, func() offer.Policy { return policy }, `
+		add-framework framework=f1 roles=prod/web
+		add-framework framework=f2 roles=dev
+		add-framework framework=f3 roles=prod/db
+		quota role=prod guarantee=cpus:4;mem:4096
+		quota role=prod/db guarantee=cpus:4;mem:4096
+		hint framework=f1 role=prod/web unit=cpus:2;mem:2048 n=1
+		add-agent agent=m1 resources=cpus:8;mem:8192
+		hint framework=f1 role=prod/web unit=cpus:2;mem:2048 n=7
+		decline`)
+}

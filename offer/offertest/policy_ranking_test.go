@@ -185,7 +185,12 @@ func TestSubRoleMayHaveAWiderPoolThanItsParent(t *testing.T) {
 // Room is kept for f1, whose task fits into the guarantee of prod. But that guarantee is all for prod/db, so f3 may have the room.
 func TestKeptRoomYieldsToTheGuaranteeOfASibling(t *testing.T) {
 	policy := offer.Ranking{Priority: func(f offer.FrameworkID, _ role.Name) int { return -int(f[1]) }}
-	offertest.ReplayPolicy(t, func() offer.Policy { return policy }, `
+	var offers []string
+	record := offertest.EachOffer(func(d offertest.Decision) error {
+		offers = append(offers, fmt.Sprint(d.Framework, ":", d.Resources.Quantity("cpus")))
+		return nil
+	})
+	offertest.CheckPolicyOn(t, func() offer.Policy { return policy }, pricedSite(record, offertest.History(`
 		add-framework framework=f1 roles=prod/web
 		add-framework framework=f2 roles=dev
 		add-framework framework=f3 roles=prod/db
@@ -194,5 +199,6 @@ func TestKeptRoomYieldsToTheGuaranteeOfASibling(t *testing.T) {
 		hint framework=f1 role=prod/web unit=cpus:2;mem:2048 n=1
 		add-agent agent=m1 resources=cpus:8;mem:8192
 		hint framework=f1 role=prod/web unit=cpus:2;mem:2048 n=7
-		decline`)
+		decline`))...)
+	require.Equal(t, []string{"f3:4", "f1:2", "f2:2", "f3:4"}, offers)
 }

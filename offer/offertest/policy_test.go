@@ -81,3 +81,24 @@ func TestShareOutOffersWhatDealingLeaves(t *testing.T) {
 			decline`)
 	}
 }
+
+// The last cycle leaves room on m2 that f4 may have once that cycle is over. It comes with the next cycle, whatever the policy is.
+func TestKeptRoomMayTakeOneMoreCycle(t *testing.T) {
+	offertest.ReplayPolicy(t, func() offer.Policy { return nil }, `
+		pause
+		add-agent agent=m2 resources=cpus:8;mem:8192 attributes=price:5
+		add-agent agent=m5 resources=cpus:4;mem:4096 attributes=price:3
+		add-framework framework=f2 roles=prod/db
+		add-framework framework=f3 roles=dev,prod/db
+		add-framework framework=f4 roles=dev,prod/web
+		resume
+		decline n=3 for=500ms
+		decline n=6
+		quota role=prod guarantee=cpus:2;mem:2048
+		quota role=prod/db guarantee=cpus:2;mem:2048
+		hint framework=f2 role=prod/db unit=cpus:4;mem:4096 n=5
+		remove-agent agent=m5
+		hint framework=f4 role=dev unit=cpus:2;mem:2048 n=4
+		decline n=6
+		decline n=3`)
+}

@@ -123,7 +123,7 @@ func (t *Tree) besidePools(n int32, i int, want Part, earlier []Part) int64 {
 	own := max(t.entitlement(n, i)-taken, 0)
 	others := t.needsAfter(n, i, taken+own)
 	forOthers := p.match(others, free)
-	// A part of its own guarantee may only be had at the expense of others. That part waits during a hold; see whileHeld.
+	// The guarantee of n may need the same room as other guarantees. n may take that room, but not during a hold; see whileHeld.
 	var contested int64
 	if own > 0 && t.Hold == HoldNothing {
 		contested = own - (p.match(t.needsAfter(n, i, taken), free) - forOthers)

@@ -147,6 +147,7 @@ type Warning struct {
 	Stated   string
 	Meant    string
 	Detected resource.Resources
+	_        struct{}
 }
 
 func (Warning) String() string { panic(0) }

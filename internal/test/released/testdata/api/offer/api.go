@@ -48,12 +48,14 @@ func (Agent) Attributes() resource.Attributes { panic(0) }
 type AgentID string
 
 type AgentReport struct {
-	ID        AgentID
-	Active    bool
-	Total     resource.Resources
-	Free      resource.Resources
-	Offered   resource.Resources
-	Allocated resource.Resources
+	ID         AgentID
+	Active     bool
+	Total      resource.Resources
+	Free       resource.Resources
+	Offered    resource.Resources
+	Allocated  resource.Resources
+	Borrowed   resource.Resources "json:\",omitzero\""
+	Overbooked resource.Resources "json:\",omitzero\""
 }
 
 type AgentSpec struct {
@@ -143,6 +145,8 @@ func (*Allocator) Hoarding(now Time) []Hoard { panic(0) }
 
 func (*Allocator) KeptRoom() (list []KeptRoom) { panic(0) }
 
+func (*Allocator) SetAgentLending(now Time, id AgentID, on bool) error { panic(0) }
+
 func (*Allocator) SetUnavailability(now Time, id AgentID, w Window) error { panic(0) }
 
 func (*Allocator) AnswerInverse(now Time, o InverseOffer, accept bool, f Filter) (counted bool, err error) {
@@ -170,6 +174,10 @@ func (*Allocator) PastUse(now Time) (list []PastUse) { panic(0) }
 func (*Allocator) SetPastUse(now Time, list ...PastUse) error { panic(0) }
 
 func (*Allocator) ExplainPast(f FrameworkID, r role.Name) string { panic(0) }
+
+func (*Allocator) Priority(f FrameworkID, r role.Name) int { panic(0) }
+
+func (*Allocator) Allows(r role.Name, g AgentID) bool { panic(0) }
 
 func (*Allocator) ReclaimGuarantees() Reclaim { panic(0) }
 
@@ -645,6 +653,7 @@ type NameMetrics struct {
 	OfferedOrAllocated resource.Scalar
 	HeldBack           resource.Scalar
 	HeldBackAgents     int
+	Borrowed           resource.Scalar
 }
 
 func New(cfg Config) (*Allocator, error) { panic(0) }
@@ -724,6 +733,8 @@ type Policy interface{ Plan(c *Cycle) }
 
 type Predicate uint8
 
+const Preemptible Capability = 32
+
 const QuotaReference QuotaRule = 1
 
 type QuotaRow struct {
@@ -739,6 +750,14 @@ type QuotaRow struct {
 type QuotaRule uint8
 
 const QuotaTree QuotaRule = 0
+
+type Ranking struct {
+	Cost     func(Agent) float64
+	Priority func(FrameworkID, role.Name) int
+	Allow    func(role.Name, Agent) bool
+}
+
+func (Ranking) Plan(c *Cycle) { panic(0) }
 
 type Reclaim struct {
 	Give  []GiveBack
@@ -854,6 +873,7 @@ type RoleReport struct {
 	Share      float64
 	PastShare  float64 "json:\",omitempty\""
 	Frameworks []FrameworkID
+	Borrowed   resource.Quantities "json:\",omitzero\""
 }
 
 type Rules struct {
@@ -892,7 +912,8 @@ type Rules struct {
 	PackTasks         bool "json:\",omitempty\""
 	EveryAttribute    bool
 	KeepWhole         time.Duration
-	KeepUnhinted      bool "json:\",omitempty\""
+	KeepUnhinted      bool          "json:\",omitempty\""
+	Lend              time.Duration "json:\",omitempty\""
 	Rescind           bool
 	HeadroomExpiry    time.Duration
 	CountReservations bool
@@ -913,6 +934,13 @@ type SetAgentActive struct {
 }
 
 func (SetAgentActive) do(a *Allocator, now Time) error { panic(0) }
+
+type SetAgentLending struct {
+	Agent   AgentID "json:\"agent\""
+	Lending bool    "json:\"lending\""
+}
+
+func (SetAgentLending) do(a *Allocator, now Time) error { panic(0) }
 
 type SetAttributes struct {
 	Agent      AgentID             "json:\"agent\""

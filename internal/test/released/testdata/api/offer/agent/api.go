@@ -107,6 +107,8 @@ const EventDrainEnded EventKind = 19
 
 const EventDraining EventKind = 18
 
+const EventDropped EventKind = 22
+
 const EventExecutorExited EventKind = 7
 
 const EventExecutorStarted EventKind = 4

@@ -36,6 +36,8 @@ type Driver interface {
 	UpdateFramework(f msg.FrameworkInfo) error
 }
 
+type EndHandler interface{ SessionEnded(cause error) }
+
 var ErrBroken error
 
 var ErrCall error
@@ -336,6 +338,15 @@ func (OnStatus) Invoke(s Scheduler, d Driver) { panic(0) }
 
 func (OnStatus) isCallback() { panic(0) }
 
+type OnUpdateAnswered struct {
+	Asked  msg.FrameworkInfo
+	Answer msg.UpdateFrameworkAnswer
+}
+
+func (OnUpdateAnswered) Invoke(s Scheduler, d Driver) { panic(0) }
+
+func (OnUpdateAnswered) isCallback() { panic(0) }
+
 type OperationHandler interface {
 	OperationUpdate(d Driver, s msg.OperationStatus)
 }
@@ -419,6 +430,10 @@ func (*SchedulerSession) Ready(rd *SchedulerReady) bool { panic(0) }
 type StatusError struct{ Status msg.DriverStatus }
 
 func (*StatusError) Error() string { panic(0) }
+
+type UpdateHandler interface {
+	UpdateAnswered(d Driver, asked msg.FrameworkInfo, answer msg.UpdateFrameworkAnswer)
+}
 
 type Volume struct {
 	ID     string

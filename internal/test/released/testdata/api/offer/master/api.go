@@ -146,6 +146,15 @@ type Bounds struct {
 	Streams             int
 }
 
+type CallDropped struct {
+	From msg.Node
+	Why  string
+}
+
+func (CallDropped) String() string { panic(0) }
+
+func (CallDropped) apply(*Snapshot) { panic(0) }
+
 type Config struct {
 	Entropy              [16]byte
 	Node                 msg.Node
@@ -401,6 +410,8 @@ func (*Machine) NextDeadline() (offer.Time, bool) { panic(0) }
 
 func (*Machine) AllocationRuns() uint64 { panic(0) }
 
+func (*Machine) OversizedTasks() (list []WaitingRow) { panic(0) }
+
 func (*Machine) PastUse() []offer.PastUse { panic(0) }
 
 func (*Machine) Agents() []AgentReport { panic(0) }
@@ -618,8 +629,9 @@ const ResizeVolume Action = "RESIZE_VOLUME"
 type Result interface{ isResult() }
 
 type RolesResult struct {
-	Roles    []offer.RoleReport
-	Consumed map[role.Name]resource.Quantities
+	Roles       []offer.RoleReport
+	Consumed    map[role.Name]resource.Quantities
+	Preemptions map[role.Name]uint64 "json:\",omitempty\""
 }
 
 func (RolesResult) isResult() { panic(0) }

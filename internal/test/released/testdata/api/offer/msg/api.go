@@ -58,6 +58,7 @@ type AgentCapabilities struct {
 	OperationFeedback  bool
 	TaskResourceLimits bool
 	Leftovers          bool "digest:\"-\""
+	Lending            bool "digest:\"-\""
 }
 
 func (AgentCapabilities) Feedback() bool { panic(0) }
@@ -81,6 +82,7 @@ type AgentInfo struct {
 type AgentRegistered struct {
 	Agent       offer.AgentID
 	PingTimeout time.Duration
+	Lend        time.Duration
 }
 
 func (AgentRegistered) isMessage() { panic(0) }
@@ -90,6 +92,7 @@ type AgentReregistered struct {
 	PingTimeout time.Duration
 	Reconcile   []RunningTask
 	Operations  []OperationReport
+	Lend        time.Duration
 }
 
 func (AgentReregistered) isMessage() { panic(0) }
@@ -445,6 +448,8 @@ type FrameworkInfo struct {
 	Constraints     offer.Constraints
 }
 
+func (FrameworkInfo) Preemptible() bool { panic(0) }
+
 type FrameworkUpdated struct{ Framework FrameworkInfo }
 
 func (FrameworkUpdated) isMessage() { panic(0) }
@@ -455,6 +460,8 @@ type FromExecutor struct {
 }
 
 func (FromExecutor) isMessage() { panic(0) }
+
+const GangLabel = "proffer/gang"
 
 type GetAgents struct{}
 
@@ -613,6 +620,7 @@ type KeptTask struct {
 	Container ContainerID
 	Info      TaskInfo
 	Devices   []string
+	Preempted *KillPolicy
 }
 
 func (KeptTask) isKept() { panic(0) }
@@ -740,6 +748,13 @@ type MasterInfo struct {
 
 const MaxHolders = 5000
 
+type MemberReady struct {
+	Framework offer.FrameworkID
+	Task      TaskID
+}
+
+func (MemberReady) isMessage() { panic(0) }
+
 type Message interface{ isMessage() }
 
 type NetworkInfo struct {
@@ -752,21 +767,23 @@ func NewOpaque(text []byte) (Opaque, error) { panic(0) }
 type Node string
 
 type Offer struct {
-	ID         OfferID
-	Framework  offer.FrameworkID
-	Role       role.Name
-	Agent      offer.AgentID
-	Hostname   string
-	IP         string
-	Port       int
-	TLS        bool
-	Domain     Domain
-	Resources  resource.Resources
-	Attributes resource.Attributes
-	Executors  []ExecutorID
-	Window     offer.Window
-	KeepsRoom  bool
-	TimeLimit  time.Duration "json:\",omitempty\""
+	ID          OfferID
+	Framework   offer.FrameworkID
+	Role        role.Name
+	Agent       offer.AgentID
+	Hostname    string
+	IP          string
+	Port        int
+	TLS         bool
+	Domain      Domain
+	Resources   resource.Resources
+	Attributes  resource.Attributes
+	Executors   []ExecutorID
+	Window      offer.Window
+	KeepsRoom   bool
+	TimeLimit   time.Duration "json:\",omitempty\""
+	Idle        bool          "json:\",omitempty\" digest:\"-\""
+	BusyVolumes []string      "json:\",omitempty\" digest:\"-\""
 }
 
 type OfferID string
@@ -860,6 +877,8 @@ func (Ping) isMessage() { panic(0) }
 type Pong struct{ Health AgentHealth }
 
 func (Pong) isMessage() { panic(0) }
+
+const PreemptibleLabel = "proffer/preemptible"
 
 type ReactivateAgent struct{ Agent offer.AgentID }
 
@@ -1084,6 +1103,13 @@ type StartMaintenance struct{ Machines []MachineID }
 
 func (StartMaintenance) isOperatorCall() { panic(0) }
 
+type StartMember struct {
+	Framework offer.FrameworkID
+	Task      TaskID
+}
+
+func (StartMember) isMessage() { panic(0) }
+
 type Started struct{ Container ContainerID }
 
 func (Started) isInput() { panic(0) }
@@ -1138,6 +1164,8 @@ func (StopMaintenance) isOperatorCall() { panic(0) }
 type Subscribe struct {
 	Framework  FrameworkInfo
 	Suppressed []role.Name
+	Session    UUID   "json:\",omitzero\" digest:\"-\""
+	Attempt    uint64 "json:\",omitzero\" digest:\"-\""
 }
 
 func (Subscribe) isMessage() { panic(0) }
@@ -1162,6 +1190,7 @@ type Subscribed struct {
 	Framework         offer.FrameworkID
 	HeartbeatInterval time.Duration
 	Master            MasterInfo
+	AnswersUpdates    bool "json:\",omitempty\" digest:\"-\""
 }
 
 func (Subscribed) isMessage() { panic(0) }
@@ -1294,6 +1323,8 @@ type TaskStatus struct {
 	Limitation      resource.Quantities
 }
 
+func (TaskStatus) Preempted() bool { panic(0) }
+
 func (TaskStatus) NeverStarted(h TaskHistory) bool { panic(0) }
 
 const TaskUnknown TaskState = 13
@@ -1376,11 +1407,20 @@ type UpdateAgent struct{ Total resource.Resources }
 func (UpdateAgent) isMessage() { panic(0) }
 
 type UpdateFramework struct {
-	Framework  FrameworkInfo
-	Suppressed []role.Name
+	Framework   FrameworkInfo
+	Suppressed  []role.Name
+	WantsAnswer bool "json:\",omitempty\" digest:\"-\""
 }
 
 func (UpdateFramework) isMessage() { panic(0) }
+
+type UpdateFrameworkAnswer struct {
+	Refusal  string
+	Role     role.Name
+	MaxRoles int
+}
+
+func (UpdateFrameworkAnswer) isMessage() { panic(0) }
 
 type UpdateMaintenance struct{ Windows []MaintenanceWindow }
 

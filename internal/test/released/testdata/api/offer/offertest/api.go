@@ -75,6 +75,8 @@ func (*Cluster) CheckBooks() { panic(0) }
 
 func (*Cluster) Always(check func() error) { panic(0) }
 
+func (*Cluster) audit() { panic(0) }
+
 func (*Cluster) AllowRestart(frameworkName string, next func() framework.Scheduler) { panic(0) }
 
 func (*Cluster) CheckAllocated(framework string, r role.Name, want string) { panic(0) }
@@ -171,9 +173,24 @@ const Conservation Property = "P1 conservation"
 
 const Conserving Property = "P8 work conservation"
 
+type Decision struct {
+	offer.Offer
+	_ struct{}
+}
+
+func (Decision) Attribute(g offer.AgentID, name string) string { panic(0) }
+
+func (Decision) Alternatives() (list []offer.AgentID) { panic(0) }
+
+func (Decision) Waited(team role.Name) (longest time.Duration) { panic(0) }
+
+func (Decision) Allocator() *offer.Allocator { panic(0) }
+
 const DefaultAgent = "cpus:4;mem:4096;disk:10240;ports:[31000-32000]"
 
 const Deterministic Property = "P12 determinism"
+
+func EachOffer(check func(Decision) error) PolicyOption { panic(0) }
 
 const EnvyFreeness Property = "envy-freeness"
 
@@ -192,6 +209,8 @@ const Guarantees Property = "P7 guarantees"
 const Headroom Property = "P5 headroom"
 
 const Hierarchy Property = "P6 hierarchy"
+
+func History(script string) PolicyOption { panic(0) }
 
 const Inverse Property = "P13 inverse"
 

@@ -14,6 +14,7 @@ import replay "github.com/proffer-go/proffer/offer/replay"
 import resource "github.com/proffer-go/proffer/resource"
 import transport "github.com/proffer-go/proffer/transport"
 import io "io"
+import slog "log/slog"
 import time "time"
 
 type Adopter = AdoptingLauncher
@@ -36,7 +37,7 @@ type AgentNode struct {
 	_ [0]func()
 }
 
-func (*AgentNode) Run(ctx context.Context) error { panic(0) }
+func (*AgentNode) Run(ctx context.Context) (err error) { panic(0) }
 
 func (*AgentNode) Stop() { panic(0) }
 
@@ -50,7 +51,11 @@ func (*AgentNode) Machine() *agent.Machine { panic(0) }
 
 func (*AgentNode) Do(ctx context.Context, f func(*agent.Machine)) error { panic(0) }
 
+func (*AgentNode) StopInOrder(ctx context.Context) error { panic(0) }
+
 func As(self msg.Node) Option { panic(0) }
+
+func Backlog(bytes int) Option { panic(0) }
 
 func ByHand(spawn func(*ExecutorNode), draw func() [16]byte) Option { panic(0) }
 
@@ -298,7 +303,7 @@ func OpenMaster(ctx context.Context, tr transport.Transport, cfg master.Config, 
 	panic(0)
 }
 
-func OpenScheduler(ctx context.Context, tr transport.Transport, cfg framework.SchedulerConfig, s framework.Scheduler, opts ...Option) (*SchedulerNode, error) {
+func OpenScheduler(ctx context.Context, tr transport.Transport, cfg framework.SchedulerConfig, s framework.Scheduler, opts ...Option) (_ *SchedulerNode, err error) {
 	panic(0)
 }
 
@@ -411,6 +416,8 @@ func WithContender(c transport.Contender) Option { panic(0) }
 func WithDetector(d transport.Detector) Option { panic(0) }
 
 func WithLauncher(l Launcher) Option { panic(0) }
+
+func WithLogger(log *slog.Logger) Option { panic(0) }
 
 func WithRecordFaults(f func(save int) StoreFault) Option { panic(0) }
 

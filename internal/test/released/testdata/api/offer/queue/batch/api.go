@@ -2,6 +2,7 @@
 
 package batch
 
+import context "context"
 import offer "github.com/proffer-go/proffer/offer"
 import framework "github.com/proffer-go/proffer/offer/framework"
 import msg "github.com/proffer-go/proffer/offer/msg"
@@ -22,15 +23,29 @@ type Config struct {
 	LaunchMembers      func(id queue.JobID, tasks []msg.TaskInfo, on []msg.Offer)
 	MemberEnded        func(id queue.JobID, member int, last msg.TaskStatus)
 	Returned           func(id queue.JobID, last msg.TaskStatus, avoids []offer.AgentID)
+	Preempted          func(id queue.JobID, last msg.TaskStatus)
 }
 
 var ErrConfig error
+
+var ErrEnded error
+
+var ErrRole error
+
+type JobError struct {
+	Job  queue.JobID
+	Last msg.TaskStatus
+}
+
+func (*JobError) Error() string { panic(0) }
 
 func New(cfg Config) (*Scheduler, error) { panic(0) }
 
 func OnAgent(id offer.AgentID) offer.Constraint { panic(0) }
 
 func Port(n uint16) resource.Resources { panic(0) }
+
+const ReasonResultLost msg.Reason = "RESULT_LOST"
 
 type Scheduler struct {
 	framework.NopScheduler
@@ -70,3 +85,11 @@ func (*Scheduler) StatusUpdate(d framework.Driver, t msg.TaskStatus) { panic(0) 
 func (*Scheduler) AgentLost(_ framework.Driver, id offer.AgentID) { panic(0) }
 
 func (*Scheduler) ExecutorLost(_ framework.Driver, e msg.ExecutorRef, _ int) { panic(0) }
+
+func (*Scheduler) Do(ctx context.Context, j queue.Job, task msg.TaskInfo) ([]byte, error) { panic(0) }
+
+func (*Scheduler) SessionEnded(cause error) { panic(0) }
+
+func (*Scheduler) UpdateAnswered(_ framework.Driver, asked msg.FrameworkInfo, answer msg.UpdateFrameworkAnswer) {
+	panic(0)
+}

@@ -3,6 +3,7 @@
 package simulate
 
 import context "context"
+import offer "github.com/proffer-go/proffer/offer"
 import msg "github.com/proffer-go/proffer/offer/msg"
 import replay "github.com/proffer-go/proffer/offer/replay"
 import role "github.com/proffer-go/proffer/role"
@@ -50,9 +51,13 @@ type Framework struct {
 	Forgetful      bool
 	Shares         bool
 	Leaves         Leave
+	Batch          bool
+	Preemptible    bool
 }
 
 func (Framework) String() string { panic(0) }
+
+const Gang Task = "gang"
 
 const Gone Task = "gone"
 
@@ -90,6 +95,8 @@ type Plan struct {
 	Faults     inproc.Schedule
 	Duration   time.Duration
 	Quiet      time.Duration
+	Rules      offer.Version
+	Lend       time.Duration
 }
 
 func (Plan) String() string { panic(0) }
@@ -166,6 +173,7 @@ type Work struct {
 	Number int
 	Size   string
 	For    time.Duration
+	Limit  time.Duration
 }
 
 func (Work) String() string { panic(0) }

@@ -30,6 +30,13 @@ type InverseOfferHandler interface {
 	InverseOfferRescinded(d Driver, id msg.OfferID)
 }
 
+// StandingHandler is an optional interface of a [Scheduler] that wants to know why it gets no offers. Package host then asks the master
+// for that. Mesos and earlier releases do not answer.
+type StandingHandler interface {
+	// StandingChanged is called after each subscription, and within about two seconds of a change.
+	StandingChanged(d Driver, s msg.Standing)
+}
+
 // EndHandler is an optional interface of a [Scheduler] for which other goroutines wait.
 type EndHandler interface {
 	// SessionEnded is called once by package host, however the session ends, and also if it cannot begin. cause is nil after a stop.

@@ -1,0 +1,24 @@
+package msg
+
+import (
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+// Standing tells a scheduler what offers cannot: why it gets none. Its slices are sorted and read-only.
+type Standing struct {
+	Workers     int  // connected agents
+	AnyFunction bool // an agent does not list its functions, so it may run any
+	// Functions has the names of the attributes by which agents list their functions, such as "proffer/function/resize". It covers busy
+	// agents, and those that the master still awaits.
+	Functions  []string
+	AtLimit    []RoleAtLimit // the framework's roles whose first waiting task, by their hint, would exceed a limit
+	Recovering bool          // the master withholds free resources because of a failover
+}
+
+// RoleAtLimit names the limit that holds a role back.
+type RoleAtLimit struct {
+	Role    role.Name
+	Limited role.Name // the role that has the limit: Role, or an ancestor
+	Limit   resource.Quantities
+}

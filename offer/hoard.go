@@ -36,7 +36,7 @@ type Deprived struct {
 // changes nothing. It needs a Fork and asks every other client about each offered agent: call it for operators, not in every cycle.
 func (a *Allocator) Hoarding(now Time) []Hoard {
 	var rows []Hoard
-	for f := a.Fork(); f != nil; f = f.lending.borrowers {
+	for f := a.Fork(); f != nil; f = f.lender.borrowers {
 		for c := range f.clients.all() {
 			if len(c.offers) > 0 {
 				rows = append(rows, f.hoard(now, c))

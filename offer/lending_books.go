@@ -1,0 +1,113 @@
+package offer
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+
+	"github.com/proffer-go/proffer/offer/internal/amount"
+	"github.com/proffer-go/proffer/role"
+)
+
+// This file connects the allocator to its lender.
+//
+// A method finds a framework or an offer with framework and findOffer, which also return the books that have it. It continues on those.
+// TestEveryMethodServesBorrowers fails for a method that does not.
+
+// framework returns a known framework and the books that have it. If there is none, it returns a and nil.
+func (a *Allocator) framework(id FrameworkID) (books *Allocator, f *framework) {
+	for books = a; books != nil; books = books.lender.borrowers {
+		if f = books.frameworks.get(id); f != nil && f.known {
+			return books, f
+		}
+	}
+	return a, nil
+}
+
+// findOffer is like framework, for an outstanding offer.
+func (a *Allocator) findOffer(id OfferID) (books *Allocator, o *offer) {
+	for books = a; books != nil; books = books.lender.borrowers {
+		if o = books.offers.get(id); o != nil {
+			return books, o
+		}
+	}
+	return a, nil
+}
+
+func (a *Allocator) servesBorrowers() bool { return a.lentBy != nil }
+
+func (s *FrameworkSpec) borrows() bool { return s.Capabilities&Preemptible != 0 }
+
+// useChanged tells the lender that u has grown or shrunk, in either books.
+func (a *Allocator) useChanged(u *use, grown bool) {
+	if a.servesBorrowers() {
+		a.lentBy.borrowedUseChanged(u, grown)
+	} else {
+		a.lender.regularUseChanged(u.agent, grown)
+	}
+}
+
+// SetAgentLending says whether an agent lends its resources; a new one does. Turn that off if you cannot stop tasks there. [Preemptible]
+// frameworks then lose their offers of the agent, and what they still use there is offered to nobody else. It returns ErrUnknownAgent if
+// the agent is not known.
+func (a *Allocator) SetAgentLending(now Time, id AgentID, on bool) error {
+	g := a.agents.get(id)
+	if g == nil {
+		return fmt.Errorf("set lending of agent %q: %w", id, ErrUnknownAgent)
+	}
+
+	a.advance(now)
+	a.lender.setLending(g, on)
+	if a.lender.borrowers != nil {
+		a.rescindOverdrawn(g)
+	}
+	return nil
+}
+
+// lenderBooks implements regularBooks.
+type lenderBooks struct{ a *Allocator }
+
+func (b lenderBooks) agents() *table[AgentID, agent] { return &b.a.agents }
+func (b lenderBooks) roles() iter.Seq[role.Name]     { return maps.Keys(b.a.roles.at) }
+func (b lenderBooks) settings() *settings            { return &b.a.set }
+func (b lenderBooks) sizes() *amount.Sizes           { return b.a.sizes }
+func (b lenderBooks) hasFrameworks() bool            { return b.a.frameworks.len() > 0 }
+func (b lenderBooks) isPaused() bool                 { return b.a.sched.paused }
+func (b lenderBooks) setTime(now Time)               { b.a.now = now }
+
+func (b lenderBooks) withholds() bool {
+	return b.isPaused() || b.a.sched.hold.limits > 0 || b.a.keeper.IsRecovering()
+}
+
+func (b lenderBooks) whyNotOffered(id AgentID) string {
+	_, why := b.a.explainAgent(id)
+	return why
+}
+
+func (b lenderBooks) refill(g *agent) {
+	b.a.refill(g)
+	b.a.changed(g)
+}
+
+func (b lenderBooks) requestCycleFor(client int32) {
+	if c := b.a.clients.list[client]; c != nil && c.listed() {
+		b.a.requestFor(c)
+	}
+}
+
+func (b lenderBooks) handOver(id FrameworkID, take func(*agent, Use)) {
+	f := b.a.frameworks.get(id)
+	if f == nil {
+		return
+	}
+
+	b.a.chargeLate(f)
+	for g := range b.a.agents.all() {
+		for _, u := range g.allUses() {
+			if u.Framework == id {
+				take(g, u)
+			}
+		}
+	}
+	b.a.removeFramework(f)
+}

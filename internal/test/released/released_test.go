@@ -20,6 +20,9 @@
 //
 // testdata/615db3b6 was written by that commit: tapes of a cluster with backfill and a gang; its registry, after one agent had become
 // unreachable; and a folder of proffer init with the files of admins, again without keys and certificates.
+//
+// testdata/c36c3408 was written by that commit: tapes and a worker's checkpoint from two programs with batch.Do, in the folders service and
+// lending; the registry of the first; and the registry of a master with a preempted run, with that master's answers.
 package released_test
 
 import (

@@ -54,6 +54,9 @@ func (t *Tree) ResetPools(on bool) {
 // HasPools reports whether BesidePools keeps the headroom. A Cycle then keeps none.
 func (t *Tree) HasPools() bool { return len(t.pools.roles) > 0 }
 
+// GroupOf returns a small number that is equal for agents in the same pools. BesidePools treats them alike. It needs HasPools.
+func (t *Tree) GroupOf(agent int32) int32 { return int32(t.pools.agents[agent].group) }
+
 // SetPools says which roles may use an agent.
 func (t *Tree) SetPools(agent int32, free *amount.Vec, allows func(role int32) bool) {
 	p := &t.pools

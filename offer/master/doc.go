@@ -71,6 +71,8 @@ package master
 //	moment.go draft.go     the books at one step, from which results are made outside the machine
 //	filtered_state.go      the part of the state that concerns some tasks
 //	waiting.go             why a framework cannot start a task
+//	waiting_counts.go      how many tasks wait
+//	waiting_rooms.go       the agents that could hold a waiting task
 //	rows.go                the rows of these results, of snapshots and of events
 //	snapshot.go events.go  the books as rows, and each change of them
 //	event_streams.go       who follows the events

@@ -62,5 +62,5 @@ func (m *Machine) whyOversized(w WaitingRow) string {
 		a := m.agents[id]
 		rooms = append(rooms, room{candidate: &candidate{hostname: a.info.Hostname, whole: a.total}, total: a.total.AllocatableTo(w.Role).Quantities()})
 	}
-	return tooSmall(rooms, w)
+	return tooSmall(rooms, w.Unit)
 }

@@ -9,11 +9,13 @@ import (
 	"strings"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/master"
 )
 
 var (
 	marshalerType = reflect.TypeFor[json.Marshaler]()
 	errorType     = reflect.TypeFor[error]()
+	metricsType   = reflect.TypeFor[[]master.Metric]()
 )
 
 // digestForm is the form of the digests in new tapes. A header without a form means form 1 (inForm1).
@@ -167,7 +169,15 @@ func (d *digest) fields(v reflect.Value, names []string) (any bool) {
 	return any
 }
 
+// isLaterMetric reports whether released tapes lack a metric. No digest includes it, so that these tapes still match.
+func isLaterMetric(m master.Metric) bool { return strings.HasPrefix(m.Name, "master/tasks_waiting") }
+
 func (d *digest) list(v reflect.Value) {
+	if v.Type() == metricsType {
+		metrics := slices.Clone(v.Interface().([]master.Metric))
+		v = reflect.ValueOf(slices.DeleteFunc(metrics, isLaterMetric))
+	}
+
 	d.number(uint64(v.Len()))
 	if v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8 {
 		d.b = append(d.b, v.Bytes()...)

@@ -1,0 +1,174 @@
+package master
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+// maxCached limits each cache of a roomFinder, because an entry grows with the number of agents.
+const maxCached = 64
+
+// roomFinder finds the agents that could hold a waiting task. Thousands of roles often ask the same, so it caches its answers.
+type roomFinder struct {
+	agents []candidate
+	books  []offer.AgentReport // of each agent
+	owners map[role.Name]bool  // the roles that have reservations
+	lends  bool
+
+	rooms   map[claimant][]room
+	choices map[roomQuery]roomChoice
+}
+
+// claimant is the regular work of a role, or its borrowers.
+type claimant struct {
+	role    role.Name
+	borrows bool
+}
+
+// room is what a role may have of an agent.
+type room struct {
+	*candidate
+	total    resource.Quantities
+	unused   resource.Quantities
+	free     resource.Quantities // neither used by regular work nor offered to it
+	reserved resource.Quantities // the part of unused that is reserved
+}
+
+type roomQuery struct {
+	claimant
+	task string // its unit, constraints and hosts
+}
+
+// roomChoice has the agents for one kind of task. Agents with room come first: their reasons matter most, and not all may be asked about.
+type roomChoice struct {
+	large    []room // could hold the task if they were empty
+	allowed  []room // the part of large that the task's constraints and hosts allow
+	tooSmall string // the reason if large is empty
+}
+
+func newRoomFinder(alloc *offer.Allocator, agents []candidate, lends bool) *roomFinder {
+	f := &roomFinder{
+		agents:  agents,
+		owners:  map[role.Name]bool{},
+		lends:   lends,
+		rooms:   map[claimant][]room{},
+		choices: map[roomQuery]roomChoice{},
+	}
+
+	for _, a := range agents {
+		books, _ := alloc.Agent(a.id)
+		f.books = append(f.books, books)
+
+		for item := range books.Total.Reserved().Items() {
+			f.owners[item.Owner()] = true
+		}
+	}
+	return f
+}
+
+// find returns the agents for a task that needs unit, with the constraints and hosts of shape. The result is read-only.
+func (f *roomFinder) find(c claimant, unit resource.Quantities, shape offer.Shape) roomChoice {
+	c.role = f.nearestOwner(c.role)
+	query := roomQuery{c, fmt.Sprintf("%s %#v %q", unit, shape.Constraints, shape.Hosts)}
+	if choice, cached := f.choices[query]; cached {
+		return choice
+	}
+
+	rooms := f.roomsOf(c)
+	var withRoom, full []room
+	for _, r := range rooms {
+		switch {
+		case !r.total.Contains(unit):
+		case r.unused.Contains(unit):
+			withRoom = append(withRoom, r)
+		default:
+			full = append(full, r)
+		}
+	}
+
+	choice := roomChoice{large: append(withRoom, full...)}
+	choice.allowed = allowedBy(shape, choice.large)
+	if len(choice.large) == 0 {
+		choice.tooSmall = tooSmall(rooms, unit)
+	}
+
+	if len(f.choices) == maxCached {
+		clear(f.choices)
+	}
+	f.choices[query] = choice
+	return choice
+}
+
+// nearestOwner returns the lowest role with reservations that r may use, or "*". That role may have the same resources as r.
+func (f *roomFinder) nearestOwner(r role.Name) role.Name {
+	for _, name := range append([]role.Name{r}, r.Ancestors()...) {
+		if f.owners[name] {
+			return name
+		}
+	}
+	return "*"
+}
+
+func (f *roomFinder) roomsOf(c claimant) []room {
+	if rooms, cached := f.rooms[c]; cached {
+		return rooms
+	}
+
+	rooms := make([]room, len(f.agents))
+	for i, books := range f.books {
+		total := books.Total.AllocatableTo(c.role)
+		unused := books.Free.Add(books.Offered.Unallocate()).AllocatableTo(c.role)
+		switch {
+		case c.borrows:
+			total = total.Unreserved().NonRevocable()
+			unused = total.SubSaturating(books.Allocated)
+		case f.lends: // offers of the two classes overlap
+			unused = total.SubSaturating(books.Allocated.SubSaturating(books.Borrowed).NonShared())
+		}
+
+		rooms[i] = room{
+			candidate: &f.agents[i],
+			total:     total.Quantities(),
+			unused:    unused.Quantities(),
+			free:      books.Free.AllocatableTo(c.role).Quantities(),
+			reserved:  unused.Reserved().Quantities(),
+		}
+	}
+
+	if len(f.rooms) == maxCached {
+		clear(f.rooms)
+	}
+	f.rooms[c] = rooms
+	return rooms
+}
+
+// allowedBy leaves out the agents that the constraints or hosts of a shape exclude.
+func allowedBy(s offer.Shape, rooms []room) []room {
+	if len(s.Constraints)+len(s.Hosts) == 0 {
+		return rooms
+	}
+	match, _ := offer.NewMatch(s.Constraints) // the allocator has accepted them
+	hosts := slices.Sorted(slices.Values(s.Hosts))
+	return filtered(rooms, func(r room) bool {
+		_, listed := slices.BinarySearch(hosts, r.id)
+		return (len(hosts) == 0 || listed) && (len(s.Constraints) == 0 || match.Allows(*r.spec))
+	})
+}
+
+// tooSmall says why no agent could hold one task, even if it were empty.
+func tooSmall(rooms []room, unit resource.Quantities) string {
+	best, missing := rooms[0], unit.Len()+1
+	for _, r := range rooms {
+		if r.whole.Quantities().Contains(unit) {
+			return fmt.Sprintf("it needs %s, and reservations for other roles leave only %s of %s", unit, lack(r.total, unit), r.hostname)
+		}
+		if n := unit.Sub(r.total).Len(); n < missing || n == missing && unit.Sub(best.total).Contains(unit.Sub(r.total)) {
+			best, missing = r, n
+		}
+	}
+	return fmt.Sprintf("no agent is large enough: it needs %s, and %s has only %s", unit, best.hostname, lack(best.total, unit))
+}

@@ -308,7 +308,7 @@ func TestEveryMethodHasACommand(t *testing.T) {
 		_, err := offer.UnmarshalCommand(fmt.Appendf(nil, `{"op":%q}`, op))
 		require.NotContains(t, fmt.Sprint(err), "not known", "%s: give it a type and a row in command.go", m.Name)
 	}
-	require.Equal(t, 35, found)
+	require.Equal(t, 36, found)
 }
 
 // What is no command is refused with the place.

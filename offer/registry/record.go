@@ -38,6 +38,7 @@ type (
 		Drain       *Drain
 	}
 	// AgentName is the host name of an unreachable agent. It must not be empty, or have a slash or an @.
+	// The ID "%large-job" is no agent: a master stores it while a large job waits.
 	AgentName struct {
 		ID       offer.AgentID
 		Hostname string

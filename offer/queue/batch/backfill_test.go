@@ -226,7 +226,10 @@ func TestKeptRoomOutlastsShortOutages(t *testing.T) {
 func TestExplainNamesTheWaitAfterAFailover(t *testing.T) {
 	l := newLab(t, 1, 1)
 	l.submit("ann", 1, work{cpus: 1, runs: time.Hour})
+	l.submit("bob", 1, work{cpus: 4, runs: time.Hour})
+	l.Advance(5 * time.Second)
 	l.Kill(host.DefaultMaster)
+	l.Kill("bob")
 	l.AddMaster(l.cfg)
 	l.Advance(6 * time.Second)
 	l.submit("ann", 2, work{cpus: 2, runs: time.Hour})
@@ -237,7 +240,7 @@ func TestExplainNamesTheWaitAfterAFailover(t *testing.T) {
 	require.Contains(t, waiting.(master.WaitingResult).Frameworks[0].Reason, "after a failover")
 	l.Advance(30 * time.Second)
 	require.Len(t, l.starts["ann"], 2)
-	require.Contains(t, l.users["ann"].Explain("3"), "too full")
+	require.Contains(t, l.users["ann"].Explain("4"), "too full")
 }
 
 // A gang waits while its user's earlier jobs end one by one. Later jobs do not take their room.

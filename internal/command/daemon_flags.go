@@ -200,8 +200,8 @@ func workerFlags(f *cli.Flags, cfg *daemon.Worker) (check func() error) {
 	}
 }
 
-// promptRules returns the rules v1 with shares by user, and with a shorter wait for more changes. With the library's wait, the slots of
-// very short commands are idle for a third of the time.
+// promptRules returns the rules v1 with shares by user, and with a shorter wait for more changes. A freed slot is idle during that wait,
+// which matters for very short commands.
 func promptRules() offer.Rules {
 	r := offer.DefaultRules(offer.V1)
 	r.Coalesce, r.ByPrincipal = 3*time.Millisecond, true

@@ -27,13 +27,14 @@ func (m *Machine) waitingTasks(f *framework, r role.Name) (unit resource.Quantit
 	return unit, countOf(hint)
 }
 
-// countOf adds up the shapes of a hint. A scheduler may give huge counts to ask for everything, so the sum is capped.
+// countOf adds up the tasks of a hint. A scheduler may give huge counts to ask for everything, so the sum is capped.
 func countOf(h *offer.Hint) (count int) {
 	shapes := slices.Concat(h.Shapes, h.More)
 	if len(shapes) == 0 {
-		return h.Count
+		shapes = []offer.Shape{{Count: h.Count}}
 	}
 
+	count = min(h.Unlisted, math.MaxInt32)
 	for _, s := range shapes {
 		count += min(s.Count, math.MaxInt32-count)
 	}

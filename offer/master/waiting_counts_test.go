@@ -34,6 +34,11 @@ func TestWaitingTasksOfAllShapesCount(t *testing.T) {
 	require.Equal(t, 61, rows[0].Count)
 	require.Equal(t, cpus(2), rows[0].Unit)
 	require.Equal(t, math.MaxInt32, rows[1].Count)
+
+	hint := hintOfCounts(1, 60)
+	hint.Unlisted = 9
+	r.say("s", msg.SetHint{Role: "ann", Hint: hint})
+	require.Equal(t, 70, read[master.WaitingResult](r, msg.GetWaiting{}).Frameworks[0].Count)
 }
 
 func TestMetricsOfWaitingTasks(t *testing.T) {

@@ -20,8 +20,8 @@ func (m *memory) add(size uintptr, b CodecBounds) error {
 	return nil
 }
 
-// addOwnForm counts a value that has its own JSON functions, such as resources.
-func (m *memory) addOwnForm(text []byte, b CodecBounds) error {
+// ownFormBytes estimates the memory of a value that has its own JSON functions, such as resources.
+func ownFormBytes(text []byte) uintptr {
 	const perValue = 32
-	return m.add(uintptr(perValue*(bytes.Count(text, []byte(","))+bytes.Count(text, []byte("{")))), b)
+	return uintptr(perValue * (bytes.Count(text, []byte(",")) + bytes.Count(text, []byte("{"))))
 }

@@ -1,0 +1,81 @@
+package msg
+
+import (
+	"bytes"
+	"reflect"
+	"strings"
+)
+
+// A Codec does what [Marshal] and [Unmarshal] do, with the same results. It is faster, because it keeps a small buffer and the latest
+// resources from one message to the next. A transport can give one to each link.
+//
+// The zero value is ready. It is not safe for concurrent use, and must not be copied after its first use.
+type Codec struct {
+	buffer []byte
+	reader *reader
+}
+
+// maxKeptBuffer limits the memory of an idle link.
+const maxKeptBuffer = 32 << 10
+
+// Marshal is like the function [Marshal]. The caller may keep the text.
+func (c *Codec) Marshal(m Message, bounds ...CodecBounds) ([]byte, error) {
+	text, err := marshalInto(c.buffer, messages, m, bounds, true)
+	if err != nil || cap(text) > maxKeptBuffer {
+		return text, err
+	}
+
+	c.buffer = text
+	return bytes.Clone(text), nil
+}
+
+// Unmarshal is like the function [Unmarshal].
+func (c *Codec) Unmarshal(b []byte, bounds ...CodecBounds) (Message, error) {
+	if c.reader == nil {
+		c.reader = newReader()
+		c.reader.recent = new(recentValues)
+	}
+
+	return unmarshalWith[Message](c.reader, messages, b, bounds, true)
+}
+
+// recentValues caches resources and quantities by their text. Most messages repeat the same few, and they are costly to read. They are
+// immutable, so messages can share them. A nil cache stays empty.
+type recentValues struct {
+	entries [16]recentValue
+	oldest  int
+}
+
+type recentValue struct {
+	text   string
+	value  reflect.Value
+	memory uintptr // see ownFormBytes
+}
+
+// find returns the value of type t with which text begins, or nil.
+func (c *recentValues) find(t reflect.Type, text string) *recentValue {
+	if c == nil {
+		return nil
+	}
+
+	for i := range c.entries {
+		entry := &c.entries[i]
+		if entry.text != "" && strings.HasPrefix(text, entry.text) && entry.value.Type() == t {
+			return entry
+		}
+	}
+
+	return nil
+}
+
+// add remembers that text was read as v.
+func (c *recentValues) add(text []byte, v reflect.Value) {
+	immutable := v.Type() == resourcesType || v.Type() == quantitiesType
+	if c == nil || !immutable || len(text) > usualSize {
+		return
+	}
+
+	detached := reflect.ValueOf(v.Interface()) // v is a field of a message, which its receiver may change
+	c.entries[c.oldest] = recentValue{text: string(text), value: detached, memory: ownFormBytes(text)}
+	c.oldest = (c.oldest + 1) % len(c.entries)
+}

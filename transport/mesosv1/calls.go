@@ -154,9 +154,14 @@ func (s *Server) call(p *port, w http.ResponseWriter, r *http.Request, c wire.Sc
 	if !p.in.awaitRoom(r.Context(), stream.link) {
 		return refuse(http.StatusServiceUnavailable, "The master is busy")
 	}
-	if m, ok := c.Body.(msg.UpdateFramework); ok {
+
+	switch m := c.Body.(type) {
+	case msg.UpdateFramework:
 		return s.update(p, w, r, c, stream, m)
+	case msg.SetHint:
+		stream.noteHint(m.Hint)
 	}
+
 	if c.Body != nil && !p.deliver(stream, func() {
 		p.in.to.Deliver(msg.Envelope{Link: stream.link, Body: stream.statics.restore(c.Body)})
 		for _, m := range c.Refused {

@@ -36,6 +36,7 @@ func (s *Server) operator(w http.ResponseWriter, r *http.Request) {
 	}
 	defer endTurn()
 	if _, ok := c.Call.(msg.SubscribeEvents); ok {
+		how.Extended = c.Extended
 		s.follow(w, r, how, endTurn)
 		return
 	}

@@ -16,6 +16,8 @@ func (s *Server) follow(w http.ResponseWriter, r *http.Request, how wire.Form, e
 		answerError(w, refuse(http.StatusNotImplemented, "This master does not serve the call SUBSCRIBE"))
 		return
 	}
+
+	how.NoCommands = true // for its events, the master does not check who may read them
 	stream := eventStream{w: w, form: how, timeout: s.o.WriteTimeout}
 	first := func(e master.EventsResult) error {
 		stream.begun = true

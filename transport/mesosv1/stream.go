@@ -126,7 +126,19 @@ func (s *stream) adopt(f msg.FrameworkInfo) {
 	defer s.mu.Unlock()
 	form := wire.FormOf(f.Capabilities, s.form.Master, s.form.Content)
 	form.Extended = s.form.Extended
+	form.Shapes = s.form.Shapes
 	s.form, s.failover = form, f.FailoverTimeout
+}
+
+// noteHint lets later offers have the fields about kept room, if the hint has shapes. Only a client that knows Proffer sends these.
+func (s *stream) noteHint(hint *offer.Hint) {
+	if hint == nil || len(hint.Shapes)+len(hint.More) == 0 {
+		return
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.form.Shapes = true
 }
 
 // wait returns the time that the master waits for the framework after the end of the stream.

@@ -74,6 +74,8 @@ type Form struct {
 	Refinement bool     // reservations are lists
 	Operator   bool     // resources have the form for operators
 	Extended   bool     // offers and answers to operators have the fields that only Proffer knows
+	Shapes     bool     // the subscription has had a hint with shapes, so offers have the fields about kept room
+	NoCommands bool     // tasks have no command line, even with Extended
 	Master     *Address // address of the master for clients; nil: a client writes the message
 }
 

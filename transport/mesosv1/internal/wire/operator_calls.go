@@ -303,4 +303,4 @@ func drainAgent(o *Object, c *msg.DrainAgent) {
 }
 
 // SubscribeCall subscribes an operator to the master's events.
-var SubscribeCall = OperatorCall{operatorCalls["SUBSCRIBE"], "SUBSCRIBE", msg.SubscribeEvents{}, false}
+var SubscribeCall = OperatorCall{operatorCalls["SUBSCRIBE"], "SUBSCRIBE", msg.SubscribeEvents{}, true}

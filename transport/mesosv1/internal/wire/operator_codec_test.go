@@ -12,13 +12,14 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/reservation"
 	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/transport/mesosv1/internal/sampletest"
 )
 
 // roundTrip draws values of a type, and writes them in both encodings. Reading and writing again must give the same bytes.
 func roundTrip(t *testing.T, api, name string, of reflect.Type, fields func(*Object, any) any) {
 	t.Run(api+" "+name, rapid.MakeCheck(func(t *rapid.T) {
 		v := reflect.New(of).Elem()
-		filler{t, rapid.Bool().Draw(t, "full")}.fill(v)
+		sampletest.Fill(t, v, rapid.Bool().Draw(t, "full"))
 		switch x := v.Addr().Interface().(type) {
 		case *msg.DrainAgent:
 			x.MaxGrace %= 1e18 // longer periods are cut to 31 years

@@ -2,10 +2,12 @@ package wire
 
 import (
 	"cmp"
+	"maps"
 	"net"
 	"slices"
 	"strings"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry"
@@ -119,7 +121,25 @@ func frameworkRow(o *Object, f *master.FrameworkRow) {
 	List(o, "inverse_offers", &f.InverseOffers, inverseOffer)
 	Resources(o, "allocated_resources", &f.Allocated)
 	Resources(o, "offered_resources", &f.Offered)
-	Own(o, "offer_constraints", May, len(f.Info.Constraints) > 0, f.Info.Constraints.UnmarshalJSON, f.Info.Constraints.MarshalJSON)
+
+	shown := f.Info.Constraints
+	if !o.extended() {
+		shown = onlyAttributes(shown)
+	}
+	Own(o, "offer_constraints", May, len(shown) > 0, f.Info.Constraints.UnmarshalJSON, shown.MarshalJSON)
+}
+
+// onlyAttributes returns the part of the constraints that Mesos has, too.
+func onlyAttributes(all offer.Constraints) offer.Constraints {
+	plain := maps.Clone(all)
+	for name, groups := range all { // in any order: the result is a map
+		plain[name] = make([]offer.ConstraintGroup, len(groups))
+		for i, group := range groups {
+			plain[name][i].Attributes = group.Attributes
+		}
+	}
+
+	return plain
 }
 
 func frameworkState(connected, recovered bool) master.FrameworkState {
@@ -177,7 +197,9 @@ func TaskRow(o *Object, t *master.TaskReport) {
 	if o.extended() {
 		Text(o, "role", &t.Role, May)
 		Text(o, "runs_as", &t.User, May)
-		Text(o, "command_line", &t.Command, May)
+		if !o.Form.NoCommands {
+			Text(o, "command_line", &t.Command, May)
+		}
 		TimeInfo(o, "launched_time", &t.Launched, May)
 	}
 }

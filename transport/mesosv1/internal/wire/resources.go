@@ -158,7 +158,8 @@ func Limits(o *Object, name string, v *resource.Limits, unlimited *[]string) {
 			return nil, err
 		}
 		b = b[:len(b)-1]
-		for _, name := range *unlimited {
+		names := slices.Sorted(slices.Values(*unlimited))
+		for _, name := range slices.Compact(names) { // strict clients refuse a repeated key
 			if len(b) > 1 {
 				b = append(b, ',')
 			}

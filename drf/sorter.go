@@ -3,6 +3,7 @@ package drf
 import (
 	"fmt"
 	"math"
+	"strings"
 
 	"github.com/google/btree"
 )
@@ -237,6 +238,21 @@ func (s *Sorter) SetPast(past func(path string) float64) {
 			s.mut(n.id).past = share
 			s.rekeyLater(n.id)
 		}
+	}
+}
+
+// SetPastOf is like SetPast for one path, and does not visit the others. It ignores a path that does not exist.
+func (s *Sorter) SetPastOf(path string, share float64) {
+	id, exists := s.paths[path]
+	if above, isVirtual := strings.CutSuffix(path, "/"+virtualName); isVirtual && !exists {
+		if id, exists = s.paths[above]; exists {
+			id = s.nodes[id].virtual
+		}
+	}
+
+	if exists && id != none && s.nodes[id].past != share {
+		s.mut(id).past = share
+		s.rekeyLater(id)
 	}
 }
 

@@ -29,3 +29,13 @@ func (o *Order) SetPast(ofRole func(role string, own bool) float64, ofPrincipal 
 		})
 	}
 }
+
+// SetPastOf is like SetPast for one role.
+func (o *Order) SetPastOf(role string, own bool, share float64) {
+	if own {
+		role += "/."
+	}
+	if s, ours := o.byRole.(*drf.Sorter); ours {
+		s.SetPastOf(role, share)
+	}
+}

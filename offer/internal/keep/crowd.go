@@ -1,0 +1,19 @@
+package keep
+
+import "slices"
+
+// This file has what differs in a crowd (package recent). There the fair shares follow recent work, so a target is only a turn.
+
+// hasHadTurn reports whether c has used its turn since the targets were computed.
+func (k *Keeper) hasHadTurn(c *client) bool {
+	return c.launched >= k.review.last && k.books.TakesTurns(c.index)
+}
+
+// drains reports whether room is kept for c. Its turn lasts until the job starts, or else that room would have idled in vain.
+func (c *client) drains() bool {
+	return slices.ContainsFunc(c.shapes, func(s *shape) bool { return s.kept > 0 })
+}
+
+func (k *Keeper) awaitsTurn(s *shape) bool {
+	return s.size > mostDraining && s.hasJob() && s.kept == 0 && k.books.TakesTurns(s.client.index) && !k.hasTurn(s)
+}

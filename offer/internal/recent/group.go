@@ -1,0 +1,112 @@
+package recent
+
+// A Group has the open accounts of sibling roles. The zero value has none. It must not be moved; see CopyTo.
+type Group[R any] struct {
+	accounts []*Account[R]
+	busy     int // accounts
+
+	// Since the last review:
+	ends      int     // of jobs
+	firstWork float64 // of the jobs that were the first of their accounts
+
+	// As of the last review:
+	crowdedFor int     // it is a crowd for so many more reviews
+	runTime    float64 // of a usual job
+	weight     float64 // of the busy roles
+	entry      float64 // the lead of a role that comes now
+	cpus       int64   // of the cluster
+}
+
+func (g *Group[R]) isCrowd() bool { return g.crowdedFor > 0 }
+
+// Update is called after the share of a role has changed, or whether it waits. a is its account.
+func (g *Group[R]) Update(roles Roles[R], owner R, a *Account[R]) {
+	if a.group == nil {
+		*a = Account[R]{owner: owner, group: g, index: len(g.accounts), lead: g.entry}
+		g.accounts = append(g.accounts, a)
+	}
+
+	a.advance(roles.Now())
+	g.setRole(a, roles.Describe(owner))
+
+	switch {
+	case !a.role.isBusy() && a.jobs == 0: // only ends of jobs lead to a review
+		g.Close(roles, a)
+	case g.isCrowd():
+		roles.Reorder(owner)
+	}
+}
+
+func (g *Group[R]) setRole(a *Account[R], to Role) {
+	if a.role.isBusy() {
+		g.busy--
+	}
+	if to.isBusy() {
+		g.busy++
+		a.idleReviews = 0
+	}
+	a.role = to
+}
+
+// JobEnds is called while the role still holds the job, which has this share of a cluster with so many cpus.
+//
+// Now and then it reviews all accounts. The more there are, the less often it does, so the mean cost of a job does not grow with them.
+func (g *Group[R]) JobEnds(roles Roles[R], a *Account[R], share float64, cpus int64) {
+	if a.group == nil || share <= 0 {
+		return
+	}
+
+	a.advance(roles.Now())
+	if a.jobs == 0 {
+		g.firstWork += a.newWork
+	}
+	a.countJob(share)
+
+	g.ends++
+	if g.ends >= max(leastEnds, g.busy/2, len(g.accounts)/(2*mostIdleReviews)) {
+		g.review(roles, cpus)
+	}
+}
+
+// Close forgets an account, if it is open.
+func (g *Group[R]) Close(roles Roles[R], a *Account[R]) {
+	if a.group == nil {
+		return
+	}
+	g.setRole(a, Role{})
+
+	last := len(g.accounts) - 1
+	g.accounts[a.index] = g.accounts[last]
+	g.accounts[a.index].index = a.index
+	g.accounts[last] = nil
+	g.accounts = g.accounts[:last]
+
+	owner := a.owner
+	*a = Account[R]{}
+	if g.isCrowd() {
+		roles.Reorder(owner)
+	}
+	roles.Closed(owner)
+}
+
+// CloseAll forgets all accounts.
+func (g *Group[R]) CloseAll(roles Roles[R]) {
+	for len(g.accounts) > 0 {
+		g.Close(roles, g.accounts[0])
+	}
+	*g = Group[R]{}
+}
+
+// CopyTo makes to an independent copy of g. copyOf returns the copy of a role, and the place for its account.
+func (g *Group[R]) CopyTo(to *Group[R], copyOf func(R) (R, *Account[R])) {
+	*to = *g
+	to.accounts = make([]*Account[R], len(g.accounts))
+
+	for i, a := range g.accounts {
+		owner, made := copyOf(a.owner)
+		*made = *a
+		made.owner = owner
+		made.group = to
+		to.accounts[i] = made
+	}
+}

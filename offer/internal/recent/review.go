@@ -1,0 +1,170 @@
+package recent
+
+import (
+	"cmp"
+	"slices"
+)
+
+// This file decides whether siblings are a crowd, and what is forgotten.
+
+const (
+	leastEnds       = 4  // of jobs between two reviews
+	calmReviews     = 4  // a crowd ends after so many reviews that find none, so a short pause does not end it
+	mostIdleReviews = 32 // the debt of an idle role ends after so many
+	mostJobsAhead   = 4  // of the next role that waits
+	mostSurcharge   = 3  // so past use slows a role down, but never stops it
+)
+
+func (g *Group[R]) review(roles Roles[R], cpus int64) {
+	wasCrowd := g.isCrowd()
+
+	for _, a := range g.accounts {
+		a.advance(roles.Now())
+		g.setRole(a, roles.Describe(a.owner))
+	}
+	g.findCrowd()
+	g.followGrowth(cpus)
+
+	if g.isCrowd() {
+		g.weigh()
+		g.closeGaps()
+	} else {
+		g.scaleLeads(0)
+	}
+
+	if wasCrowd || g.isCrowd() {
+		for _, a := range g.accounts {
+			roles.Reorder(a.owner)
+		}
+	}
+
+	g.closeIdle(roles)
+	g.ends = 0
+	g.firstWork = 0
+}
+
+// findCrowd decides whether the roles are a crowd, and measures their run time if so.
+func (g *Group[R]) findCrowd() {
+	g.crowdedFor = max(g.crowdedFor-1, 0)
+
+	waitsWithFew := func(a *Account[R]) bool { return a.role.Waits && a.holdsFew() }
+	if len(g.accounts) < 2 || !slices.ContainsFunc(g.accounts, waitsWithFew) {
+		return
+	}
+
+	runTimes := make([]float64, 0, len(g.accounts))
+	for _, a := range g.accounts {
+		if a.jobWork > 0 {
+			runTimes = append(runTimes, a.jobWork/a.jobShare)
+		}
+	}
+	if len(runTimes) == 0 {
+		return
+	}
+
+	slices.Sort(runTimes)
+	g.runTime = max(runTimes[len(runTimes)/2], 1) // a mean would follow one role with very long jobs
+	g.crowdedFor = calmReviews
+}
+
+// followGrowth shrinks the leads if the cluster has grown. Otherwise one job from before would weigh as much as many new ones.
+func (g *Group[R]) followGrowth(cpus int64) {
+	if 0 < g.cpus && g.cpus < cpus {
+		g.scaleLeads(float64(g.cpus) / float64(cpus))
+	}
+	g.cpus = cpus
+}
+
+func (g *Group[R]) scaleLeads(factor float64) {
+	g.entry *= factor
+	for _, a := range g.accounts {
+		a.lead *= factor
+	}
+}
+
+// weigh sums the weights, and sets the surcharges. Leads would cancel past use, because they even out the resource time. So past use
+// makes work cost more.
+func (g *Group[R]) weigh() {
+	past := 0.
+	g.weight = 0
+	for _, a := range g.accounts {
+		if a.role.isBusy() {
+			g.weight += a.role.Weight
+			past += a.role.Past
+		}
+	}
+
+	for _, a := range g.accounts {
+		a.surcharge = 0
+		if due := a.role.Weight / g.weight * past; due > 0 {
+			a.surcharge = min(max(a.role.Past/due-1, 0), mostSurcharge)
+		}
+	}
+}
+
+// closeGaps gives the poorest waiting role the lead 0, and moves each other role to within reach of the waiting one before it.
+func (g *Group[R]) closeGaps() {
+	// The entry moves like an idle role. It pays for the first jobs, so that no stream of newcomers can starve the others.
+	entry := &Account[R]{role: Role{Weight: 1}, lead: g.entry + g.firstWork/g.weight, index: -1}
+
+	line := append(slices.Clip(g.accounts), entry)
+	slices.SortFunc(line, func(a, b *Account[R]) int { return cmp.Or(cmp.Compare(a.lead, b.lead), a.index-b.index) })
+
+	waiting := make([]*Account[R], 0, len(line))
+	oldLead := 0. // of the last of these
+	for _, a := range line {
+		lead := 0.
+		if len(waiting) > 0 {
+			before := waiting[len(waiting)-1]
+			lead = before.lead + min(a.lead-oldLead, max(a.reach(g), before.reach(g)))
+		}
+		if a.role.Waits {
+			waiting = append(waiting, a)
+			oldLead = a.lead
+		}
+		a.lead = lead
+	}
+
+	// A role that was inside a gap must not end up behind it.
+	next := mostLead
+	for _, a := range slices.Backward(line) {
+		a.lead = min(a.lead, next)
+		if a.role.Waits {
+			next = a.lead
+		}
+	}
+
+	g.entry = entry.lead
+	if len(waiting) > 0 { // many gaps must not add up to a large credit
+		middle := waiting[(len(waiting)-1)/2]
+		g.entry = max(g.entry, middle.lead-middle.reach(g))
+	}
+}
+
+// reach returns the widest gap between a and its neighbour.
+func (a *Account[R]) reach(g *Group[R]) float64 {
+	job := max(a.jobWork, a.jobShare*g.runTime)
+	if a.jobs == 0 {
+		job = a.role.Share * g.runTime
+	}
+
+	work := float64(mostJobsAhead * job)
+	if a.holdsFew() { // the leads of the others must be able to outweigh its past use
+		work += float64(max(a.role.Past, 0) * g.runTime)
+	}
+	return a.price(work)
+}
+
+// closeIdle closes the accounts of idle roles that have no debt. So they save up no credit.
+func (g *Group[R]) closeIdle(roles Roles[R]) {
+	for _, a := range slices.Backward(g.accounts) {
+		if a.role.isBusy() {
+			continue
+		}
+
+		a.idleReviews++
+		if a.lead <= g.entry || a.idleReviews > mostIdleReviews {
+			g.Close(roles, a)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue"
@@ -39,7 +40,7 @@ const startsBeforeBlame = 3
 func (j *job) blame(id offer.AgentID, t msg.TaskStatus) {
 	atFault := t.State == msg.TaskError || t.Reason == msg.ReasonTaskInvalid ||
 		t.State == msg.TaskFailed && (t.Reason == "" || t.Reason == msg.ReasonContainerLaunchFailed || j.starts >= startsBeforeBlame)
-	if !atFault || slices.Contains(j.avoids, id) {
+	if !atFault || taskmeta.HasLabel(t.Labels, taskmeta.ExecutorTakenLabel) || slices.Contains(j.avoids, id) {
 		return
 	}
 	if j.cornered = j.checkRoomToAvoid(len(j.avoids)+1) != nil; !j.cornered {
@@ -62,7 +63,7 @@ func (s *Scheduler) Avoid(id queue.JobID, agents []offer.AgentID) error {
 		return nil
 	}
 	was := j.shuns
-	j.line.leave(s.now, j)
+	j.line.leave(j)
 	j.shuns = slices.Clone(agents)
 	j.line.constrain(j)
 	err := j.line.queue.Update(s.now, j.Job)
@@ -70,7 +71,7 @@ func (s *Scheduler) Avoid(id queue.JobID, agents []offer.AgentID) error {
 		err, j.shuns = fmt.Errorf("avoid %d agents: %w", len(agents), err), was
 		j.line.constrain(j)
 	}
-	j.line.enter(s.now, j)
+	j.line.enter(j)
 	s.soon()
 	return err
 }

@@ -25,14 +25,23 @@ const (
 	maxBase       = 200     // bytes; a task id may have 255
 )
 
+// unnamedMark ends the base of a call without an id. No other base ends with it, because baseOf escapes it.
+const unnamedMark = "%"
+
+// isNeverAdopted reports whether a task with this base is killed at once if no job waits for it.
+func isNeverAdopted(base string, cfg *Config) bool {
+	return cfg.StoredLaunches || strings.HasSuffix(base, unnamedMark) && !cfg.AtMostOnce
+}
+
 // stamp returns the stamp for a start of a job on an offer. It is empty for the first start.
-func (s *Scheduler) stamp(j *job, on msg.OfferID) string {
+func (t *taskIDs) stamp(j *job, on msg.OfferID, cfg *Config) string {
 	n := j.starts + 1
-	if !s.cfg.StoredLaunches {
-		n = s.ids.count(j.base)
+	if !isNeverAdopted(j.base, cfg) {
+		n = max(n, t.count(j.base))
 	}
+
 	switch {
-	case s.ids.unknownPast:
+	case t.unknownPast && j.origin != unnamedCall:
 		return digest(string(on), 6) // no two offers have the same id
 	case n > 1:
 		return strconv.Itoa(n)
@@ -49,6 +58,9 @@ func (t *taskIDs) count(base string) int {
 	t.starts[base]++
 	return t.starts[base]
 }
+
+// countAdopted is like count, but has no limit: the tasks of earlier schedulers are only so many.
+func (t *taskIDs) countAdopted(base string) { t.starts[base]++ }
 
 // mayHaveUsed reports whether this scheduler may have started, adopted or cancelled a job.
 func (t *taskIDs) mayHaveUsed(base string) bool {

@@ -9,17 +9,21 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/role"
 )
 
 // keys makes queue.Job.Key hold over all roles. The queue of a role knows only its own jobs. So a job with a key is on
 // hold there until its turn, and its role asks for no offers for it. The keys of a queue cannot do this work: it sees only
 // the offers of its role, and would skip every job that does not fit into them.
 type keys struct {
+	session *session
+	hasRole func(role.Name) bool
+
 	byName  map[string]*key
-	leftOut []*job     // the waiting jobs with keyTurn.leftOut, and some that no longer have it
-	moved   bool       // a turn has begun or ended during this step
-	since   offer.Time // offers could come since then
-	next    offer.Time // when to look for jobs that are too large
+	leftOut []*job         // the waiting jobs with keyTurn.leftOut, and some that no longer have it
+	moved   map[*line]bool // a turn has begun or ended there since touchMoved
+	since   offer.Time     // offers could come since then
+	next    offer.Time     // when to look for jobs that are too large
 	seen    seenRoom
 }
 
@@ -48,27 +52,27 @@ func byNumber(a, b *job) int { return cmp.Compare(a.number, b.number) }
 
 func (j *job) keyLimit() int { return max(j.KeyLimit, 1) }
 
-// waitForKey records a job that begins to wait.
-func (s *Scheduler) waitForKey(j *job) {
+// enter records a job that begins to wait.
+func (ks *keys) enter(j *job) {
 	if j.Key == "" {
 		return
 	}
-	k := s.keys.byName[j.Key]
+	k := ks.byName[j.Key]
 	if k == nil {
 		k = &key{held: map[*line][]int{}}
-		s.keys.byName[j.Key] = k
+		ks.byName[j.Key] = k
 	}
 	at, _ := slices.BinarySearchFunc(k.waiting, j, byNumber)
 	k.waiting = slices.Insert(k.waiting, at, j)
 	k.addHeld(j)
-	s.reviewKey(j)
+	ks.review(j)
 }
 
-// leave records that j no longer waits. Call reviewKey when its queue knows that, too.
+// leave records that j no longer waits. Call review when its queue knows that, too.
 func (ks *keys) leave(j *job) {
 	if k := ks.byName[j.Key]; k != nil {
 		k.waiting, k.open, j.leftOut = without(k.waiting, j), without(k.open, j), false
-		if j.Hold {
+		if j.isHeld(forKey) {
 			k.dropHeld(j)
 		}
 	}
@@ -93,14 +97,14 @@ func (k *key) afterHeld(j *job) int {
 
 // inherit gives a job that runs or has its turn the highest priority of its role's jobs that wait for the key. Otherwise
 // less urgent jobs could hold up both for ever.
-func (s *Scheduler) inherit(k *key, j *job) {
+func (ks *keys) inherit(k *key, j *job) {
 	priority := j.priority
 	if held := k.held[j.line]; len(held) > 0 {
 		priority = max(priority, held[len(held)-1])
 	}
 	if priority != j.Priority {
-		j.line.setPriority(s.now, j, priority)
-		s.keys.moved = true
+		j.line.setPriority(j, priority)
+		ks.moved[j.line] = true
 	}
 }
 
@@ -141,37 +145,46 @@ func (ks *keys) isFull(j *job) bool {
 	return k != nil && len(k.running) >= j.keyLimit()
 }
 
-// reviewKey releases the jobs whose turn it is, and holds all others with the key of changed.
-func (s *Scheduler) reviewKey(changed *job) {
-	k := s.keys.byName[changed.Key]
+// review releases the jobs whose turn it is, and holds all others with the key of changed.
+func (ks *keys) review(changed *job) {
+	k := ks.byName[changed.Key]
 	if k == nil {
 		return
 	}
 	open := k.turns()
 	for _, j := range k.open {
 		if _, stays := slices.BinarySearchFunc(open, j, byNumber); !stays {
-			j.line.hold(s.now, j, true)
+			j.line.hold(j, forKey, true)
 			k.addHeld(j)
-			s.keys.moved = true
+			ks.moved[j.line] = true
 		}
 	}
 	for _, j := range open {
-		if j.Hold {
-			j.line.hold(s.now, j, false)
+		if j.isHeld(forKey) {
+			j.line.hold(j, forKey, false)
 			k.dropHeld(j)
-			j.opened, s.keys.moved = s.now, true
+			j.opened = ks.session.now
+			ks.moved[j.line] = true
 		}
 	}
 	k.open = open
 	for _, j := range slices.Concat(k.running, open) {
-		s.inherit(k, j)
+		ks.inherit(k, j)
 	}
 	switch {
 	case len(k.running)+len(k.waiting) == 0:
-		delete(s.keys.byName, changed.Key)
+		delete(ks.byName, changed.Key)
 	case k.holdsUp():
-		s.keys.next = min(s.keys.next, s.now.Add(keyCheckInterval))
+		ks.next = min(ks.next, ks.session.now.Add(keyCheckInterval))
 	}
+}
+
+// touchMoved asks for another visit of the lines whose turns have changed, which may have happened during their own visit.
+func (ks *keys) touchMoved() {
+	for l := range ks.moved { // any order: visitDue sorts them
+		l.touch()
+	}
+	clear(ks.moved)
 }
 
 // turns returns the first waiting jobs, as many as the limit allows. They have one role, so its queue keeps their order.
@@ -198,13 +211,12 @@ func (k *key) turns() (open []*job) {
 func (k *key) holdsUp() bool { return len(k.open) > 0 && len(k.waiting) > len(k.open) }
 
 // leaveOutTooLarge lets later jobs pass those for which no offers have had room.
-func (s *Scheduler) leaveOutTooLarge() {
-	ks := &s.keys
-	if s.now < ks.next {
+func (ks *keys) leaveOutTooLarge() {
+	if ks.session.now < ks.next {
 		return
 	}
 	ks.next = never
-	s.readmit()
+	ks.readmit()
 	seen := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(ks.byName)) {
 		k := ks.byName[name]
@@ -212,36 +224,36 @@ func (s *Scheduler) leaveOutTooLarge() {
 			continue
 		}
 		for _, j := range k.open {
-			if !j.leftOut && !s.found.searching && s.now.Sub(max(j.opened, ks.since)) >= keyPatience && !s.hasSeenRoom(j, seen) {
+			if !j.leftOut && !j.isHeld(forSearch) && ks.session.now.Sub(max(j.opened, ks.since)) >= keyPatience && !ks.hasSeenRoom(j, seen) {
 				j.leftOut, ks.leftOut = true, append(ks.leftOut, j)
 			}
 		}
-		s.reviewKey(k.open[0])
+		ks.review(k.open[0])
 	}
 }
 
 // readmit gives jobs their place back if new offers, to whichever role, have had room for them.
-func (s *Scheduler) readmit() {
-	if len(s.keys.leftOut) == 0 {
+func (ks *keys) readmit() {
+	if len(ks.leftOut) == 0 {
 		return
 	}
 	seen := map[string]bool{}
-	s.keys.leftOut = slices.DeleteFunc(s.keys.leftOut, func(j *job) bool {
-		if j.leftOut && s.hasSeenRoom(j, seen) {
+	ks.leftOut = slices.DeleteFunc(ks.leftOut, func(j *job) bool {
+		if j.leftOut && ks.hasSeenRoom(j, seen) {
 			j.leftOut = false
-			s.reviewKey(j)
+			ks.review(j)
 		}
 		return !j.leftOut
 	})
 }
 
 // hasSeenRoom reports whether offers have had room for j. seen caches the results by shape.
-func (s *Scheduler) hasSeenRoom(j *job, seen map[string]bool) bool {
-	if !s.hasRole(j.Role) {
+func (ks *keys) hasSeenRoom(j *job, seen map[string]bool) bool {
+	if !ks.hasRole(j.Role) {
 		return false
 	}
 	if _, known := seen[j.shape]; !known {
-		seen[j.shape] = s.keys.seen.fits(s.now, j)
+		seen[j.shape] = ks.seen.fits(ks.session.now, j)
 	}
 	return seen[j.shape]
 }

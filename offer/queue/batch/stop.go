@@ -13,17 +13,17 @@ import (
 const stopDelay = 2 * time.Second
 
 // watchStops makes the line fresh when the queue must be asked for stops, although no offer has come.
-func (s *Scheduler) watchStops(l *line) {
-	if s.cfg.Queue.Reclaim == 0 || l.members == 0 {
+func (l *line) watchStops() {
+	if l.all.cfg.Reclaim == 0 || l.members == 0 {
 		l.stopAt = 0
 		return
 	}
 	for _, at := range []offer.Time{l.stopAt, l.pollAt} {
-		if at != 0 && at <= s.now {
+		if at != 0 && at <= l.now {
 			l.fresh = true
 			return
 		}
-		l.wakeAt(s.now, at)
+		l.wakeAt(at)
 	}
 }
 
@@ -49,12 +49,12 @@ func (s *Scheduler) stop(l *line) {
 		l.stopAt = 0
 	case len(l.out.Stop) > 0 && l.stopAt == 0:
 		l.stopAt = s.now.Add(stopDelay)
-		l.wakeAt(s.now, l.stopAt)
+		l.wakeAt(l.stopAt)
 		l.asked.reviveWithin(0)
 	}
 	l.pollAt = 0
 	if at, ok := l.queue.NextDeadline(); ok && s.cfg.Queue.MinRun > 0 {
 		l.pollAt = max(at, s.now.Add(time.Second))
-		l.wakeAt(s.now, l.pollAt)
+		l.wakeAt(l.pollAt)
 	}
 }

@@ -52,6 +52,7 @@ const (
 func (s *Scheduler) beginSweep() {
 	for _, m := range s.members {
 		m.unsure, m.missing = true, true
+		m.unwatched = true
 	}
 	s.sweep.since, s.sweep.listAt = s.now, s.now.Add(returnWait)
 	if s.cfg.AtMostOnce {
@@ -97,16 +98,24 @@ func (s *Scheduler) askForUnsure() {
 	}
 }
 
+// askOfReturnedAgents asks for the tasks that an agent has just brought to a new master, and whether it was the last agent.
+func (s *Scheduler) askOfReturnedAgents() {
+	if s.sweep.awaitsAgents() && !s.cfg.StoredLaunches {
+		_ = s.driver.Reconcile()
+		_ = s.driver.Reconcile(msg.TaskRef{Task: s.sweep.marker})
+	}
+}
+
 func (w *sweep) awaitsAgents() bool { return w.marker != "" && w.stage == allAgentsKnown }
 
 // unreachableWait is the time between two questions about a task on an unreachable agent.
 const unreachableWait = 2 * time.Second
 
 // askAgain asks for a member soon. If its agent returns without it, the master tells only those who ask.
-func (s *Scheduler) askAgain(m *member) {
+func (w *sweep) askAgain(now offer.Time, m *member) {
 	m.unsure = true
-	if w := &s.sweep; w.next == never || w.wait > 2*unreachableWait {
-		w.next, w.wait = min(w.next, s.now.Add(unreachableWait)), unreachableWait
+	if w.next == never || w.wait > 2*unreachableWait {
+		w.next, w.wait = min(w.next, now.Add(unreachableWait)), unreachableWait
 	}
 }
 
@@ -151,7 +160,7 @@ func (s *Scheduler) giveUpMissing() {
 		return end <= s.now
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.members)) {
-		if m := s.members[id]; m.missing && !s.delayed.has(m) && (m.attempt.killed || isOver(s.patience(m.attempt.job))) {
+		if m := s.members[id]; m.missing && !s.delayed.has(m) && (m.attempt.killed || isOver(s.cfg.patience(m.attempt.job))) {
 			s.endMember(m, msg.TaskStatus{Task: id, Agent: m.agent.spec.ID, State: msg.TaskLost, Reason: msg.ReasonReconciliation,
 				Time: s.now, UnreachableTime: max(w.since, 1), Message: "its agent has not returned to the new master"})
 		}

@@ -1,0 +1,143 @@
+package batch
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/role"
+)
+
+// failoverHold is the longest time for which a new master withholds free room, to protect kept room.
+const failoverHold = 30 * time.Second
+
+// Explain says in one sentence why a job does not start, or where it runs. It judges by the latest offers, and by what the master has
+// said of limits and workers, which may be a few seconds old.
+func (s *Scheduler) Explain(id queue.JobID) string {
+	s.lock()
+	defer s.mu.Unlock()
+
+	j := s.jobs[id]
+	switch {
+	case j == nil:
+		return "is not known: it was never submitted, or it has ended"
+	case j.attempt != nil:
+		return j.attempt.explain(s.host != nil && s.host.Framework().Preemptible())
+	case !s.connected:
+		return "waits: the scheduler is not connected to a master"
+	case !s.tenants.hasRole(j.Role) && !s.calls.has(id):
+		return fmt.Sprintf("waits: the framework does not have role %s; add it to FrameworkInfo.Roles", j.Role)
+	}
+
+	_, text := s.whyWaiting(j)
+	return text
+}
+
+// Why returns the reason of [Scheduler.Explain] as a value. The scheduler knows only the latest offers, so later ones may have room for
+// a job that seems too large. If it has had none, or waits after a restart or a failover, the cause is [queue.NoAgents].
+func (s *Scheduler) Why(id queue.JobID) queue.Reason {
+	s.lock()
+	defer s.mu.Unlock()
+
+	j := s.jobs[id]
+	switch {
+	case j == nil:
+		return queue.Reason{Cause: queue.NotKnown}
+	case j.attempt != nil:
+		return j.line.queue.Why(id)
+	}
+
+	reason, _ := s.whyWaiting(j)
+	return reason
+}
+
+func (a *attempt) explain(preemptible bool) string {
+	if slices.ContainsFunc(a.members, func(m *member) bool { return m.heard || m.ended }) {
+		return a.job.line.queue.Explain(a.job.ID)
+	}
+
+	text := fmt.Sprintf("was sent to %s, and has not reported its start yet", a.on()[0])
+	if !preemptible {
+		text += "; any preemptible work in its way must stop first"
+	}
+	return text
+}
+
+func (s *Scheduler) whyWaiting(j *job) (queue.Reason, string) {
+	noAgents, onHold := queue.Reason{Cause: queue.NoAgents}, queue.Reason{Cause: queue.OnHold}
+	limit, isAtLimit := s.standing.limitOf(j.Role)
+
+	switch {
+	case j.isHeld(forSearch):
+		return noAgents, "waits: the scheduler has restarted, and looks for its running tasks"
+	case j.isHeld(forKey):
+		return onHold, s.keys.explain(j)
+	case j.isHeld(forConnection):
+		return onHold, "waits: its input takes longer to reach the master than an offer lasts, so other jobs use the connection for a while"
+	case s.pace.isFull():
+		return noAgents, "waits: the connection to the master is slow, and earlier launches are still on their way"
+	case s.standing.lacks(j.function):
+		return queue.Reason{Cause: queue.Excluded}, fmt.Sprintf("waits: no worker has the function %.200q", j.function.name)
+	case isAtLimit:
+		return queue.Reason{Cause: queue.Limit, Role: limit.Limited},
+			fmt.Sprintf("waits: role %s would exceed its limit of %s", limit.Limited, limit.Limit)
+	case j.suspicion != unsuspected:
+		return onHold, j.crashRecord.explain()
+	case s.standing.isRecovering():
+		return noAgents, "waits: after a failover, the master withholds free room until its agents and schedulers are back"
+	case s.standing == nil && s.now < s.heldUntil:
+		return noAgents, fmt.Sprintf("waits: no offer has come since the scheduler reconnected; after a failover, the master may "+
+			"withhold free room for up to %v", failoverHold)
+	}
+
+	reason, text := j.line.explain(j.ID)
+	if s.suspects.closesWorkers() {
+		return reason, "waits: a worker is set aside for a job that may crash it, and no other has room for " + j.Needs.String()
+	}
+
+	// The queue has seen only the workers that were offered for the role's other jobs.
+	sawNoWorker := len(j.line.agents) == 0 || reason.Cause == queue.Excluded && j.function != nil
+	switch {
+	case !sawNoWorker:
+	case s.host == nil && j.size.Get("gpus") > 0:
+		text = "waits for an offer; only a framework with the capability GPUResources gets gpus"
+	case j.function != nil:
+		text = fmt.Sprintf("waits: the master has not offered role %s room for %s on a suitable worker with the function %.200q",
+			j.Role, j.Needs, j.function.name)
+	default:
+		text = fmt.Sprintf("waits: the master has not offered role %s room for %s", j.Role, j.Needs)
+	}
+	return reason, text
+}
+
+// standing is what the master has last said on this connection. It is nil if the master says nothing, like Mesos.
+type standing msg.Standing
+
+// limitOf returns the limit that holds a role back.
+func (st *standing) limitOf(name role.Name) (_ msg.RoleAtLimit, isAtLimit bool) {
+	if st == nil {
+		return msg.RoleAtLimit{}, false
+	}
+
+	at, found := slices.BinarySearchFunc(st.AtLimit, name, func(l msg.RoleAtLimit, name role.Name) int { return cmp.Compare(l.Role, name) })
+	if !found {
+		return msg.RoleAtLimit{}, false
+	}
+	return st.AtLimit[at], true
+}
+
+func (st *standing) isRecovering() bool { return st != nil && st.Recovering }
+
+// listsAllFunctions reports whether there are workers, and each of them lists its functions.
+func (st *standing) listsAllFunctions() bool { return st != nil && st.Workers > 0 && !st.AnyFunction }
+
+// lacks reports whether there are workers, but none with the function f, which may be nil.
+func (st *standing) lacks(f *function) bool {
+	if f == nil || !st.listsAllFunctions() {
+		return false
+	}
+	return !slices.ContainsFunc(f.attributes, func(name string) bool { return slices.Contains(st.Functions, name) })
+}

@@ -11,8 +11,21 @@ import (
 // markInterrupted labels the last status of a task that has ended because the agent stopped or restarted. So its scheduler can tell
 // lost work from failed work (docs/failures.md §6).
 func (m *Machine) markInterrupted(t *task, st msg.TaskStatus) msg.TaskStatus {
-	if m.isInterrupted(t, st) {
-		st.Labels = append(slices.Clip(st.Labels), resource.Label{Key: taskmeta.InterruptedLabel})
+	if !m.isInterrupted(t, st) {
+		return st
+	}
+
+	st = withLabel(st, taskmeta.InterruptedLabel)
+	if (m.ending || m.closing) && taskmeta.MayHaveCrashed(st) {
+		st = withLabel(st, taskmeta.NoCrashLabel)
+	}
+	return st
+}
+
+// withLabel returns st with a label, unless it has that already.
+func withLabel(st msg.TaskStatus, key string) msg.TaskStatus {
+	if !taskmeta.HasLabel(st.Labels, key) {
+		st.Labels = append(slices.Clip(st.Labels), resource.Label{Key: key})
 	}
 	return st
 }

@@ -59,6 +59,8 @@ type (
 	OnInverseOffers struct{ Offers []msg.InverseOffer }
 	// OnInverseRescinded calls InverseOfferRescinded of an InverseOfferHandler.
 	OnInverseRescinded struct{ Offer msg.OfferID }
+	// OnStanding calls StandingChanged of a StandingHandler.
+	OnStanding struct{ Standing msg.Standing }
 	// OnError calls Error.
 	OnError struct {
 		Message string
@@ -123,6 +125,13 @@ func (c OnInverseRescinded) Invoke(s Scheduler, d Driver) {
 	}
 }
 
+// Invoke calls StandingChanged, if s has it.
+func (c OnStanding) Invoke(s Scheduler, d Driver) {
+	if h, ok := s.(StandingHandler); ok {
+		h.StandingChanged(d, c.Standing)
+	}
+}
+
 // Invoke calls Error.
 func (c OnError) Invoke(s Scheduler, d Driver) { s.Error(d, masterError(c)) }
 
@@ -146,6 +155,7 @@ func (OnError) isCallback()            {}
 func (OnOperation) isCallback()        {}
 func (OnInverseOffers) isCallback()    {}
 func (OnInverseRescinded) isCallback() {}
+func (OnStanding) isCallback()         {}
 
 // An ExecutorCallback is one call on an [Executor], as a value. The rules are the same as for [Callback].
 type ExecutorCallback interface {

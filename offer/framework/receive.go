@@ -45,6 +45,10 @@ func (s *SchedulerSession) receive(m msg.Message) error {
 		return s.updateAnswered(m)
 	case msg.Failure:
 		s.fail(m)
+	case msg.Heartbeat:
+		if m.Standing != nil {
+			s.emit(OnStanding{Standing: *m.Standing})
+		}
 	}
 	return nil
 }

@@ -1,10 +1,13 @@
 package master
 
 import (
+	"errors"
 	"fmt"
 
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 )
 
 // accept uses offers (docs/frameworks.md §2). It checks the list of offers, plans the operations in order on the resources of these
@@ -114,6 +117,10 @@ func (m *Machine) refuseTask(f *framework, t msg.TaskInfo, s msg.TaskState, reas
 	status := msg.TaskStatus{
 		Task: t.ID, Agent: t.Agent, State: s, Source: msg.SourceMaster, Reason: reason, Message: why.Error(), Time: m.now,
 	}
+	if errors.As(why, new(executorTakenError)) {
+		status.Labels = []resource.Label{{Key: taskmeta.ExecutorTakenLabel}}
+	}
+
 	m.countEnd(s)
 	m.toFramework(f, msg.Update{Status: status})
 	m.emit(TaskRefused{Framework: f.info.ID, Status: status})

@@ -39,6 +39,7 @@ type agent struct {
 	recount    agentRecount
 	trouble    trouble
 	health     msg.AgentHealth // zero while it is disconnected
+	noCrash    bool            // it leaves, or has lost its link, for a known cause; see taskmeta.NoCrashLabel
 }
 
 func (a *agent) report() AgentReport {

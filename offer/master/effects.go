@@ -73,6 +73,7 @@ func (m *Machine) answer(seq uint64, r Result, err error) {
 }
 
 func (m *Machine) emit(e Event) {
+	m.standings.note(e)
 	m.emitted++
 	m.out.Events = append(m.out.Events, e)
 }

@@ -8,16 +8,18 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
+// MaxRoles returns how many roles a framework may have.
+func (m *Machine) MaxRoles() int {
+	return min(m.cfg.Bounds.Names.Roles, m.cfg.Allocator.Bounds.PerRole.Roles)
+}
+
 // answerUpdate handles UpdateFramework, and sends the result to a scheduler that asks for it.
 func (m *Machine) answerUpdate(f *framework, b msg.UpdateFramework) error {
 	err := m.updateFramework(f, b)
 	if !b.WantsAnswer {
 		return err
 	}
-	answer := msg.UpdateFrameworkAnswer{MaxRoles: role.DefaultMaxRoles}
-	if most := m.cfg.Bounds.Names.Roles; most > 0 {
-		answer.MaxRoles = most
-	}
+	answer := msg.UpdateFrameworkAnswer{MaxRoles: m.MaxRoles()}
 	if err != nil {
 		cause := err
 		if len(b.Framework.Roles) > answer.MaxRoles {

@@ -19,6 +19,8 @@ type Standing struct {
 // RoleAtLimit names the limit that holds a role back.
 type RoleAtLimit struct {
 	Role    role.Name
-	Limited role.Name // the role that has the limit: Role, or an ancestor
-	Limit   resource.Quantities
+	Limited role.Name       // the role that has the limit: Role, or an ancestor
+	Limit   resource.Limits // empty if the framework's principal may not read it
+	// AwaitsAgents says that the limit is not known to be reached. After a failover, agents are missing whose tasks may count for it.
+	AwaitsAgents bool
 }

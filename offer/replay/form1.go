@@ -157,6 +157,7 @@ msg.FrameworkUpdated Framework
 msg.FromExecutor Executor Data
 msg.HTTPCheck Port Path Scheme Statuses
 msg.HealthCheckInfo CheckInfo Failures Grace
+msg.Heartbeat -
 msg.InverseOffer ID Framework Agent Hostname Window
 msg.InverseOffers Offers
 msg.Kill Task Agent Policy

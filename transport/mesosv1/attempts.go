@@ -11,25 +11,31 @@ import (
 // attemptHeader carries the Session and the Attempt of a SUBSCRIBE, for which Mesos has no fields.
 const attemptHeader = "Proffer-Attempt"
 
+// standingHeader carries its WantsStanding.
+const standingHeader = "Proffer-Standing"
+
 type attemptKey struct{}
 
-// withAttempt returns the context for the requests of a subscription. So the header follows redirects.
+// withAttempt returns the context for the requests of a subscription. So the headers follow redirects.
 func withAttempt(ctx context.Context, s msg.Subscribe) context.Context {
-	if s.Session.IsZero() {
-		return ctx
-	}
-	return context.WithValue(ctx, attemptKey{}, fmt.Sprintf("%x %d", s.Session[:], s.Attempt))
+	return context.WithValue(ctx, attemptKey{}, s)
 }
 
-// writeAttempt sets the header from the request's context.
+// writeAttempt sets the headers from the request's context.
 func writeAttempt(r *http.Request) {
-	if text, ok := r.Context().Value(attemptKey{}).(string); ok {
-		r.Header.Set(attemptHeader, text)
+	s, _ := r.Context().Value(attemptKey{}).(msg.Subscribe)
+	if !s.Session.IsZero() {
+		r.Header.Set(attemptHeader, fmt.Sprintf("%x %d", s.Session[:], s.Attempt))
+	}
+	if s.WantsStanding {
+		r.Header.Set(standingHeader, "1")
 	}
 }
 
-// readAttempt completes a subscription from the header, if the request has it.
+// readAttempt completes a subscription from the headers, if the request has them.
 func readAttempt(r *http.Request, s *msg.Subscribe) error {
+	s.WantsStanding = r.Header.Get(standingHeader) != ""
+
 	text := r.Header.Get(attemptHeader)
 	if text == "" {
 		return nil

@@ -74,7 +74,7 @@ func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c wi
 	}
 	address := s.address(r)
 	how := wire.FormOf(first.Framework.Capabilities, &address, content)
-	how.Extended = r.Header.Get(extendedHeader) != ""
+	how.Extended = r.Header.Get(extendedHeader) != "" || first.WantsStanding
 	stream := newStream(w, principal, how, first.Framework.FailoverTimeout)
 	batches := r.Header.Get(batchesHeader) != ""
 	begin := func() error {
@@ -83,6 +83,7 @@ func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c wi
 		}
 		w.Header().Set("Mesos-Stream-Id", stream.id)
 		w.Header().Set(hintsHeader, "1")
+		writeMaxRoles(w.Header(), p.maxRoles)
 		return beginRecords(w, r, content)
 	}
 	if c.Refusal != nil {

@@ -63,15 +63,16 @@ type Stream struct {
 	// Subscribed is the master's answer. It has the framework's id.
 	Subscribed msg.Subscribed
 
-	client  *Client
-	master  string // URL of the leader
-	id      string // Mesos-Stream-Id
-	hints   bool   // the master accepts hints
-	batches bool   // the master accepts several acknowledgements in one call
-	body    io.ReadCloser
-	read    *bufio.Reader
-	cancel  context.CancelCauseFunc
-	ctx     context.Context
+	client   *Client
+	master   string // URL of the leader
+	id       string // Mesos-Stream-Id
+	hints    bool   // the master accepts hints
+	batches  bool   // the master accepts several acknowledgements in one call
+	maxRoles int    // of a framework; 0: unknown
+	body     io.ReadCloser
+	read     *bufio.Reader
+	cancel   context.CancelCauseFunc
+	ctx      context.Context
 }
 
 // Subscribe opens a framework's subscription and waits for the master's answer to it. The subscription ends with ctx.
@@ -106,7 +107,8 @@ func (c *Client) open(ctx context.Context, masters string, sub msg.Subscribe) (*
 		return nil, err
 	}
 	return &Stream{client: c, master: master, id: answer.Header.Get("Mesos-Stream-Id"), hints: answer.Header.Get(hintsHeader) != "",
-		batches: answer.Header.Get(batchesHeader) != "", body: answer.Body, read: bufio.NewReader(answer.Body), cancel: cancel, ctx: ctx}, nil
+		batches: answer.Header.Get(batchesHeader) != "", maxRoles: readMaxRoles(answer.Header),
+		body: answer.Body, read: bufio.NewReader(answer.Body), cancel: cancel, ctx: ctx}, nil
 }
 
 // silence is the number of missing heartbeats after which the client ends the subscription.
@@ -117,8 +119,8 @@ func (s *Stream) silenceLimit() time.Duration {
 }
 
 // Next waits for the next event: msg.Offers, msg.Rescind, msg.Update, msg.Failure, msg.FromExecutor, msg.InverseOffers,
-// msg.RescindInverse or msg.UpdateOperation. It skips heartbeats. An error ends the subscription: subscribe again with the framework's id.
-// Only one goroutine may call Next; any number may call the other methods.
+// msg.RescindInverse or msg.UpdateOperation. It skips heartbeats without a Standing. An error ends the subscription: subscribe again with
+// the framework's id. Only one goroutine may call Next; any number may call the other methods.
 func (s *Stream) Next() (msg.Message, error) {
 	for {
 		m, err := s.next()
@@ -128,6 +130,9 @@ func (s *Stream) Next() (msg.Message, error) {
 		}
 		switch m := m.(type) {
 		case msg.Heartbeat:
+			if m.Standing != nil {
+				return m, nil
+			}
 		case msg.Error:
 			err := fmt.Errorf("%w: %s", ErrSubscription, m.Message)
 			s.cancel(err)

@@ -77,6 +77,7 @@ func Wrap(inner transport.Transport, o Options) *Server {
 // Open opens the master's port. Subscriptions over HTTP are links of this port. If several ports are open, schedulers reach the latest.
 func (s *Server) Open(ctx context.Context, self msg.Node, in transport.Inbox) (transport.Port, error) {
 	p := newPort(s, in)
+	p.maxRoles = maxRolesOf(in)
 	p.files = newFileLinks(p, in)
 	p.in.to = p.files
 	inner, err := s.inner.Open(ctx, self, p.in)

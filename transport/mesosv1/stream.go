@@ -84,6 +84,10 @@ func size(m msg.Message) int {
 		return len(m.Status.Data) + len(m.Status.Message)
 	case msg.FromExecutor:
 		return len(m.Data)
+	case msg.Heartbeat:
+		if m.Standing != nil {
+			return 100 * (len(m.Standing.AtLimit) + len(m.Standing.Functions))
+		}
 	case msg.Offers:
 		return 1000 * len(m.Offers)
 	case msg.ExecutorMessage:

@@ -2,11 +2,22 @@ package taskmeta
 
 import "github.com/proffer-go/proffer/offer/msg"
 
-// MayHaveCrashed reports whether the last status of a lost task leaves open that its agent's process has died.
+// NoCrashLabel is in the last status of a lost task if the cause is known, but its state and its reason would also fit a crash of the
+// agent. Such causes are an orderly stop, an operator's order, and a pause of the master.
+const NoCrashLabel = "proffer/no-crash"
+
+// MayHaveCrashed reports whether the last status of a lost task leaves open that its agent's process died while it had the task. The
+// master's answer for an unknown task does not count, because only an outage of the master or the scheduler leads to that question.
 func MayHaveCrashed(s msg.TaskStatus) bool {
+	if HasLabel(s.Labels, NoCrashLabel) || s.NeverStarted(msg.TaskHistory{}) {
+		return false
+	}
+
 	switch s.Reason {
-	case msg.ReasonAgentDisconnected, msg.ReasonAgentRemoved, msg.ReasonAgentRestarted:
+	case msg.ReasonAgentDisconnected, msg.ReasonAgentRemoved, msg.ReasonExecutorReregistrationTimeout:
 		return true
+	case msg.ReasonAgentRestarted:
+		return s.State == msg.TaskFailed // else it was not delivered
 	}
 	return s.State == msg.TaskFailed && HasLabel(s.Labels, InterruptedLabel)
 }

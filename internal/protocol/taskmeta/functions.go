@@ -3,7 +3,6 @@ package taskmeta
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"net/url"
 	"strings"
 
 	"github.com/proffer-go/proffer/offer/msg"
@@ -14,14 +13,15 @@ const FunctionsAttribute = "proffer/functions"
 
 const (
 	functionPrefix = "proffer/function/"
-	longestKey     = 64 // bytes in an attribute's name; a longer key is replaced by its hash
+	plainBytes     = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
+	longestKey     = 64 // bytes in an attribute's name; a longer or unusual key is replaced by its hash
 )
 
 // FunctionAttribute returns the name of the attribute for a key of host.Executors. Each key needs a name of its own, because a
 // constraint reads only the first attribute of a name.
 func FunctionAttribute(key string) string {
-	if escaped := url.QueryEscape(key); len(escaped) <= longestKey {
-		return functionPrefix + escaped
+	if len(key) <= longestKey && strings.Trim(key, plainBytes) == "" {
+		return functionPrefix + key
 	}
 
 	sum := sha256.Sum256([]byte(key))

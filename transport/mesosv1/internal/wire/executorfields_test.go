@@ -44,7 +44,8 @@ func TestExecutorMessagesArrive(t *testing.T) {
 					require.Equal(t, text, second)
 					require.Equal(t, back, same)
 					require.Empty(t, slices.DeleteFunc(missing(reflect.ValueOf(back)), func(field string) bool {
-						return slices.Contains([]string{"AgentInfo.IP", "AgentInfo.TLS", "SubscribeExecutor.Container", "LaunchOnExecutor.Group", "FrameworkInfo.Constraints"}, field)
+						return slices.Contains([]string{"AgentInfo.IP", "AgentInfo.TLS", "SubscribeExecutor.Container", "LaunchOnExecutor.Group", "FrameworkInfo.Constraints",
+							"Heartbeat.Standing"}, field)
 					}), text)
 				})
 			})

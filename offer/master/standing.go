@@ -1,0 +1,185 @@
+package master
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+)
+
+const (
+	// standingDelay is the time from a change to the review of the standings. So a busy master reviews once a second, and not for each task.
+	standingDelay = time.Second
+	// recoveryDelay replaces it for the progress of a failover, which schedulers wait for.
+	recoveryDelay = 100 * time.Millisecond
+	// standingBytes limits each list of a standing, so that it fits into a message.
+	standingBytes = 2 << 20
+)
+
+// standings keeps the schedulers up to date that have asked for their msg.Standing.
+type standings struct {
+	sent    map[offer.FrameworkID]*msg.Standing // the last one for each of these schedulers; nil: none yet
+	workers *msg.Standing                       // the fields about agents; nil: they may have changed
+	limits  map[role.Name]resource.Limits       // of the roles that have one
+	alarm   alarm
+	due     bool     // the review is at the end of this step
+	stale   bool     // agents or limits have changed since the last review
+	seen    progress // after the last step
+}
+
+// progress shows whether a step may have changed a standing. So an idle master plans no review.
+type progress struct {
+	events   uint64
+	awaited  int // agents that have not returned since the failover
+	failover offer.Failover
+}
+
+func (s *standings) init() {
+	s.sent = map[offer.FrameworkID]*msg.Standing{}
+	s.limits = map[role.Name]resource.Limits{}
+	s.alarm.ring = func() { s.due = true }
+}
+
+// subscribe notes what a framework's new scheduler wants.
+func (s *standings) subscribe(id offer.FrameworkID, wanted bool) {
+	delete(s.sent, id)
+	if wanted {
+		s.sent[id] = nil
+	}
+}
+
+func (s *standings) wantedBy(id offer.FrameworkID) bool {
+	_, wanted := s.sent[id]
+	return wanted
+}
+
+// note follows the master's events.
+func (s *standings) note(e Event) {
+	switch e := e.(type) {
+	case AgentAdded, AgentUpdated, AgentRemoved, AgentRecovered, AgentUnreachable, AgentGone, AgentForgotten:
+		s.workers = nil
+		s.stale = true
+	case FrameworkRemoved:
+		delete(s.sent, e.Framework)
+	case QuotaChanged:
+		s.stale = true
+		for _, c := range e.Configs {
+			delete(s.limits, c.Role)
+			if !c.Limits.IsEmpty() {
+				s.limits[c.Role] = c.Limits
+			}
+		}
+	}
+}
+
+// reviewStandings runs at the end of each step. It sends the standings that have changed, or plans to.
+func (m *Machine) reviewStandings(in msg.Input) {
+	s := &m.standings
+	if len(s.sent) == 0 {
+		s.due = false
+		return
+	}
+
+	before := s.seen
+	s.seen = progress{events: m.emitted, awaited: len(m.recovered), failover: m.alloc.Failover()}
+	useMayDiffer := s.seen.events != before.events || m.isSchedulersCall(in)
+
+	switch {
+	case s.due:
+		s.due, s.stale = false, false
+		limits := newLimitReview(m)
+		for _, id := range keysInOrder(s.sent, cmp.Compare[offer.FrameworkID]) {
+			m.sendStanding(m.frameworks[id], limits)
+		}
+	case s.seen.awaited != before.awaited, s.seen.failover != before.failover:
+		m.planReview(recoveryDelay)
+	case s.stale, len(s.limits) > 0 && useMayDiffer:
+		m.planReview(standingDelay)
+	}
+}
+
+func (m *Machine) isSchedulersCall(in msg.Input) bool {
+	envelope, _ := in.(msg.Envelope)
+	l := m.links[envelope.Link]
+	return l != nil && l.framework != nil
+}
+
+// planReview lets the next review happen after delay at the latest.
+func (m *Machine) planReview(delay time.Duration) {
+	if a := &m.standings.alarm; !a.isSet() || a.at > m.now.Add(delay) {
+		m.ringAfter(a, delay)
+	}
+}
+
+// sendStanding sends the standing of f, unless its scheduler has it already.
+func (m *Machine) sendStanding(f *framework, limits *limitReview) {
+	s := &m.standings
+	if s.workers == nil {
+		s.workers = m.describeWorkers()
+	}
+
+	standing := *s.workers
+	standing.Recovering = m.alloc.Failover().WithholdsRoom
+	standing.AtLimit = limits.rolesAtLimit(f)
+
+	if last := s.sent[f.info.ID]; last == nil || !sameStanding(*last, standing) {
+		s.sent[f.info.ID] = &standing
+		m.toFramework(f, msg.Heartbeat{Standing: &standing})
+	}
+}
+
+func sameStanding(a, b msg.Standing) bool {
+	sameWorkers := a.Workers == b.Workers && a.AnyFunction == b.AnyFunction && slices.Equal(a.Functions, b.Functions)
+	return sameWorkers && a.Recovering == b.Recovering && slices.EqualFunc(a.AtLimit, b.AtLimit, sameLimit)
+}
+
+// describeWorkers returns the part of a standing that is the same for all frameworks.
+func (m *Machine) describeWorkers() *msg.Standing {
+	var s msg.Standing
+	functions := functionSet{names: map[string]bool{}}
+	add := func(attributes resource.Attributes) {
+		functions.add(attributes)
+		if _, listed := attributes.First(taskmeta.FunctionsAttribute); !listed {
+			s.AnyFunction = true
+		}
+	}
+
+	for _, a := range m.agents { // any order: the names are sorted
+		s.Workers += countIf(a.link != nil)
+		add(a.info.Attributes)
+	}
+	for _, a := range m.recovered { // any order: the names are sorted
+		add(a.Info.Attributes)
+	}
+	for _, a := range m.unreachable.all { // one without a list does not count: it would hide misspelt names for weeks
+		functions.add(a.attributes)
+	}
+
+	if functions.bytes > standingBytes {
+		s.AnyFunction = true
+	} else {
+		s.Functions = slices.Sorted(maps.Keys(functions.names))
+	}
+	return &s
+}
+
+// functionSet collects the names of the attributes that stand for functions.
+type functionSet struct {
+	names map[string]bool
+	bytes int
+}
+
+func (s *functionSet) add(attributes resource.Attributes) {
+	for a := range attributes.All() {
+		if taskmeta.IsFunctionAttribute(a.Name) && !s.names[a.Name] {
+			s.names[a.Name] = true
+			s.bytes += len(a.Name)
+		}
+	}
+}

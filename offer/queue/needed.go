@@ -29,7 +29,7 @@ func (q *Queue) AgentsNeeded(kinds ...offer.AgentSpec) []int {
 	f.lobby.beginPoll()
 	f.endWindows()
 	f.updateOffline()
-	s := scaler{q: f, kinds: kinds, counts: counts}
+	s := scaler{q: f, kinds: kinds}
 	for _, kind := range kinds {
 		s.addKind(kind)
 	}
@@ -47,6 +47,10 @@ func (q *Queue) AgentsNeeded(kinds ...offer.AgentSpec) []int {
 	}
 	for _, l := range sortedLines(maps.Keys(f.lobby.skipping)) { // their keys may be full only for later jobs
 		s.placeKey(l)
+	}
+
+	for _, g := range s.needed {
+		counts[g.kind]++
 	}
 	return counts
 }
@@ -79,8 +83,14 @@ type scaler struct {
 	q       *Queue
 	kinds   []offer.AgentSpec
 	samples []*agent // an agent of each kind that is not in the queue; nil: the kind is invalid
-	counts  []int
+	needed  []neededAgent
 	added   int
+}
+
+// neededAgent is an agent that the scaler has added for a job.
+type neededAgent struct {
+	id   offer.AgentID
+	kind int
 }
 
 func (s *scaler) addKind(kind offer.AgentSpec) {
@@ -104,13 +114,53 @@ func (s *scaler) add(kind offer.AgentSpec) (offer.AgentID, bool) {
 
 // placeKey places the jobs of a key in their order. That includes those that can start only on new agents.
 func (s *scaler) placeKey(l *keyLine) {
+	var skipped []*job
 	for n := l.waiting.First; n != nil; {
-		j, next := n.Item, n.Next()
-		if (l.isFullFor(j) || !s.place(j)) && !s.q.isSkipped(j) {
+		j := n.Item
+		n = n.Next()
+
+		switch {
+		case !l.isFullFor(j) && s.placeBefore(j, skipped):
+		case !s.q.isSkipped(j):
 			return
+		case len(skipped) == 0 || !j.isLike(skipped[len(skipped)-1]):
+			skipped = append(skipped, j)
 		}
-		n = next
 	}
+}
+
+// placeBefore is like place, for a job that has passed skipped jobs of its key. It avoids the kinds that would make one of these
+// possible, because that one would get the key back, and hold up j.
+func (s *scaler) placeBefore(j *job, skipped []*job) bool {
+	if len(skipped) == 0 {
+		return s.place(j)
+	}
+
+	samples := slices.Clone(s.samples)
+	defer func() { s.samples = samples }()
+
+	isPossible := func(other *job) bool { return !s.q.isSkipped(other) }
+	for {
+		before := len(s.needed)
+		if !s.place(j) {
+			return false
+		}
+		if len(s.needed) == before || !slices.ContainsFunc(skipped, isPossible) {
+			return true
+		}
+
+		s.q.unstart(j.run)
+		s.samples[s.needed[before].kind] = nil
+		s.removeAfter(before)
+	}
+}
+
+// removeAfter removes all but the first n of the needed agents.
+func (s *scaler) removeAfter(n int) {
+	for _, g := range s.needed[n:] {
+		_ = s.q.RemoveAgent(s.q.now, g.id) // it was just added
+	}
+	s.needed = s.needed[:n]
 }
 
 // place starts j if agents can help it, and reports whether it did.
@@ -124,7 +174,15 @@ func (s *scaler) place(j *job) bool {
 	}
 	m := j.class.match
 	kind := slices.IndexFunc(s.samples, func(g *agent) bool { return s.couldHold(g, j) && (m == nil || m.allows(&g.spec)) })
-	return s.addUntilStart(j, kind) || s.placeBesideGuarantees(j)
+
+	before := len(s.needed)
+	if s.addUntilStart(j, kind) || s.placeBesideGuarantees(j) {
+		return true
+	}
+	if kind < 0 { // else only the bound on agents has stopped it
+		s.removeAfter(before)
+	}
+	return false
 }
 
 // couldHold reports whether a sample, which may be nil, has room for a member of j.
@@ -138,22 +196,17 @@ func (s *scaler) placeOnNamed(j *job) bool {
 	if m == nil || m.hosts == nil {
 		return false
 	}
-	var added []int
+	before := len(s.needed)
 	for i, kind := range s.kinds {
 		if !s.couldHold(s.samples[i], j) || !m.allows(&kind) || q.AddAgent(q.now, kind) != nil {
 			continue
 		}
-		added = append(added, i)
+		s.needed = append(s.needed, neededAgent{kind.ID, i})
 		if q.startIfFits(j) || s.placeBesideGuarantees(j) {
-			for _, i := range added {
-				s.counts[i]++
-			}
 			return true
 		}
 	}
-	for _, i := range added {
-		_ = q.RemoveAgent(q.now, s.kinds[i].ID) // it was just added
-	}
+	s.removeAfter(before)
 	return false
 }
 
@@ -188,9 +241,9 @@ func (s *scaler) addOne(i int) bool {
 	if i < 0 {
 		return false
 	}
-	_, ok := s.add(s.samples[i].spec)
+	id, ok := s.add(s.samples[i].spec)
 	if ok {
-		s.counts[i]++
+		s.needed = append(s.needed, neededAgent{id, i})
 	}
 	return ok
 }

@@ -369,6 +369,7 @@ func (h *history) judgeStops(out queue.Batch) {
 		case v.Role == k.Role:
 		case h.cfg.Reclaim&queue.ForGuarantees != 0 && h.mayStopForGuarantee(k, v, running):
 			h.seen["stop for guarantee"]++
+		case h.mayStopInstead(k, v, running):
 		default:
 			h.want(h.cfg.Reclaim&queue.ForShares != 0 && h.mayStopForShare(k, v, running, after), "%s may not stop %s", k.ID, v.ID)
 			h.seen["stop for share"]++
@@ -385,6 +386,15 @@ func (h *history) mayStopForGuarantee(k, v *task, running []*task) bool {
 		}
 	}
 	return false
+}
+
+// mayStopInstead reports whether k could stop a job of its role, which could then stop v.
+func (h *history) mayStopInstead(k, v *task, running []*task) bool {
+	const both = queue.ForGuarantees | queue.ForPriority
+	return h.cfg.Reclaim&both == both && slices.ContainsFunc(running, func(spared *task) bool {
+		outranked := spared.Role == k.Role && h.priority(spared) < h.priority(k)
+		return outranked && h.mayStopForGuarantee(spared, v, append(except(running, spared), k))
+	})
 }
 
 func (h *history) mayStopForShare(k, v *task, running, after []*task) bool {

@@ -39,7 +39,7 @@ func (h *stopSearch) findSources(q *Queue, j *job) {
 	}
 	for from := (source{mine: j.leaf}); from.mine != q.root; from.mine, from.level = from.mine.parent, from.level+1 {
 		mine := from.mine
-		if mine.covers(j.demand(), 1) {
+		if h.isGuaranteedBy(mine, j) {
 			from.owner = mine
 		}
 		if len(mine.parent.kids) == 1 || h.rule == ForGuarantees && from.owner == nil {

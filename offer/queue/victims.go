@@ -11,6 +11,8 @@ type stopSearch struct {
 	rule       Reclaim
 	farthest   reach
 	gone       []*run // jobs that it treats as ended
+	inPlaceOf  []*run // it uses the guarantee of these jobs; see preferBorrowers
+	within     *set   // the agents that it may use; nil: all
 	inTurn     bool   // it tries the starts of this Poll like all others
 	skipsFresh bool   // it leaves out the starts of this Poll
 
@@ -71,7 +73,7 @@ func (h *stopSearch) run(q *Queue, j *job) outcome {
 		h.lastResort, h.chosen = true, nil
 		result = h.search(q, j, passes)
 	}
-	if result != noNeed || h.rule != ForGuarantees {
+	if result != noNeed || h.rule != ForGuarantees || h.inPlaceOf != nil {
 		return result
 	}
 	// The job fits, but perhaps only in room that is kept for another one. Borrowers must not hold up its guarantee.
@@ -98,6 +100,9 @@ func (h *stopSearch) spares(insists bool) bool {
 // search is run for the agents without a claim, and those whose claim passes.
 func (h *stopSearch) search(q *Queue, j *job, passes func(*claim) bool) outcome {
 	h.trial = q.newTrial(j, func(g *agent) bool {
+		if h.within != nil && !h.within.Has(g.index) {
+			return false
+		}
 		return !g.isDown(q.now, q.now, j.demand().takes()) && (g.claim == nil || passes(g.claim))
 	}, true)
 	h.books, h.cross, h.reach, h.postponed, h.open = true, false, ripeJobs, nil, nil

@@ -1,0 +1,52 @@
+package keep
+
+import "github.com/proffer-go/proffer/offer/internal/amount"
+
+// This file helps a job that is within its user's part, and still gets no room in the copy. That happens if a teammate keeps its team
+// the richer one, and the first job of another team leaves no agent for it.
+
+// overdueAfter is a number of long run times.
+const overdueAfter = 3
+
+// putOverdueFirst lets overdue jobs choose their room in the copy first. Jobs with kept room join them, so that they do not lose it.
+func (m *model) putOverdueFirst() {
+	k := m.k
+
+	found := false
+	for i := range k.shaped.All() {
+		if s := k.clients[i].firstWaiting(); s != nil && m.isOverdue(s) {
+			x := &m.clients[i]
+			x.node.FirstBelow = k.shareWithJob(&x.used, s) - tiny
+			found = true
+		}
+	}
+	if !found {
+		return
+	}
+
+	for i := range k.shaped.All() {
+		if x := &m.clients[i]; k.keptFor(k.clients[i].shapes...) > 0 {
+			x.node.FirstBelow = max(x.node.FirstBelow, k.books.Share(x.longRunning)+tiny)
+		}
+	}
+}
+
+// isOverdue reports whether the client of s has started nothing for long, although its user would stay within their part.
+func (m *model) isOverdue(s *shape) bool {
+	k, c := m.k, s.client
+	waited := k.now() - max(s.since, c.launched)
+	if s.isSearch() || waited <= times(overdueAfter, k.runTimes.scale()) {
+		return false
+	}
+
+	user := m.clients[c.index].user
+	share := max(k.shareWithJob(&m.used[user].Vec, s), k.books.Holdings(c.index).PastOfUser)
+	return c.fair.parts > 0 && share*c.fair.parts <= 1+tiny
+}
+
+// shareWithJob returns the share of held and one job of s together.
+func (k *Keeper) shareWithJob(held *amount.Vec, s *shape) float64 {
+	sum := amount.Scaled(&s.unit, s.Members)
+	sum.Add(held)
+	return k.books.Share(sum)
+}

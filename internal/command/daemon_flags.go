@@ -221,8 +221,8 @@ func offerFlags(f *cli.Flags, cfg *offer.Config, subscriptions *int, byDefault s
 		"Without it, the rules v2 pack them onto the fullest agents, so that whole agents stay free for large tasks")
 	halfLife := f.Duration("half-life", 0, "`TIME` after which past use counts half in the shares of roles and users, such as 168h; "+
 		"0: only present use counts")
-	lend := f.Duration("lend", 0, "lend idle resources to preemptible work. `TIME`, such as 30s, is the longest grace period that it gets "+
-		"when regular work needs them; 0: lend nothing")
+	lend := f.Duration("lend", 0, "lend idle resources to preemptible work. `TIME`, such as 30s, is its grace period "+
+		"when regular work needs them, unless it names a shorter one; 0: lend nothing")
 	return func() error {
 		room, err := time.ParseDuration(*keep)
 		switch {

@@ -39,11 +39,16 @@ func lent(t *testing.T, n byte) *rig {
 	return r
 }
 
-// launchRegular launches a command of framework F2, and returns the tasks that are killed for it.
-func (r *rig) launchRegular(id msg.TaskID, needs resource.Resources, labels ...resource.Label) (victims []msg.TaskID) {
+// regularLaunch returns the launch of a command of framework F2.
+func regularLaunch(id msg.TaskID, needs resource.Resources, labels ...resource.Label) msg.RunTasks {
 	b := run(true, id)
 	b.Framework.ID, b.Tasks[0] = "F2", msg.TaskInfo{ID: id, Resources: needs, Command: &msg.CommandInfo{Value: "x"}, Labels: labels}
-	r.master(b)
+	return b
+}
+
+// launchRegular returns the tasks that are killed for a regularLaunch.
+func (r *rig) launchRegular(id msg.TaskID, needs resource.Resources, labels ...resource.Label) (victims []msg.TaskID) {
+	r.master(regularLaunch(id, needs, labels...))
 	r.advance(100 * time.Millisecond)
 	for _, e := range r.last.Sends {
 		if kill, is := e.Body.(msg.KillOnExecutor); is {
@@ -214,4 +219,30 @@ func TestWaitingLaunchesCanGoElsewhere(t *testing.T) {
 			require.True(t, r.lastStatus(task.ID).NeverStarted(msg.TaskHistory{Checkpoint: true}), "%s, drain: %v", task.ID, drains)
 		}
 	}
+}
+
+func TestGracePeriodOfAVictim(t *testing.T) {
+	for own, want := range map[time.Duration]time.Duration{0: 20 * time.Second, time.Second: time.Second} {
+		r, victim := lent(t, 3), borrow(false, "t4")
+		victim.Tasks[0].Kill.Grace = own
+		r.master(victim)
+
+		r.master(regularLaunch("own", someCPUs(1)))
+		r.advance(100 * time.Millisecond)
+		require.True(t, r.sent(msg.KillOnExecutor{Task: "t4", Policy: msg.KillPolicy{Grace: want}}))
+
+		r.advance(want)
+		require.Empty(t, r.last.Stops, "its executor goes on")
+	}
+}
+
+func TestReservationIsNotOverbookedAfterLending(t *testing.T) {
+	r, op := lent(t, 4), reserve("", "cpus(etl):1")
+	r.apply(1, op)
+	r.master(msg.AgentReregistered{Agent: "S1"})
+
+	require.Equal(t, []msg.TaskID{"t4"}, r.launchRegular("own", reservation.Op(op).(reservation.Reserve).Resources))
+	require.False(t, r.hasStarted("own"))
+	r.update(execLink, "t4", msg.TaskKilled, 9)
+	require.True(t, r.hasStarted("own"))
 }

@@ -50,7 +50,10 @@ func (o *operator) why() error {
 			lines = append(lines, a.Sentence(t.Run))
 		}
 	}
-	if slices.ContainsFunc(found, func(t taskRow) bool { return t.ID == "" }) || t.Run == "" && !t.Ended && name != t.Name && name != string(t.ID) {
+
+	notStarted := func(t taskRow) bool { return t.ID == "" || t.report.State == msg.TaskStaging }
+	namesFramework := t.Run == "" && name != t.Name && name != string(t.ID)
+	if slices.ContainsFunc(found, notStarted) || namesFramework && !t.Ended {
 		waiting, err := askMaster[master.WaitingResult](o, msg.GetWaiting{Framework: t.Framework})
 		if err != nil {
 			return err

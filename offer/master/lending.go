@@ -2,6 +2,7 @@ package master
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"time"
 
@@ -103,6 +104,27 @@ func (m *Machine) startMember(t *task) {
 	if a := m.agents[t.Agent]; t.State == msg.TaskStaging && a.capabilities.Lending {
 		m.toAgent(a, msg.StartMember{Framework: t.Framework, Task: t.ID})
 	}
+}
+
+// awaitedStops returns a reason for each role in which a launched task of f waits for borrowers. f may be nil.
+func (m *Machine) awaitedStops(f *framework) map[role.Name]string {
+	if f == nil || m.lend() == 0 || m.borrows(f.info) {
+		return nil
+	}
+
+	reasons := map[role.Name]string{}
+	for _, t := range sortedValues(f.tasks, cmp.Compare[msg.TaskID]) {
+		a := m.agents[t.Agent]
+		if t.State != msg.TaskStaging || a == nil || reasons[t.Role] != "" {
+			continue
+		}
+
+		if books, _ := m.alloc.Agent(t.Agent); !books.Overbooked.IsEmpty() {
+			reasons[t.Role] = fmt.Sprintf("its task starts on %s when preemptible work there has stopped; that has a grace period of up to %v",
+				a.info.Hostname, m.lend())
+		}
+	}
+	return reasons
 }
 
 // countPreemption is called with each new status of a task. At Bounds.Roles it forgets the roles that the allocator no longer knows.

@@ -69,6 +69,7 @@ type lenderBooks struct{ a *Allocator }
 
 func (b lenderBooks) agents() *table[AgentID, agent] { return &b.a.agents }
 func (b lenderBooks) roles() iter.Seq[role.Name]     { return maps.Keys(b.a.roles.at) }
+func (b lenderBooks) hasRole(r role.Name) bool       { return b.a.roles.get(r) != nil }
 func (b lenderBooks) settings() *settings            { return &b.a.set }
 func (b lenderBooks) sizes() *amount.Sizes           { return b.a.sizes }
 func (b lenderBooks) hasFrameworks() bool            { return b.a.frameworks.len() > 0 }
@@ -110,4 +111,44 @@ func (b lenderBooks) handOver(id FrameworkID, take func(*agent, Use)) {
 		}
 	}
 	b.a.removeFramework(f)
+}
+
+func (b lenderBooks) allows(r role.Name, g *agent) bool { return !b.a.forbids(r, g) }
+func (b lenderBooks) cost(g *agent) float64             { return b.a.costOf(g) }
+
+func (b lenderBooks) packs() bool {
+	a := b.a
+	if fill, is := a.cfg.Policy.(byFill); is {
+		return fill == Pack()
+	}
+
+	hasFixedOrder := a.ranking.Cost != nil || a.cfg.AgentOrder == OrderByName
+	return hasFixedOrder || a.rules.PackTasks && a.keeper != nil
+}
+
+func (b lenderBooks) unusedGuarantees() (byName [][]unusedGuarantee) {
+	for name := range b.a.quota.Lacking().Len() {
+		if list := b.unusedGuaranteesOf(name); len(list) > 0 {
+			byName = append(byName, list)
+		}
+	}
+	return byName
+}
+
+func (b lenderBooks) unusedGuaranteesOf(name int) (list []unusedGuarantee) {
+	own := make([]int64, len(b.a.roles.list))
+	for n := range b.a.roles.all() {
+		need := b.a.quota.Account(n.index, name).Need
+		own[n.index] += need
+		if n.parent != nil {
+			own[n.parent.index] -= need
+		}
+	}
+
+	for n := range b.a.roles.all() {
+		if own[n.index] > 0 {
+			list = append(list, unusedGuarantee{n.name, name, own[n.index]})
+		}
+	}
+	return list
 }

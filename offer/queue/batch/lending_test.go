@@ -24,10 +24,12 @@ import (
 	"github.com/proffer-go/proffer/transport/inproc"
 )
 
-// lendingSite is a cluster with the roles "owner" and "guest", whose jobs are preemptible. It judges by what the executors see.
+// lendingSite is a cluster with the roles "owner", "other" and "guest", whose jobs are preemptible. It judges by what the executors see.
 type lendingSite struct {
 	*inproc.Cluster
 	t            testing.TB
+	policy       offer.Policy
+	totals       []resource.Resources // of the agents
 	schedulers   map[role.Name]*batch.Scheduler
 	jobs         map[queue.JobID]*lendingJob
 	useful, lost time.Duration // times cpus; of the tasks that have ended
@@ -37,6 +39,7 @@ type lendingSite struct {
 type lendingJob struct {
 	queue.Job
 	takes     time.Duration
+	submitted offer.Time
 	starts    []offer.Time // of members
 	preempted int
 	ended     bool
@@ -45,51 +48,62 @@ type lendingJob struct {
 type lendingTask struct {
 	job    *lendingJob
 	exec   *lendingExecutor
+	holds  resource.Resources
 	since  offer.Time
 	killed bool
 }
 
-var lendingAgent = resource.MustParse("cpus:8;mem:8192;disk:1000")
+const usualLend = 30 * time.Second
 
 func newLendingSite(t testing.TB, agents int, lend time.Duration, changes ...func(*batch.Config)) *lendingSite {
-	s := &lendingSite{Cluster: inproc.NewClusterOn(inproc.Config{Seed: 1, Latency: time.Millisecond}), t: t,
+	return newUnequalSite(t, slices.Repeat([]int{8}, agents), nil, lend, changes...)
+}
+
+func newUnequalSite(t testing.TB, cpus []int, policy offer.Policy, lend time.Duration, changes ...func(*batch.Config)) *lendingSite {
+	s := &lendingSite{Cluster: inproc.NewClusterOn(inproc.Config{Seed: 1, Latency: time.Millisecond}), t: t, policy: policy,
 		schedulers: map[role.Name]*batch.Scheduler{}, jobs: map[queue.JobID]*lendingJob{}, running: map[msg.TaskID]*lendingTask{}}
 	t.Cleanup(s.Close)
 	s.addMaster(lend)
-	for i := range agents {
-		s.AddAgent(msg.Node(fmt.Sprint("a", i)), msg.AgentInfo{Resources: lendingAgent},
+	for i, n := range cpus {
+		s.totals = append(s.totals, resource.MustParse(fmt.Sprintf("cpus:%d;mem:8192;disk:%d;ports:[9000-9019]", n, 125*n)))
+		s.AddAgent(msg.Node(fmt.Sprint("a", i)), msg.AgentInfo{Resources: s.totals[i]},
 			host.Executors{"": func(host.StartInfo) framework.Executor { return &lendingExecutor{s: s, agent: i} }})
 	}
-	for _, r := range []role.Name{"owner", "guest"} {
-		cfg := batch.Config{Now: s.Now, AtMostOnce: true, StoredLaunches: true,
-			Returned:  func(queue.JobID, msg.TaskStatus, []offer.AgentID) {},
-			Preempted: func(id queue.JobID, _ msg.TaskStatus) { s.jobs[id].preempted++ },
-			Ended: func(id queue.JobID, last msg.TaskStatus) {
-				if s.jobs[id].ended = true; last.State != msg.TaskFinished {
-					s.Fail(fmt.Errorf("job %s is lost: %v, %s, %s", id, last.State, last.Reason, last.Message))
-				}
-			}}
-		for _, change := range changes {
-			change(&cfg)
-		}
-		b, err := batch.New(cfg)
-		require.NoError(t, err)
-		info := msg.FrameworkInfo{Name: string(r), User: "u", Roles: []role.Name{r}, Checkpoint: true, FailoverTimeout: time.Hour,
-			Capabilities: msg.Capabilities{PartitionAware: true}}
-		if r == "guest" {
-			info.Labels = []resource.Label{{Key: msg.PreemptibleLabel}}
-		}
-		s.schedulers[r] = b
-		s.AddScheduler(info, b)
+	for _, r := range []role.Name{"owner", "guest", "other"} {
+		s.addScheduler(r, r == "guest", changes...)
 	}
 	s.pass(15 * time.Second)
 	return s
 }
 
+func (s *lendingSite) addScheduler(r role.Name, borrows bool, changes ...func(*batch.Config)) {
+	cfg := batch.Config{Now: s.Now, AtMostOnce: true, StoredLaunches: true,
+		Returned:  func(queue.JobID, msg.TaskStatus, []offer.AgentID) {},
+		Preempted: func(id queue.JobID, _ msg.TaskStatus) { s.jobs[id].preempted++ },
+		Ended: func(id queue.JobID, last msg.TaskStatus) {
+			if s.jobs[id].ended = true; last.State != msg.TaskFinished {
+				s.Fail(fmt.Errorf("job %s is lost: %v, %s, %s", id, last.State, last.Reason, last.Message))
+			}
+		}}
+	for _, change := range changes {
+		change(&cfg)
+	}
+	b, err := batch.New(cfg)
+	require.NoError(s.t, err)
+	info := msg.FrameworkInfo{Name: string(r), User: "u", Roles: []role.Name{r}, Checkpoint: true, FailoverTimeout: time.Hour,
+		Capabilities: msg.Capabilities{PartitionAware: true}}
+	if borrows {
+		info.Labels = []resource.Label{{Key: msg.PreemptibleLabel}}
+	}
+	s.schedulers[r] = b
+	s.AddScheduler(info, b)
+}
+
 func (s *lendingSite) addMaster(lend time.Duration) {
 	rules := offer.DefaultRules(offer.V2)
 	rules.Lend, rules.Interval = lend, time.Minute
-	s.AddMaster(master.Config{Allocator: offer.Config{Rules: rules}, PingTimeout: 5 * time.Minute, HeartbeatInterval: time.Hour})
+	s.AddMaster(master.Config{Allocator: offer.Config{Rules: rules, Policy: s.policy},
+		PingTimeout: 5 * time.Minute, HeartbeatInterval: time.Hour})
 }
 
 func (s *lendingSite) pass(d time.Duration) {
@@ -99,7 +113,7 @@ func (s *lendingSite) pass(d time.Duration) {
 }
 
 func (s *lendingSite) newJob(r role.Name, members, cpus int, takes time.Duration) (*lendingJob, msg.TaskInfo) {
-	j := &lendingJob{takes: takes, Job: queue.Job{ID: queue.JobID(fmt.Sprint(r, len(s.jobs))), Role: r, Count: members,
+	j := &lendingJob{takes: takes, submitted: s.Now(), Job: queue.Job{ID: queue.JobID(fmt.Sprint(r, len(s.jobs))), Role: r, Count: members,
 		Needs: resource.MustParse(fmt.Sprint("mem:64;cpus:", cpus, ";disk:", 125*cpus))}}
 	s.jobs[j.ID] = j
 	return j, msg.TaskInfo{Name: string(j.ID), Kill: msg.KillPolicy{Grace: time.Hour}, Executor: &msg.ExecutorInfo{ID: "e", Command: &msg.CommandInfo{Value: "e"}}}
@@ -109,6 +123,31 @@ func (s *lendingSite) submit(r role.Name, members, cpus int, takes time.Duration
 	j, task := s.newJob(r, members, cpus, takes)
 	require.NoError(s.t, s.schedulers[r].Submit(j.Job, task))
 	return j
+}
+
+func (j *lendingJob) startsWithin(d time.Duration) bool {
+	return len(j.starts) > 0 && j.starts[0].Sub(j.submitted) <= d
+}
+
+func (s *lendingSite) stops() (n int) {
+	for _, j := range s.jobs {
+		n += j.preempted
+	}
+	return n
+}
+
+// guarantee sets the owner's guarantee.
+func (s *lendingSite) guarantee(cpus int) {
+	q, err := quota.Parse("owner", fmt.Sprint("cpus:", cpus), "")
+	require.NoError(s.t, err)
+	require.NoError(s.t, s.Operate(msg.UpdateQuota{Configs: []quota.Config{q}}))
+}
+
+// reserve reserves resources for the owner.
+func (s *lendingSite) reserve(agent msg.Node, text string) error {
+	reserved, err := resource.MustParse(text).PushReservation(resource.Reservation{Type: resource.Dynamic, Role: "owner"})
+	require.NoError(s.t, err)
+	return s.Operate(msg.ChangeAgent{Agent: s.Agent(agent).Info().ID, Op: reservation.Reserve{Resources: reserved}})
 }
 
 func (s *lendingSite) workOf(t *lendingTask) time.Duration {
@@ -124,15 +163,17 @@ type lendingExecutor struct {
 
 func (e *lendingExecutor) LaunchTask(d framework.ExecutorDriver, info msg.TaskInfo) {
 	s, j := e.s, e.s.jobs[queue.JobID(info.Name)]
-	task := &lendingTask{job: j, exec: e, since: s.Now()}
+	task := &lendingTask{job: j, exec: e, holds: info.Resources.Unallocate().ToUnreserved(), since: s.Now()}
 	s.running[info.ID], j.starts = task, append(j.starts, s.Now())
-	var used resource.Resources
+	var used resource.Quantities
+	var ports resource.Resources
 	for _, t := range s.running {
 		if t.exec.agent == e.agent {
-			used = used.Add(t.job.Needs)
+			used = used.Add(t.holds.Quantities())
+			ports = ports.Add(t.holds.Named("ports"))
 		}
 	}
-	if !lendingAgent.Contains(used) {
+	if !s.totals[e.agent].ContainsQuantities(used) || ports.Quantity("ports") < used.Get("ports") {
 		s.Fail(fmt.Errorf("with %s, agent %d runs %s", info.ID, e.agent, used))
 	}
 	_ = d.SendStatus(msg.TaskStatus{Task: info.ID, State: msg.TaskRunning})
@@ -145,7 +186,7 @@ func (e *lendingExecutor) LaunchTask(d framework.ExecutorDriver, info msg.TaskIn
 
 func (e *lendingExecutor) KillTask(d framework.ExecutorDriver, id msg.TaskID, p msg.KillPolicy) {
 	if t := e.s.running[id]; t != nil {
-		if t.killed = true; t.job.Role == "owner" {
+		if t.killed = true; !t.job.Role.IsWithin("guest") {
 			e.s.Fail(fmt.Errorf("the regular task %s is stopped", id))
 		}
 		e.s.After(p.Grace, func() { e.end(d, id, msg.TaskKilled, &e.s.lost) })
@@ -241,13 +282,17 @@ func TestVolumeOfBorrowedDisk(t *testing.T) {
 	require.Len(t, younger.starts, 1, "reserved resources are not lent")
 }
 
-// Masters come back with another Lend, and agents restart. No agent runs more than it has, and no job is lost.
+// Masters come back with another Lend, agents restart, and borrowed resources are reserved. No agent is overbooked, and no job is lost.
 func TestLendingOverRestarts(t *testing.T) {
 	random, preempted := long.Rand(t), 0
 	lends := []time.Duration{0, 5 * time.Second, 30 * time.Second, 2 * time.Minute}
 	for range long.Or(t, 150, 3) {
 		s := newLendingSite(t, 3, lends[random.IntN(4)])
-		for range 30 {
+		for step := range 30 {
+			if step%10 == 5 {
+				_ = s.reserve(msg.Node(fmt.Sprint("a", step/10)), "cpus:2;disk:250") // an error: they are in use, or the agent is away
+			}
+
 			switch n := random.IntN(10); n {
 			case 0:
 				s.Kill(host.DefaultMaster)
@@ -279,9 +324,7 @@ func BenchmarkLending(b *testing.B) {
 			b.Run(fmt.Sprintf("jobs=%v/lend=%v", mean, lend), func(b *testing.B) {
 				for b.Loop() {
 					s, random := newLendingSite(b, cpus/8, lend), long.Rand(b)
-					q, err := quota.Parse("owner", "cpus:40", "")
-					require.NoError(b, err)
-					require.NoError(b, s.Operate(msg.UpdateQuota{Configs: []quota.Config{q}}))
+					s.guarantee(40)
 					for range cpus / 4 * (span/mean + 2) {
 						s.submit("guest", 1, 4, mean/2+time.Duration(random.Float64()*float64(mean)))
 					}

@@ -22,6 +22,9 @@ type conduct struct {
 	usedIDs map[msg.TaskID]bool
 	refused launchRefusals
 
+	removed   offer.FrameworkID // the latest id that the scheduler knows to be void: it got an error, or it tore the framework down
+	abandoned offer.FrameworkID // an id with tasks that a later subscription left out without such a reason
+
 	// What the scheduler knows. It forgets this in a crash.
 	tasks      map[msg.TaskID]*belief
 	lostAgents map[offer.AgentID]bool
@@ -132,6 +135,9 @@ func (k *conduct) forget() framework.SchedulerConfig {
 func (k *conduct) subscribed(id offer.FrameworkID) {
 	k.mustReconcile = k.id == id
 	if k.id != id { // a new framework has no tasks
+		if k.id != k.removed && len(k.usedIDs) > 0 {
+			k.abandoned = k.id
+		}
 		clear(k.usedIDs)
 		clear(k.tasks)
 	}

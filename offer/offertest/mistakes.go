@@ -141,9 +141,18 @@ func (k *conduct) beginRest() { k.rest, k.r.resting = k.newTally(), true }
 
 // judgeEnd looks for the mistakes that show when the cluster is calm.
 func (k *conduct) judgeEnd() {
+	k.findOmissions(k.fail)
+	if !k.stopped {
+		k.judgeRest()
+	}
+}
+
+// findOmissions looks for the mistakes that a later call of the scheduler would mend.
+func (k *conduct) findOmissions(found func(m Mistake, format string, args ...any)) {
 	if k.stopped {
 		return
 	}
+
 	var late []string
 	for _, d := range k.unacknowledged {
 		if k.now().Sub(d.since) >= longestDebt {
@@ -151,23 +160,24 @@ func (k *conduct) judgeEnd() {
 		}
 	}
 	if len(late) > 0 {
-		k.fail(UnacknowledgedUpdate, "never acknowledges an update of %s, so it gets no later ones; "+
+		found(UnacknowledgedUpdate, "never acknowledges an update of %s, so it gets no later ones; "+
 			"acknowledge every status with a uuid, also a repeated one", slices.Min(late))
 	}
+
 	live := k.liveTasks()
 	for _, id := range slices.Sorted(maps.Keys(live)) {
 		switch b := k.tasks[id]; {
 		case b == nil:
-			k.fail(UnknownTask, "was never told about task %s, which runs on %s; "+
+			found(UnknownTask, "was never told about task %s, which runs on %s; "+
 				"call Reconcile after each subscription, and again when agents had time to return", id, live[id])
 		case b.killed != 0 && k.now().Sub(b.killed) >= longestDebt && !k.masterKills(id):
-			k.fail(ForgottenKill, "asked to kill task %s, but the call was lost and the task still runs; repeat Kill until the task has ended", id)
+			found(ForgottenKill, "asked to kill task %s, but the call was lost and the task still runs; repeat Kill until the task has ended", id)
 		}
 	}
+
 	if wrong := k.wrongBeliefs(live, k.lostAgents); k.mustReconcile && len(wrong) > 0 {
-		k.fail(NoReconciliation, "%s; updates can get lost, so call Reconcile after each subscription", wrong[0])
+		found(NoReconciliation, "%s; updates can get lost, so call Reconcile after each subscription", wrong[0])
 	}
-	k.judgeRest()
 }
 
 func (k *conduct) judgeRest() {
@@ -243,6 +253,10 @@ const mostNotes = 3
 func (k *conduct) notes(f *failure) (notes []string) {
 	if cause := k.refusedLaunches(); cause != "" && !strings.HasPrefix(f.text, cause) {
 		notes = append(notes, cause)
+	}
+	if k.abandoned != "" {
+		notes = append(notes, k.sentence("subscribed again without its id %s, so it became a new framework without its earlier tasks; "+
+			"store the id, and send it with each later subscription", k.abandoned))
 	}
 	if k.refusal != "" {
 		notes = append(notes, k.sentence("was ended by the master: %s. Its FailoverTimeout is %v", k.refusal, k.cfg.Framework.FailoverTimeout))

@@ -23,6 +23,7 @@ func TestDefaultRunsFindATaskThatReturns(t *testing.T) {
 	for seed := range uint64(long.OrMore(t, 4, 1)) {
 		f := &failures{T: t}
 		mesosv1test.CheckScheduler(f, func(ctx context.Context, c *mesosv1test.Cluster) func() error {
+			c.AllowTimers(0)
 			go host.RunScheduler(ctx, &mesosv1.Client{URL: c.URL()}, info, &forgetful{})
 			return oneServer(c)
 		}, offertest.WithSeed(1+seed))
@@ -49,7 +50,7 @@ func TestDefaultRunsHaveEveryFault(t *testing.T) {
 			return oneServer(c)()
 		}
 	}, offertest.WithStandbys(1))
-	require.Equal(t, 8, runs)
+	require.Equal(t, 8+3, runs) // a third runs again with V2
 	for _, fault := range []string{
 		"crash-agent", "kill-agent", "replace-agent", "kill master", "kill-executor", "fail-task", "pause agent", "pause master",
 		"partition agent", "partition scheduler", "lose-link", "stall", "mute", "slow", "snip", "rescind", "depose-leader", "isolate",

@@ -31,21 +31,21 @@ const (
 
 // Advance moves the cluster's clock forward by d, as fast as the frameworks can follow. It waits up to 10 real seconds for one whose
 // subscription was broken to subscribe again, and up to a second for answers to offers and updates. A framework's own timers do not
-// run faster.
+// run faster; see [Cluster.AllowTimers].
 func (c *Cluster) Advance(d time.Duration) {
 	c.t.Helper()
 	if d <= 0 {
 		c.Do(func(o *offertest.Cluster) { o.Advance(d) })
 		return
 	}
-	c.awaitClient(c.sessions.waits.restart)
+	c.awaitClient(max(c.sessions.waits.restart, c.timers))
 	c.advance(d, func() bool { return false })
 }
 
 // advance is like Advance, but stops and returns true as soon as done does.
 func (c *Cluster) advance(d time.Duration, done func() bool) bool {
 	c.t.Helper()
-	hurry := time.Now().Add(max(longestPacing, 2*c.sessions.waits.answer))
+	hurry := time.Now().Add(max(longestPacing, 2*c.sessions.answerTime()))
 	for stride, traffic := shortStride, -1; d > 0; {
 		wait := false
 		c.Do(func(o *offertest.Cluster) {
@@ -69,6 +69,9 @@ func (c *Cluster) advance(d time.Duration, done func() bool) bool {
 	}
 	return false
 }
+
+// answerTime returns how long the clock waits for the answer to an offer, or for an acknowledgement.
+func (s *sessions) answerTime() time.Duration { return max(s.waits.answer, s.cluster.timers) }
 
 // hadClient reports whether a framework has ever subscribed.
 func (c *Cluster) hadClient() (had bool) {
@@ -125,13 +128,13 @@ func (x *session) mayReturn(within time.Duration) {
 			return
 		}
 	}
-	x.all.away[x.info.Name] = time.Now().Add(within)
+	x.all.away[x.info.Name] = time.Now().Add(max(within, x.all.cluster.timers))
 }
 
 // sent notes what the client owes for an event.
 func (x *session) sent(m msg.Message) {
 	reaction := x.all.waits.reaction
-	owe := func(id any) { x.owes[id], x.owesUntil = true, time.Now().Add(x.all.waits.answer) }
+	owe := func(id any) { x.owes[id], x.owesUntil = true, time.Now().Add(x.all.answerTime()) }
 	switch m := m.(type) {
 	case msg.Heartbeat:
 		return

@@ -85,6 +85,7 @@ func TestCheckSchedulerFindsABug(t *testing.T) {
 	t.Parallel()
 	f := &failures{T: t}
 	mesosv1test.CheckScheduler(f, func(ctx context.Context, c *mesosv1test.Cluster) func() error {
+		c.AllowTimers(0)
 		go host.RunScheduler(ctx, &mesosv1.Client{URL: c.URL()}, info, &forgetful{})
 		c.AwaitTask("server-1", msg.TaskRunning)
 		c.AddAgent("agent-2", "cpus:1;mem:128")

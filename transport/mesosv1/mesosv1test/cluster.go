@@ -9,7 +9,7 @@
 //
 // The cluster is an [offertest.Cluster], so tasks are simulated and run no commands (see [offertest.WithTasks]). Its clock starts in 1970
 // and runs at real speed. [Cluster.Advance] and [Cluster.AwaitTask] move it faster, but let the framework keep up. [CheckScheduler] plays
-// random faults.
+// random faults. To run real commands or your own executor, use [github.com/proffer-go/proffer/transport/daemon.StartLocal].
 //
 // Schedulers use POST /api/v1/scheduler, operators POST /api/v1 and the legacy endpoints. Operators cannot SUBSCRIBE, and agents serve no
 // API. [Cluster.URL] always reaches the current leader, also after [Cluster.KillLeader]. Without a leader, calls get the status 503.
@@ -41,12 +41,14 @@ type Cluster struct {
 	t         offertest.TB
 	server    *httptest.Server
 	firstWait sync.Once // for the first subscription
+	hasty     bool      // AllowTimers has no effect, because CheckScheduler searches for fewer faults
 	// checked has the tasks while a function of Always runs. That function cannot get the lock, because its caller holds it.
 	checked atomic.Pointer[[]*offertest.Task]
 
 	mu       sync.Mutex // guards the fields below
 	cluster  *offertest.Cluster
 	sessions *sessions
+	timers   time.Duration // see AllowTimers. Only the test's goroutine writes it, and so may read it without the lock
 }
 
 const (
@@ -127,14 +129,15 @@ func (c *Cluster) AwaitTask(id msg.TaskID, want msg.TaskState) {
 		state, known = c.stateOf(id)
 		return known && state == want
 	}
-	deadline := time.Now().Add(patience)
+	limit := max(patience, c.timers)
+	deadline := time.Now().Add(limit)
 	for moved := time.Duration(0); !reached(); time.Sleep(step) {
 		switch late := time.Now().After(deadline); {
 		case late && known:
-			c.t.Fatalf("mesosv1test: task %s is %s, and not %s within %v", id, state, want, patience)
+			c.t.Fatalf("mesosv1test: task %s is %s, and not %s within %v", id, state, want, limit)
 			return
 		case late:
-			c.t.Fatalf("mesosv1test: no task %s was launched within %v", id, patience)
+			c.t.Fatalf("mesosv1test: no task %s was launched within %v", id, limit)
 			return
 		case moved < longestAwait && c.hadClient():
 			d := max(moved/4, step)

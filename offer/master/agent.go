@@ -14,7 +14,8 @@ type agent struct {
 	info         msg.AgentInfo
 	capabilities msg.AgentCapabilities
 	node         msg.Node
-	link         *link // nil: disconnected
+	link         *link      // nil: disconnected
+	copies       []msg.Link // of other processes that claim this agent, and wait for the end of link; some may have ended
 	registered   offer.Time
 	returned     offer.Time // its latest return; 0: never
 

@@ -13,6 +13,7 @@ type link struct {
 	principal string
 	agent     *agent
 	framework *framework
+	session   msg.UUID             // of the agent's process that has asked to register on it; zero: unknown
 	closing   bool                 // this master has closed it, but its LinkDown has not come yet
 	report    *msg.ReregisterAgent // the parts of an agent's report so far; nil: none
 	refused   error                // why the rest of a report is refused; nil: it is accepted

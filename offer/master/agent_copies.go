@@ -9,7 +9,7 @@ import (
 
 // Two processes can claim one agent's id and name: a machine was cloned with its disk, or it restarted after a power loss while its old
 // link still stands. The master cannot tell these cases apart. So the connected process stays, and the other one waits on its open link
-// (docs/failures.md §6).
+// (docs/failures.md §1).
 
 // maxWaitingCopies limits the waiting links that an agent remembers. Further copies only repeat their request by their own timers.
 const maxWaitingCopies = 8

@@ -49,12 +49,40 @@ func (k *committer) load(ctx context.Context) error {
 func (k *committer) commit(c registry.Commit) {
 	fault := k.answers.fault()
 	if !k.inline && fault == (StoreFault{}) {
-		k.n.inBackground(func() { k.n.push(item{in: k.ask(c)}) })
+		k.commitInBackground(c)
 		return
 	}
 	answer, now := k.answers.give(k.n.now, fault, func() msg.Committed { return k.ask(c) }, func(err error) msg.Committed { return c.Answer(0, err) })
 	if now {
 		k.n.result(answer)
+	}
+}
+
+// firstCommitWait is how long a starting master lets messages wait for its first commit. It would turn their senders away, and a scheduler
+// that starts in the same process would then back off for seconds.
+const firstCommitWait = 500 * time.Millisecond
+
+func (k *committer) commitInBackground(c registry.Commit) {
+	inTime, late := make(chan msg.Committed), make(chan struct{})
+	defer close(late)
+	k.n.inBackground(func() {
+		answer := k.ask(c)
+		select {
+		case inTime <- answer:
+		case <-late:
+			k.n.push(item{in: answer})
+		}
+	})
+
+	if k.n.leads.Load() || k.n.opts.contender != nil {
+		return
+	}
+	select {
+	case answer := <-inTime:
+		k.n.result(answer)
+	case <-time.After(firstCommitWait):
+	case <-k.n.stopping:
+	case <-k.ctx.Done():
 	}
 }
 

@@ -162,3 +162,29 @@ func TestJobsGoOnAlthoughOffersExpireOnASlowLine(t *testing.T) {
 		})
 	}
 }
+
+// Each large input needs two minutes on the scheduler's line, so it never arrives in time.
+func TestInputsThatAreTooSlowBlockNoOtherJob(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, stream.New(nil))
+		s.addAgent(s.server, 4, host.Func(func(context.Context, msg.TaskInfo) ([]byte, error) { return nil, nil }))
+		jobs, err := batch.New(batch.Config{})
+		require.NoError(t, err)
+
+		ctx, cancel := context.WithTimeout(s.ctx, 30*time.Minute)
+		defer cancel()
+		s.nodes.Go(func() { _ = host.RunScheduler(ctx, s.line("", 2_000), msg.FrameworkInfo{}, jobs, unlogged) })
+		call := func(input int) error {
+			task := msg.TaskInfo{Executor: &msg.ExecutorInfo{ID: "work"}, Data: make([]byte, input)}
+			_, err := jobs.Do(ctx, queue.Job{Needs: resource.MustParse("cpus:1;mem:32")}, task)
+			return err
+		}
+
+		for range 2 {
+			s.nodes.Go(func() { _ = call(180_000) })
+		}
+		for range 40 {
+			require.NoError(t, call(2_000))
+		}
+	})
+}

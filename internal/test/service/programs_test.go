@@ -1,7 +1,9 @@
 package service_test
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -27,7 +29,7 @@ import (
 // This file has the programs of the service. Only they use the library.
 
 func (w *world) serverProgram() func(*process) {
-	store := registry.NewMemory()
+	store := diskStore{registry.NewMemory()}
 	return func(p *process) {
 		tr := stream.New(nil)
 		cfg := master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}}
@@ -46,6 +48,16 @@ func (w *world) serverProgram() func(*process) {
 	}
 }
 
+// diskStore takes as long as a disk.
+type diskStore struct{ registry.Store }
+
+func (s diskStore) Commit(ctx context.Context, at registry.Revision, ops []registry.Op) (registry.Revision, error) {
+	if !sleep(ctx, 5*time.Millisecond) {
+		return 0, ctx.Err()
+	}
+	return s.Store.Commit(ctx, at, ops)
+}
+
 func (w *world) schedulerProgram(p *process) { w.startScheduler(p, w.client(p)) }
 
 func (w *world) startScheduler(p *process, tr *stream.Transport) {
@@ -56,7 +68,7 @@ func (w *world) startScheduler(p *process, tr *stream.Transport) {
 			if last.State != msg.TaskFinished {
 				failure = fmt.Sprint(last.State, " ", last.Reason, " ", last.Message)
 			}
-			if !p.dead.Load() {
+			if !p.dead.Load() && !w.callsDo {
 				w.judgeEnd(string(id), failure, last.Data)
 			}
 		},
@@ -67,13 +79,36 @@ func (w *world) startScheduler(p *process, tr *stream.Transport) {
 		if j.id == probe {
 			spec.Needs, spec.Priority = resource.MustParse("cpus:1;mem:64"), 1
 		}
-		assert.NoError(w.t, jobs.Submit(spec, msg.TaskInfo{Name: j.id, Data: j.inputBytes(), Executor: &msg.ExecutorInfo{ID: "work"}}))
+		executor := &msg.ExecutorInfo{ID: msg.ExecutorID(cmp.Or(j.function, commonFunction))}
+		task := msg.TaskInfo{Name: j.id, Data: j.inputBytes(), Executor: executor}
+		if w.callsDo {
+			go w.call(p, jobs, j, spec, task)
+		} else {
+			assert.NoError(w.t, jobs.Submit(spec, task))
+		}
 	}, func(j *job) string { return jobs.Explain(queue.JobID(j.id)) })
 	info := msg.FrameworkInfo{ID: offer.FrameworkID(id), Name: "service", Roles: []role.Name{"jobs"}, FailoverTimeout: 24 * time.Hour,
 		Checkpoint: w.checkpoint, Capabilities: msg.Capabilities{PartitionAware: w.aware}}
 	n, err := host.OpenScheduler(p.ctx, tr, framework.SchedulerConfig{Framework: info}, storesID{jobs, &w.table}, w.options(p)...)
 	assert.NoError(w.t, err)
 	w.runNode(p, n)
+}
+
+// call is the manual's loop for durable jobs.
+func (w *world) call(p *process, jobs *batch.Scheduler, j *job, spec queue.Job, task msg.TaskInfo) {
+	spec.Role = j.tenant
+	if j.unnamed {
+		spec.ID = ""
+	}
+	j.spoil(&spec, &task)
+
+	switch result, err := jobs.Do(context.Background(), spec, task); {
+	case p.dead.Load() || errors.Is(err, batch.ErrEnded):
+	case err != nil:
+		w.judgeEnd(j.id, err.Error(), nil)
+	default:
+		w.judgeEnd(j.id, "", result)
+	}
 }
 
 // storesID keeps the id of its framework for the next scheduler.
@@ -89,10 +124,32 @@ func (s storesID) Registered(d framework.Driver, id offer.FrameworkID, m msg.Mas
 	s.Scheduler.Registered(d, id, m)
 }
 
+// commonFunction is on every worker.
+const commonFunction = "work"
+
+func (w *world) executors(p *process, spec workerSpec) host.Executors {
+	all := host.Executors{}
+	for _, function := range []string{commonFunction, cmp.Or(spec.speciality, commonFunction)} {
+		all[function] = host.Func(func(ctx context.Context, t msg.TaskInfo) ([]byte, error) {
+			result, err := w.work(ctx, function, t.Name, t.Data)
+			if err != errCrash {
+				return result, err
+			}
+
+			if ctx.Err() == nil && !p.dead.Load() {
+				w.judgeCrash(t.Name)
+				w.crashWorker(p, spec.restartsIn)
+			}
+			<-ctx.Done()
+			return nil, err
+		})
+	}
+	return all
+}
+
 func (w *world) workerProgram(spec workerSpec) func(*process) {
 	disks := map[string]*agent.Memory{}
-	work := host.Func(func(ctx context.Context, t msg.TaskInfo) ([]byte, error) { return w.work(ctx, t.Name, t.Data) })
-	has := resource.MustParse(fmt.Sprintf("cpus:%d;mem:%d;slots:%d", spec.slots+1, 64*(spec.slots+1), spec.slots))
+	has := resource.MustParse(fmt.Sprintf("cpus:%d;mem:%d;slots:%d", spec.slots+1, 64*(spec.slots+2), spec.slots))
 	return func(p *process) {
 		name, opts := p.machine.name, w.options(p)
 		if disks[name] == nil {
@@ -102,7 +159,7 @@ func (w *world) workerProgram(spec workerSpec) func(*process) {
 			opts = append(opts, host.WithCheckpoint(disks[name]))
 		}
 		cfg := agent.Config{BootID: fmt.Sprint(p.machine.boots), Info: msg.AgentInfo{Hostname: name, Resources: has}}
-		n, err := host.OpenAgent(p.ctx, w.client(p), cfg, host.Executors{"work": work}, opts...)
+		n, err := host.OpenAgent(p.ctx, w.client(p), cfg, w.executors(p, spec), opts...)
 		assert.NoError(w.t, err)
 		w.runNode(p, n)
 	}
@@ -119,16 +176,18 @@ func (w *world) client(p *process) *stream.Transport {
 }
 
 func (w *world) options(p *process, opts ...host.Option) []host.Option {
-	if *trace {
-		opts = append(opts, host.Observe(func(o host.Observation) {
-			got, _ := o.What.(host.Delivered)
-			if u, ok := got.Body.(msg.Update); ok {
-				w.tracef("%.20s: gets %s %v %s %q", o.Node, u.Status.Task, u.Status.State, u.Status.Reason, u.Status.Message)
-			} else {
-				w.tracef("%.20s: %s", o.Node, o.What)
-			}
-		}))
-	}
+	opts = append(opts, host.Observe(func(o host.Observation) {
+		got, _ := o.What.(host.Delivered)
+		switch body := got.Body.(type) {
+		case msg.AgentRegistered, msg.AgentReregistered:
+			p.machine.registered.Store(time.Now().UnixNano())
+		case msg.Update:
+			w.tracef("%.20s: gets %s %v %s %q", o.Node, body.Status.Task, body.Status.State, body.Status.Reason, body.Status.Message)
+			return
+		}
+		w.tracef("%.20s: %s", o.Node, o.What)
+	}))
+
 	entropy := msg.DeriveUUID([16]byte{}, fmt.Sprintln(p.machine.name, p.machine.starts, len(p.nodes)), w.seed)
 	return append(opts, host.Entropy(entropy), host.WithLogger(slog.New(slog.DiscardHandler)))
 }

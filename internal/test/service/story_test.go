@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/role"
 )
 
 var (
@@ -71,12 +72,17 @@ type story struct {
 	workers    []workerSpec
 	waves      []wave
 	faults     []fault
+	callsDo    bool    // instead of Submit
+	deploy     *deploy // after all jobs have ended; nil: none
 }
 
 type workerSpec struct {
 	slots int
 	line  lineSpec
 	disk  bool // it has a checkpoint
+
+	speciality string        // a function beside commonFunction
+	restartsIn time.Duration // after a job has crashed it
 }
 
 // A wave is equal jobs that are submitted together.
@@ -84,6 +90,12 @@ type wave struct {
 	at, takes           time.Duration
 	jobs, input, result int
 	slowToStop          bool // the function ignores its context
+
+	// For calls of Do; each may be empty.
+	tenant   role.Name
+	function string
+	unnamed  bool
+	trouble  trouble
 }
 
 // A fault hits one machine: 0 is the master's, then come the workers, and last a distant scheduler. It waits for earlier faults there.
@@ -149,7 +161,7 @@ func newStory(seed uint64, waveBytes int) story {
 func (s story) play(t *testing.T) {
 	defer func() {
 		if t.Failed() {
-			t.Logf("the story: %+v, scheduler %+v; -story-trace shows more", s, s.scheduler)
+			t.Logf("the story: %+v, scheduler %+v, deploy %+v; -story-trace shows more", s, s.scheduler, s.deploy)
 		}
 	}()
 	synctest.Test(t, func(t *testing.T) { newWorld(t, s).run() })

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -22,6 +23,8 @@ type world struct {
 	machines []*machine
 	table    jobTable
 
+	supervisors sync.WaitGroup
+
 	mu          sync.Mutex
 	server      *process // nil: the master is down
 	connections []*connection
@@ -34,7 +37,14 @@ type machine struct {
 	program       func(*process) // starts its nodes
 	process       *process
 	starts, boots int
-	thaws         atomic.Int64 // the end of the latest freeze, in Unix nanoseconds
+	thaws         atomic.Int64  // the end of the latest freeze, in Unix nanoseconds
+	registered    atomic.Int64  // a master last accepted its agent then
+	inFault       chan struct{} // a lock for which virtual time does not wait
+}
+
+func (m *machine) lock() (unlock func()) {
+	m.inFault <- struct{}{}
+	return func() { <-m.inFault }
 }
 
 // A process is one run of a machine's program.
@@ -69,12 +79,15 @@ func (w *world) run() {
 	var faults, waves sync.WaitGroup
 	inOrder := slices.SortedFunc(slices.Values(w.faults), func(a, b fault) int { return cmp.Compare(a.at, b.at) })
 	for i, m := range w.machines {
+		m.inFault = make(chan struct{}, 1)
 		w.start(m)
 		faults.Go(func() {
 			for _, f := range inOrder {
 				if f.machine == i {
 					time.Sleep(f.at - time.Since(w.began))
+					unlock := m.lock()
 					w.inflict(m, f)
+					unlock()
 				}
 			}
 		})
@@ -90,13 +103,22 @@ func (w *world) run() {
 	faults.Wait()
 	time.Sleep(time.Until(w.calm))
 	w.table.add(&job{id: probe})
-	w.await(time.Minute+2*w.transferTime(), func(j *job) bool { return j.id == probe })
+	w.await(time.Minute+2*w.transferTime()+w.troubleTime(), func(j *job) bool { return j.id == probe })
 	waves.Wait()
-	w.await(2*time.Minute+w.workTime()+3*w.transferTime(), func(*job) bool { return true }) // a master waits up to 90 s for a lost worker
-	time.Sleep(100 * time.Second)                                                           // a job may still end twice, or a link may break
-	for _, m := range slices.Backward(w.machines) {
-		w.end(m, stop)
+
+	// A master waits up to 90 s for a lost worker.
+	w.await(2*time.Minute+w.workTime()+3*w.transferTime()+w.troubleTime(), func(*job) bool { return true })
+	time.Sleep(100 * time.Second) // a job may still end twice, or a link may break
+	if w.deploy != nil && !w.t.Failed() {
+		w.playDeploy(*w.deploy)
 	}
+
+	for _, m := range slices.Backward(w.machines) {
+		unlock := m.lock()
+		w.end(m, stop)
+		unlock()
+	}
+	w.supervisors.Wait()
 	time.Sleep(time.Minute) // for functions that are slow to stop
 }
 
@@ -254,7 +276,11 @@ type jobTable struct {
 type job struct {
 	id string
 	wave
-	ended bool
+	orphan bool // its caller ends with the scheduler
+
+	started time.Time
+	crashes int
+	ended   bool
 }
 
 // probe is the job that is submitted after the last fault. Each worker has room for it.
@@ -278,7 +304,7 @@ func (t *jobTable) handOver(submit func(*job), explain func(*job) string) (frame
 	defer t.mu.Unlock()
 	t.submit, t.explain = submit, explain
 	for _, j := range t.list {
-		if !j.ended {
+		if !j.ended && !j.orphan {
 			submit(j)
 		}
 	}
@@ -296,21 +322,43 @@ func (t *jobTable) describeOpen(these func(*job) bool) string {
 	return ""
 }
 
-// work is the function of the workers.
-func (w *world) work(ctx context.Context, id string, input []byte) ([]byte, error) {
+// errCrash asks a worker to crash.
+var errCrash = errors.New("stack overflow")
+
+// work is each function of the workers.
+func (w *world) work(ctx context.Context, function, id string, input []byte) ([]byte, error) {
 	w.table.mu.Lock()
 	j := w.table.jobs[id]
+	j.started = time.Now()
 	w.table.mu.Unlock()
-	if !bytes.Equal(input, j.inputBytes()) {
-		return nil, errors.New("wrong input")
+	if !bytes.Equal(input, j.inputBytes()) || function != cmp.Or(j.function, commonFunction) {
+		return nil, errors.New("wrong input or function")
 	}
+
 	if j.slowToStop {
 		ctx = context.Background()
 	}
 	if !sleep(ctx, j.takes) {
 		return nil, ctx.Err()
 	}
+
+	switch j.trouble {
+	case crashesWorker:
+		return nil, errCrash
+	case panics:
+		panic("\xff")
+	}
 	return j.resultBytes(), nil
+}
+
+func (w *world) judgeCrash(id string) {
+	w.table.mu.Lock()
+	defer w.table.mu.Unlock()
+	j := w.table.jobs[id]
+	j.crashes++
+	if j.crashes == w.mostCrashes()+1 {
+		w.errorf("%s has crashed %d workers", id, j.crashes)
+	}
 }
 
 // judgeEnd stores the end of a job. failure is "" if it has finished.
@@ -321,6 +369,12 @@ func (w *world) judgeEnd(id, failure string, result []byte) {
 	switch {
 	case j.ended:
 		w.errorf("%s has ended twice", id)
+	case j.trouble == crashesWorker && !strings.Contains(failure, "crashes its worker"):
+		w.errorf("the end of %s does not name the crashes: %q", id, failure)
+	case slices.Contains(fatalTroubles, j.trouble):
+		if failure == "" {
+			w.errorf("%s %s, but has finished", id, j.trouble)
+		}
 	case failure != "":
 		w.errorf("%s has failed: %s", id, failure)
 	case !bytes.Equal(result, j.resultBytes()):

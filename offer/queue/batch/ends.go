@@ -145,7 +145,7 @@ func (s *Scheduler) endAttempt(a *attempt, t msg.TaskStatus) {
 
 // mayHaveCrashed reports whether an attempt that is to be repeated may have ended its worker's process. t is the decisive status.
 func (a *attempt) mayHaveCrashed(t msg.TaskStatus) bool {
-	wasEndedOnPurpose := a.killed || a.preempted
+	wasEndedOnPurpose := a.killed || a.preempted || t.State == msg.TaskKilled
 	wasSeenLost := a.again && a.started && !a.members[0].unwatched
 	return wasSeenLost && !wasEndedOnPurpose && taskmeta.MayHaveCrashed(t)
 }

@@ -82,8 +82,7 @@ func (s *Scheduler) whyWaiting(j *job) (queue.Reason, string) {
 	case s.standing.lacks(j.function):
 		return queue.Reason{Cause: queue.Excluded}, fmt.Sprintf("waits: no worker has the function %.200q", j.function.name)
 	case isAtLimit:
-		return queue.Reason{Cause: queue.Limit, Role: limit.Limited},
-			fmt.Sprintf("waits: role %s would exceed its limit of %s", limit.Limited, limit.Limit)
+		return queue.Reason{Cause: queue.Limit, Role: limit.Limited}, explainLimit(limit)
 	case j.suspicion != unsuspected:
 		return onHold, j.crashRecord.explain()
 	case s.standing.isRecovering():
@@ -111,6 +110,16 @@ func (s *Scheduler) whyWaiting(j *job) (queue.Reason, string) {
 		text = fmt.Sprintf("waits: the master has not offered role %s room for %s", j.Role, j.Needs)
 	}
 	return reason, text
+}
+
+func explainLimit(l msg.RoleAtLimit) string {
+	switch {
+	case l.AwaitsAgents:
+		return fmt.Sprintf("waits: after a failover, agents are missing whose tasks may count for the limit of role %s", l.Limited)
+	case l.Limit.IsEmpty():
+		return fmt.Sprintf("waits: role %s would exceed its limit", l.Limited)
+	}
+	return fmt.Sprintf("waits: role %s would exceed its limit of %s", l.Limited, l.Limit)
 }
 
 // standing is what the master has last said on this connection. It is nil if the master says nothing, like Mesos.

@@ -22,6 +22,8 @@ type Machine struct {
 	take func(d *digest) bool // adds the effects of Ready
 	dump func(*dump)
 	d    digest
+
+	commit lastCommit // of a master
 }
 
 // stepper has the methods that all machines share.
@@ -84,7 +86,14 @@ func newMaster(h Header, known Known) (*Machine, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Machine{Master: x, m: x, dump: func(d *dump) { d.master(x) }, take: taking(x.Ready)}, nil
+
+	m := &Machine{Master: x, m: x, dump: func(d *dump) { d.master(x) }}
+	m.take = taking(func(rd *master.Ready) bool {
+		hasEffects := x.Ready(rd)
+		m.commit.note(rd)
+		return hasEffects
+	})
+	return m, nil
 }
 
 func newAgent(cfg agent.Config) (*Machine, error) {
@@ -133,7 +142,7 @@ func (m *Machine) step(s Step) (sum uint64, err error) {
 			err = fmt.Errorf("%w: step %d (%s): %v", ErrPanic, s.N, Kind(s.Input), p)
 		}
 	}()
-	refused := m.m.Step(s.Now, s.Input)
+	refused := m.m.Step(s.Now, m.commit.adapt(s.Input))
 	at, any := m.m.NextDeadline()
 	m.d.reset()
 	m.d.outcome(refused, at, any)

@@ -47,6 +47,9 @@ func (p *Player) Next() (Step, error) {
 	sum, err := p.m.step(s)
 	if err == nil && s.Known && sum != s.Digest {
 		err = &Difference{Step: s.N, Input: s.Input, Recorded: s.Digest, Here: sum, Older: p.r.Header().isOlder()}
+		if p.r.Header().isOlder() {
+			err = cmp.Or(p.m.answerMark(s), err)
+		}
 	}
 	return s, err
 }

@@ -8,11 +8,24 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
 )
 
 // This file checks that kept room starves nobody, and does not idle in vain (docs/large-tasks.md).
+
+// newLabWithTimer returns a lab with the rules V2, and an agent for each number of cpus.
+func newLabWithTimer(t *testing.T, seed uint64, cpus ...int) *lab {
+	rules := offer.DefaultRules(offer.V2)
+	rules.Interval = 5 * time.Minute
+
+	l := &lab{newWorld(t, offer.Config{Seed: seed, Rules: rules}), map[offer.FrameworkID]*member{}}
+	for _, n := range cpus {
+		l.agent(fmt.Sprintf("cpus:%d;mem:65536", n))
+	}
+	return l
+}
 
 func (l *lab) changeQuota(r, guarantee, limit string) {
 	q, err := quota.Parse(r, guarantee, limit)
@@ -22,14 +35,15 @@ func (l *lab) changeQuota(r, guarantee, limit string) {
 
 func TestDecliningASmallAgentCostsNoTurn(t *testing.T) {
 	for seed := range uint64(long.Or(t, 10, 1)) {
-		l := newLab(t, seed, 2, 4)
-		l.agent("cpus:2;mem:8192")
+		l := newLabWithTimer(t, seed, 4, 4, 2)
 		plain := l.jobs(1000, 3, 10*time.Minute)
+		plain.lasts = l.between(8*time.Minute, 12*time.Minute)
 		l.joinSilently("ann", "a", plain)
 		l.run(30 * time.Minute)
 
 		gangs := l.jobs(1000, 4, 10*time.Minute)
 		gangs.members = 2
+		gangs.lasts = func() time.Duration { return 10 * time.Minute }
 		l.join("bob", "b", gangs)
 		l.run(2 * time.Hour)
 
@@ -42,7 +56,7 @@ func TestDecliningASmallAgentCostsNoTurn(t *testing.T) {
 // Eve's gangs leave no agent for Bob's job, and Ann keeps his team the richer one.
 func TestAJobWithinItsPartStartsBesideTheGangsOfAnotherTeam(t *testing.T) {
 	for seed := range uint64(long.Or(t, 30, 2)) {
-		l := newLab(t, seed, 3, 8)
+		l := newLabWithTimer(t, seed, 8, 8, 8)
 		if seed%2 == 1 {
 			service := l.jobs(1, 1, 1000*time.Hour)
 			service.service = true
@@ -51,6 +65,7 @@ func TestAJobWithinItsPartStartsBesideTheGangsOfAnotherTeam(t *testing.T) {
 
 		gangs := l.jobs(1000, 3, 10*time.Minute)
 		gangs.members = 3
+		gangs.lasts = func() time.Duration { return 10 * time.Minute } // its members end together
 		l.join("ann", "a", l.jobs(10_000, 1, 10*time.Minute))
 		l.join("eve", "b", gangs)
 		l.run(30 * time.Minute)

@@ -7,9 +7,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue/batch"
+	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/transport/host"
 )
 
@@ -67,6 +69,22 @@ func TestAJobStartsAtOnceAfterAFailoverIfTheLargeJobHasStarted(t *testing.T) {
 	l.replaceMaster()
 	l.submit("ann", 1, work{cpus: 1, runs: time.Hour})
 	require.Len(t, l.starts["ann"], 9)
+}
+
+func TestACrowdOfEqualCallsCostsNoCommit(t *testing.T) {
+	onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
+		require.NoError(f, <-f.do("first", "0s"))
+		before := f.store.Revision()
+
+		var calls []<-chan error
+		for i := range long.Or(t, 1000, 40) {
+			calls = append(calls, f.do(role.Name(fmt.Sprint("tenant", i%20)), fmt.Sprint(100+i*37%900, "ms")))
+		}
+		for _, ended := range calls {
+			require.NoError(f, <-ended)
+		}
+		require.Equal(f, before, f.store.Revision())
+	})
 }
 
 func TestLargeJobsDoNotCostACommitEach(t *testing.T) {

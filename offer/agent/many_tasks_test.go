@@ -2,6 +2,7 @@ package agent_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 )
@@ -74,4 +76,21 @@ func TestManyUpdatesGoOneAfterTheOther(t *testing.T) {
 	}
 	r.master(answer)
 	require.Equal(t, map[time.Duration]int{0: 5_000, time.Second: 5_000, 2 * time.Second: 2_000}, sentAt[msg.StatusUpdate](r, 9*time.Second))
+}
+
+func TestAcknowledgedUpdatesAreNotLimited(t *testing.T) {
+	r := running(t)
+	r.master(run(false, "busy"))
+
+	var ready agent.Ready
+	for i := range 5_100 { // without the rig, which checks all books at each step
+		status := msg.TaskStatus{Task: "busy", State: msg.TaskRunning, Source: msg.SourceExecutor, UUID: msg.UUID{9, byte(i), byte(i >> 8)}}
+		require.NoError(t, r.m.Step(r.now, msg.Envelope{Link: execLink, Body: msg.ExecutorUpdate{Status: status}}))
+
+		r.m.Ready(&ready)
+		require.True(t, slices.ContainsFunc(ready.Sends, func(e msg.Envelope) bool { return e.Link == r.link }), "update %d waits", i)
+
+		ack := msg.StatusAck{Framework: "F1", Task: "busy", UUID: status.UUID}
+		require.NoError(t, r.m.Step(r.now, msg.Envelope{Link: r.link, Body: ack}))
+	}
 }

@@ -60,14 +60,21 @@ func (m *Machine) resend(t *task) {
 	m.forward(t)
 }
 
-// updatesPerSecond limits the updates to the master. Its link holds 10,000 messages (docs/design.md §4), and an agent may have many
-// more tasks.
+// updatesPerSecond limits the unacknowledged updates to the master. Its link holds 10,000 messages (docs/design.md §4), and an agent
+// may have many more tasks.
 const updatesPerSecond = 5_000
 
-// updateRate counts the updates in the second that began at start.
+// updateRate counts the updates in the second that began at start, less the acknowledgements.
 type updateRate struct {
 	start offer.Time
 	count int
+}
+
+// acknowledged makes room for one more update. Above the limit it does nothing, because the count then gives waiting updates their turns.
+func (r *updateRate) acknowledged() {
+	if 0 < r.count && r.count <= updatesPerSecond {
+		r.count--
+	}
 }
 
 func (m *Machine) forward(t *task) {
@@ -127,6 +134,7 @@ func (m *Machine) acknowledged(a msg.StatusAck) {
 	head, number := s.pending[0], s.count-uint64(len(s.pending))+1
 	s.pending = slices.Delete(s.pending, 0, 1)
 	m.updates--
+	m.rate.acknowledged()
 	m.timers.stop(s.retry)
 	if head.State.Terminal() {
 		m.forget(t)

@@ -3,8 +3,9 @@ package framework
 import (
 	"errors"
 	"fmt"
-	"slices"
+	"maps"
 
+	"github.com/proffer-go/proffer/internal/base/sets"
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
@@ -38,14 +39,14 @@ func (s *SchedulerSession) Check() error {
 		rule{s.retry.on == seeking, "retry alarm and state disagree"},
 		rule{!s.subscribed || s.registered, "subscribed but never registered"},
 		rule{!s.registered || s.cfg.Framework.ID != "", "registered without an id"},
-		rule{slices.IsSorted(s.suppressed), "suppressed roles out of order"},
-		rule{s.hintsOrdered(), "hints out of order, twice for a role, or for an unknown role"},
+		rule{maps.Equal(s.roles, sets.Of(s.cfg.Framework.Roles)), "set and list of roles disagree"},
+		rule{s.hintsValid(), "a hint is nil, or for an unknown role"},
 	)
 }
 
-func (s *SchedulerSession) hintsOrdered() bool {
-	for i, h := range s.hints {
-		if h.Hint == nil || i > 0 && s.hints[i-1].Role >= h.Role || !slices.Contains(s.cfg.Framework.Roles, h.Role) {
+func (s *SchedulerSession) hintsValid() bool {
+	for _, r := range sortedRoles(s.hints) {
+		if s.hints[r].Hint == nil || !s.roles[r] {
 			return false
 		}
 	}

@@ -22,7 +22,7 @@ func (s *SchedulerSession) Dump(line func(key, value string)) {
 	line("framework id", string(s.cfg.Framework.ID))
 	line("framework name", s.cfg.Framework.Name)
 	line("framework roles", join(s.cfg.Framework.Roles))
-	line("framework suppressed", join(s.suppressed))
+	line("framework suppressed", join(sortedRoles(s.suppressed)))
 	s.peering.dump(line)
 }
 

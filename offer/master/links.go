@@ -3,6 +3,7 @@ package master
 import (
 	"fmt"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
@@ -17,6 +18,8 @@ type link struct {
 	closing   bool                 // this master has closed it, but its LinkDown has not come yet
 	report    *msg.ReregisterAgent // the parts of an agent's report so far; nil: none
 	refused   error                // why the rest of a report is refused; nil: it is accepted
+
+	cached map[offer.FrameworkID]uint64 // the version of each description that its agent keeps
 
 	waiting bool          // the registration of an agent on this link is being stored
 	held    []msg.Message // messages that came in the meantime, in order

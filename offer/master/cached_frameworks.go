@@ -1,0 +1,75 @@
+package master
+
+import (
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+// This file describes frameworks to agents. A long list of roles crosses an agent's link once. After that, the agent gets each change at
+// once, and launches leave the list out. So it can always report the present roles to a new master.
+
+// fewRoles is the longest list of roles that every launch repeats.
+const fewRoles = 8
+
+// shouldCache reports whether a is to keep the description of f.
+func (a *agent) shouldCache(f *framework) bool {
+	if a.link == nil || !a.capabilities.CachesFrameworks || len(f.info.Roles) <= fewRoles {
+		return false
+	}
+
+	_, hasPlace := a.link.cached[f.info.ID]
+	return hasPlace || len(a.link.cached) < taskmeta.MaxCachedFrameworks
+}
+
+// hasCached reports whether the agent on l has this version of a framework's description.
+func (l *link) hasCached(id offer.FrameworkID, version uint64) bool {
+	has, cached := l.cached[id]
+	return cached && has == version
+}
+
+func (a *agent) forgetCached(id offer.FrameworkID) {
+	if a.link != nil {
+		delete(a.link.cached, id)
+	}
+}
+
+// describeTo sends the description of f. change is the difference from its previous version. With nil, the agent gets all roles, and
+// repeats its pending updates.
+func (m *Machine) describeTo(a *agent, f *framework, change *msg.RoleChange) {
+	if !a.shouldCache(f) {
+		a.forgetCached(f.info.ID)
+		m.toAgent(a, msg.FrameworkUpdated{Framework: f.info})
+		return
+	}
+
+	update := msg.FrameworkUpdated{Framework: f.info, Cache: true}
+	if change != nil && a.link.hasCached(f.info.ID, f.version-1) {
+		update.Framework.Roles = nil
+		update.Change = change
+	}
+	m.toAgent(a, update)
+
+	if a.link.cached == nil {
+		a.link.cached = map[offer.FrameworkID]uint64{}
+	}
+	a.link.cached[f.info.ID] = f.version
+}
+
+// sendLaunch adds the description of f to a launch, and sends it.
+func (m *Machine) sendLaunch(a *agent, f *framework, run msg.RunTasks) {
+	run.Framework = f.info
+
+	if a.shouldCache(f) {
+		if !a.link.hasCached(f.info.ID, f.version) {
+			m.describeTo(a, f, nil) // in a message of its own, because a link refuses a launch that is too large
+		}
+
+		run.Cached = true
+		run.Framework.Roles = nil
+		run.Framework.MinAllocatable = nil
+		run.Framework.Constraints = nil
+	}
+
+	m.toAgent(a, run)
+}

@@ -25,7 +25,8 @@ func (m *model) putOverdueFirst() {
 	}
 
 	for i := range k.shaped.All() {
-		if x := &m.clients[i]; k.keptFor(k.clients[i].shapes...) > 0 {
+		if k.keptFor(k.clients[i].shapes...) > 0 {
+			x := &m.clients[i]
 			x.node.FirstBelow = max(x.node.FirstBelow, k.books.Share(x.longRunning)+tiny)
 		}
 	}

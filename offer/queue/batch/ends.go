@@ -72,7 +72,7 @@ func (s *Scheduler) countEnd(m *member, t msg.TaskStatus) {
 	delete(s.delayed.members, m.id)
 	m.agent.used = m.agent.used.Sub(a.job.size)
 	m.agent.countService(a.job, resource.Quantities.Sub)
-	a.wasAlone = s.suspects.ended(s.now, m)
+	a.stay = s.suspects.ended(s.now, m)
 	s.variants.ended(m)
 
 	if taskmeta.HasLabel(t.Labels, taskmeta.ExecutorTakenLabel) {
@@ -82,6 +82,7 @@ func (s *Scheduler) countEnd(m *member, t msg.TaskStatus) {
 		a.job.line.asked.refused = true
 		a.job.line.askAnew()
 	}
+
 	if unreachable(t) {
 		_ = s.driver.Kill(m.id, m.agent.spec.ID, msg.KillPolicy{}) // the master passes it on if the agent returns
 	}
@@ -90,9 +91,11 @@ func (s *Scheduler) countEnd(m *member, t msg.TaskStatus) {
 	} else if s.cfg.Returned != nil {
 		a.job.blame(m.agent.spec.ID, t)
 	}
+
 	failed := t.State != msg.TaskFinished && a.last == nil
 	if failed {
-		a.last, a.again = &t, s.runsAgain(m, t)
+		a.last = &t
+		a.again = s.runsAgain(m, t)
 	}
 	s.notePreemption(a, t)
 	switch {
@@ -125,7 +128,7 @@ func (s *Scheduler) endAttempt(a *attempt, t msg.TaskStatus) {
 
 	returned := s.cfg.Returned != nil && !a.started && !invalid(t) && !j.cornered && !a.preempted
 	a.again = a.again || s.lostToLending(a, t)
-	if a.mayHaveCrashed(t) && s.suspects.crashed(s.now, j, a.members[0].agent.spec.ID, a.wasAlone) {
+	if a.mayHaveCrashed(t) && s.suspects.crashed(s.now, j, a.stay) {
 		a.again = false
 		t = j.crashRecord.lastStatus(t)
 	}

@@ -84,6 +84,24 @@ func TestMaxStarts(t *testing.T) {
 	}
 }
 
+// The newest job is lost in each crash. After two it may be innocent, and after five it is given up.
+func TestQuickCrashesCostLongNeighboursLittle(t *testing.T) {
+	for _, crashes := range []int{2, 5} {
+		onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
+			for range 15 {
+				f.do("ann", "30m")
+			}
+			time.Sleep(time.Minute)
+			newest := f.do("eve", "30m")
+
+			f.crashWorker(crashes)
+			time.Sleep(time.Minute)
+			require.Equal(f, crashes == 5, len(newest) == 1)
+			require.EqualValues(f, 16-len(newest), f.running.Load())
+		})
+	}
+}
+
 func TestDeployIsNoCrash(t *testing.T) {
 	onFarm(t, master.Config{}, batch.Config{MaxStarts: 1}, func(f *farm) {
 		call := f.callWith(queue.Job{}, taskFor("mail", "1m"))

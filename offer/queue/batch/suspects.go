@@ -1,11 +1,10 @@
 package batch
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -14,19 +13,26 @@ import (
 // ReasonTooManyStarts is the reason in the last status of a job that has used up [Config.MaxStarts].
 const ReasonTooManyStarts msg.Reason = "TOO_MANY_STARTS"
 
-const defaultMaxStarts = 5
+const (
+	defaultMaxStarts = 5
+	quickCrash       = time.Minute // from the start of a prime suspect to the report of its loss
+)
 
 // suspects finds the jobs that crash their workers.
 //
 // A crash does not tell which job has caused it. So a lost job with few starts left is a suspect, and shares its worker with fewer and
 // fewer such jobs: first 16, then 4. For its last start it is alone: the worker is closed to all other jobs. Only a job that was lost
 // alone is given up.
+//
+// That search takes long if the neighbours do. But most bad jobs crash at once. So the job that was the last to start before a crash is
+// the prime suspect, and is isolated after the second crash already. Its worker opens again if it survives its first minute.
 type suspects struct {
 	busy    map[offer.AgentID]*worker // the workers on which members run
 	waiting []*job                    // the suspects, in the order of submission
 
-	alone     int // suspects that run alone
-	mostAlone int // half of the workers, so that other jobs go on
+	alone     int       // suspects that run alone
+	mostAlone int       // half of the workers, so that other jobs go on
+	onTrial   []*member // of prime suspects that run alone before their last start, the earliest first
 	vacancies vacancies
 
 	affected affected // by the changes since the last review
@@ -36,8 +42,9 @@ type suspects struct {
 type worker struct {
 	spec     offer.AgentSpec
 	members  map[*member]bool
+	newest   *member
 	starts   int // since it was last empty
-	suspects [lastStart + 1]int
+	suspects [isolated + 1]int
 }
 
 // affected says which jobs may now use other workers than before.
@@ -48,26 +55,6 @@ const (
 	onlySuspects
 	allJobs
 )
-
-// suspicion says how near a job is to its last start.
-type suspicion uint8
-
-const (
-	unsuspected suspicion = iota
-	threeStartsLeft
-	twoStartsLeft
-	lastStart
-)
-
-// perWorker limits the jobs with one suspicion on a worker.
-var perWorker = [...]int{unsuspected: math.MaxInt, threeStartsLeft: 16, twoStartsLeft: 4, lastStart: 1}
-
-// crashRecord is what suspects knows of a job.
-type crashRecord struct {
-	maxStarts int // 0: no bound
-	crashes   int
-	suspicion suspicion
-}
 
 func newSuspects() *suspects {
 	return &suspects{busy: map[offer.AgentID]*worker{}, mostAlone: 1, vacancies: newVacancies()}
@@ -90,35 +77,42 @@ func (ss *suspects) began(m *member) {
 	}
 	w.spec = m.agent.spec
 	w.members[m] = true
+	w.newest = m
 	w.starts++
 
 	ss.count(w, j.suspicion, 1)
 	ss.forget(j)
-	if j.suspicion == lastStart {
-		ss.vacancies.reset()
+	if j.suspicion != isolated {
+		return
+	}
+
+	ss.vacancies.reset()
+	if j.byStartsLeft() != isolated {
+		ss.onTrial = append(ss.onTrial, m)
 	}
 }
 
-// ended undoes began. It reports whether m has had its worker to itself.
-func (ss *suspects) ended(now offer.Time, m *member) (wasAlone bool) {
+// ended undoes began.
+func (ss *suspects) ended(now offer.Time, m *member) stay {
 	id := m.agent.spec.ID
 	w := ss.busy[id]
 	delete(w.members, m)
 	ss.count(w, m.attempt.job.suspicion, -1)
+	ss.onTrial = slices.DeleteFunc(ss.onTrial, func(other *member) bool { return other == m })
 
 	if len(w.members) == 0 {
 		delete(ss.busy, id)
 		ss.vacancies.becameEmpty(now, id)
 		ss.affect(onlySuspects)
 	}
-	return w.starts == 1
+	return stay{worker: id, lasted: now.Sub(m.attempt.since), alone: w.starts == 1, newest: w.newest == m}
 }
 
 func (ss *suspects) count(w *worker, level suspicion, n int) {
 	w.suspects[level] += n
 	switch level {
 	case unsuspected:
-	case lastStart:
+	case isolated:
 		ss.alone += n
 		ss.affect(allJobs)
 	default:
@@ -127,25 +121,55 @@ func (ss *suspects) count(w *worker, level suspicion, n int) {
 }
 
 // crashed counts a loss in which the worker of j may have died. It reports whether j is given up.
-func (ss *suspects) crashed(now offer.Time, j *job, on offer.AgentID, wasAlone bool) (givenUp bool) {
+func (ss *suspects) crashed(now offer.Time, j *job, last stay) (givenUp bool) {
 	if j.maxStarts == 0 {
 		return false
 	}
-
 	j.crashes++
-	switch left := j.maxStarts - j.crashes; {
-	case left <= 0 && wasAlone:
+	if j.crashes >= j.maxStarts && last.alone {
 		return true
-	case left <= 1:
-		j.suspicion = lastStart
-		ss.vacancies.expectEmpty(now, on)
+	}
+
+	if j.crashes == 1 {
+		j.isPrime = last.newest
+	}
+	j.isPrime = j.isPrime && last.lasted < quickCrash
+	j.suspicion = j.byStartsLeft()
+	if j.isPrime && j.crashes > 1 {
+		j.suspicion = isolated
+	}
+
+	if j.suspicion == isolated {
+		ss.vacancies.expectEmpty(now, last.worker)
 		ss.affect(allJobs)
-	case left == 2:
-		j.suspicion = twoStartsLeft
-	case left == 3:
-		j.suspicion = threeStartsLeft
 	}
 	return false
+}
+
+// endTrials opens the workers of prime suspects that have not crashed them.
+func (ss *suspects) endTrials(now offer.Time) {
+	for ss.nextEndOfTrial() <= now {
+		m := ss.onTrial[0]
+		ss.onTrial = slices.Delete(ss.onTrial, 0, 1)
+
+		j, w := m.attempt.job, ss.busy[m.agent.spec.ID]
+		ss.count(w, j.suspicion, -1)
+		j.isPrime = false
+		j.suspicion = j.byStartsLeft()
+		ss.count(w, j.suspicion, 1)
+	}
+}
+
+func (ss *suspects) nextEndOfTrial() offer.Time {
+	if len(ss.onTrial) == 0 {
+		return never
+	}
+	return ss.onTrial[0].attempt.since.Add(quickCrash)
+}
+
+// nextReview returns when review has something to do.
+func (ss *suspects) nextReview() offer.Time {
+	return min(ss.nextEndOfTrial(), ss.vacancies.nextReview())
 }
 
 // waits records that a job waits again.
@@ -161,14 +185,14 @@ func (ss *suspects) waits(j *job) {
 func (ss *suspects) forget(j *job) { ss.waiting = without(ss.waiting, j) }
 
 // hasTurn is false while too many suspects run alone, if j needs that, too.
-func (ss *suspects) hasTurn(j *job) bool { return j.suspicion != lastStart || ss.alone < ss.mostAlone }
+func (ss *suspects) hasTurn(j *job) bool { return j.suspicion != isolated || ss.alone < ss.mostAlone }
 
 // needsEmptyWorker reports whether a waiting suspect would start as soon as it had one.
 func (ss *suspects) needsEmptyWorker(j *job) bool {
-	return j.suspicion == lastStart && ss.hasTurn(j) && !j.isHeld(forKey)
+	return j.suspicion == isolated && ss.hasTurn(j) && !j.isHeld(forKey)
 }
 
-// isWanted reports whether a suspect could have its last start on this worker.
+// isWanted reports whether a suspect could run alone on this worker.
 func (ss *suspects) isWanted(spec offer.AgentSpec) bool {
 	return slices.ContainsFunc(ss.waiting, func(j *job) bool { return ss.needsEmptyWorker(j) && j.allows(spec) })
 }
@@ -177,14 +201,14 @@ func (ss *suspects) isWanted(spec offer.AgentSpec) bool {
 func (ss *suspects) admits(level suspicion, id offer.AgentID) bool {
 	w := ss.busy[id]
 	switch {
-	case level == lastStart:
+	case level == isolated:
 		return w == nil
 	case ss.vacancies.isClosed(id):
 		return false
 	case w == nil:
 		return true
 	}
-	return w.suspects[lastStart] == 0 && w.suspects[level] < perWorker[level]
+	return w.suspects[isolated] == 0 && w.suspects[level] < perWorker[level]
 }
 
 // closesWorkers reports whether a worker may be closed to unsuspected jobs.
@@ -213,6 +237,8 @@ func (ss *suspects) offered(now offer.Time, spec offer.AgentSpec) {
 
 // review closes and opens workers. It returns which jobs all changes since the last review affect.
 func (ss *suspects) review(now offer.Time) affected {
+	ss.endTrials(now)
+
 	var changed bool
 	if slices.ContainsFunc(ss.waiting, ss.needsEmptyWorker) {
 		changed = ss.vacancies.review(now, ss.easiestToEmpty)
@@ -248,22 +274,4 @@ func (w *worker) mayEmptySoon(since offer.Time) bool {
 		}
 	}
 	return true
-}
-
-// explain says what a suspect waits for.
-func (r crashRecord) explain() string {
-	wanted := "a worker that runs no other job"
-	if r.suspicion != lastStart {
-		wanted = fmt.Sprintf("room on a worker with fewer than %d such jobs", perWorker[r.suspicion])
-	}
-	return fmt.Sprintf("may crash its worker: it was lost in %d of %d allowed starts, and waits for %s", r.crashes, r.maxStarts, wanted)
-}
-
-// lastStatus returns the status with which a job is given up.
-func (r crashRecord) lastStatus(loss msg.TaskStatus) msg.TaskStatus {
-	cause := cmp.Or(loss.Message, string(loss.Reason))
-	loss.Reason = ReasonTooManyStarts
-	loss.Message = fmt.Sprintf("it probably crashes its worker: it was lost with its worker in %d of its starts, and in the last one it was "+
-		"the only job there (%s); look into the log of agent %s, or raise batch.Config.MaxStarts", r.crashes, cause, loss.Agent)
-	return loss
 }

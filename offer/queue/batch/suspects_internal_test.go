@@ -21,15 +21,15 @@ func startAt(ss *suspects, now offer.Time, j *job, on offer.AgentID) *member {
 
 func TestOnlyAJobThatWasAloneIsGivenUp(t *testing.T) {
 	ss, j := newSuspects(), jobWith(unsuspected)
-	for _, next := range []suspicion{unsuspected, threeStartsLeft, twoStartsLeft, lastStart, lastStart} {
-		neighbour, m := startAt(ss, 0, jobWith(unsuspected), "w"), startAt(ss, 0, j, "w")
+	for _, next := range []suspicion{unsuspected, threeStartsLeft, twoStartsLeft, isolated, isolated} {
+		m, neighbour := startAt(ss, 0, j, "w"), startAt(ss, 0, jobWith(unsuspected), "w")
 		ss.ended(0, neighbour) // its loss is reported first
-		require.False(t, ss.crashed(0, j, "w", ss.ended(0, m)))
+		require.False(t, ss.crashed(0, j, ss.ended(0, m)))
 		require.Equal(t, next, j.suspicion)
 	}
 
 	m := startAt(ss, 0, j, "w")
-	require.True(t, ss.crashed(0, j, "w", ss.ended(0, m)))
+	require.True(t, ss.crashed(0, j, ss.ended(0, m)))
 	require.Empty(t, ss.busy)
 }
 
@@ -39,23 +39,23 @@ func TestSuspectsCloseOnlyTheWorkersOfLastStarts(t *testing.T) {
 		require.True(t, ss.admits(twoStartsLeft, "a"))
 		startAt(ss, 0, jobWith(twoStartsLeft), "a")
 	}
-	startAt(ss, 0, jobWith(lastStart), "b")
+	startAt(ss, 0, jobWith(isolated), "b")
 	startAt(ss, 0, jobWith(unsuspected), "c")
 
 	require.Equal(t, []offer.AgentID{"b"}, ss.closedTo(unsuspected))
 	require.Equal(t, []offer.AgentID{"a", "b"}, ss.closedTo(twoStartsLeft))
-	require.Equal(t, []offer.AgentID{"a", "b", "c"}, ss.closedTo(lastStart))
+	require.Equal(t, []offer.AgentID{"a", "b", "c"}, ss.closedTo(isolated))
 
 	ss.setWorkers(3)
-	require.False(t, ss.hasTurn(jobWith(lastStart)))
+	require.False(t, ss.hasTurn(jobWith(isolated)))
 	ss.setWorkers(4)
-	require.True(t, ss.hasTurn(jobWith(lastStart)))
+	require.True(t, ss.hasTurn(jobWith(isolated)))
 }
 
 // For example, the limit of its role has been lowered.
 func TestSuspectThatCannotStartCostsLittle(t *testing.T) {
 	ss := newSuspects()
-	ss.waits(jobWith(lastStart))
+	ss.waits(jobWith(isolated))
 	startAt(ss, 0, jobWith(unsuspected), "with an endless job")
 
 	const seconds = 3600

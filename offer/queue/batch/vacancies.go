@@ -7,7 +7,7 @@ import (
 	"github.com/proffer-go/proffer/offer"
 )
 
-// vacancies gets an empty worker for the last start of a suspect, by closing workers to other jobs.
+// vacancies gets an empty worker for a suspect that must run alone, by closing workers to other jobs.
 //
 // Usually the worker that has crashed comes back empty, and must only stay so for a moment. Otherwise a busy worker is closed until its
 // jobs have ended. The suspect may be unable to start for other reasons, so each worker opens again after a time. These times grow

@@ -1,0 +1,71 @@
+package batch
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+// suspicion says with how many other jobs a job may share its worker.
+type suspicion uint8
+
+const (
+	unsuspected suspicion = iota
+	threeStartsLeft
+	twoStartsLeft
+	isolated
+)
+
+// perWorker limits the jobs with one suspicion on a worker.
+var perWorker = [...]int{unsuspected: math.MaxInt, threeStartsLeft: 16, twoStartsLeft: 4, isolated: 1}
+
+// crashRecord is what suspects knows of a job.
+type crashRecord struct {
+	maxStarts int // 0: no bound
+	crashes   int
+	suspicion suspicion
+	isPrime   bool
+}
+
+// A stay describes the time of a member on its worker.
+type stay struct {
+	worker offer.AgentID
+	lasted time.Duration
+	alone  bool // the scheduler ran nothing else there
+	newest bool // it started nothing else there afterwards
+}
+
+// byStartsLeft returns the suspicion of a job that has been lost.
+func (r crashRecord) byStartsLeft() suspicion {
+	switch left := r.maxStarts - r.crashes; {
+	case left <= 1:
+		return isolated
+	case left == 2:
+		return twoStartsLeft
+	case left == 3 || r.suspicion != unsuspected: // a suspect stays one
+		return threeStartsLeft
+	}
+	return unsuspected
+}
+
+// explain says what a suspect waits for.
+func (r crashRecord) explain() string {
+	wanted := "a worker that runs no other job"
+	if r.suspicion != isolated {
+		wanted = fmt.Sprintf("room on a worker with fewer than %d such jobs", perWorker[r.suspicion])
+	}
+	return fmt.Sprintf("may crash its worker: it was lost in %d of %d allowed starts, and waits for %s", r.crashes, r.maxStarts, wanted)
+}
+
+// lastStatus returns the status with which a job is given up.
+func (r crashRecord) lastStatus(loss msg.TaskStatus) msg.TaskStatus {
+	cause := cmp.Or(loss.Message, string(loss.Reason))
+	loss.Reason = ReasonTooManyStarts
+	loss.Message = fmt.Sprintf("it probably crashes its worker: it was lost with its worker in %d of its starts, and in the last one it was "+
+		"the only job there (%s); look into the log of agent %s, or raise batch.Config.MaxStarts", r.crashes, cause, loss.Agent)
+	return loss
+}

@@ -9,7 +9,8 @@ const NoCrashLabel = "proffer/no-crash"
 // MayHaveCrashed reports whether the last status of a lost task leaves open that its agent's process died while it had the task. The
 // master's answer for an unknown task does not count, because only an outage of the master or the scheduler leads to that question.
 func MayHaveCrashed(s msg.TaskStatus) bool {
-	if HasLabel(s.Labels, NoCrashLabel) || s.NeverStarted(msg.TaskHistory{}) {
+	endedOnPurpose := s.State == msg.TaskKilled || HasLabel(s.Labels, NoCrashLabel)
+	if endedOnPurpose || s.NeverStarted(msg.TaskHistory{}) {
 		return false
 	}
 

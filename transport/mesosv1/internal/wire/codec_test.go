@@ -357,7 +357,7 @@ func TestMisspeltUpdateOfAFramework(t *testing.T) {
 
 func TestTimeLimitOfAHintArrives(t *testing.T) {
 	shapes := []offer.Shape{{Count: 1, TimeLimit: time.Hour}, {Count: 2, Service: true}}
-	sent := msg.SetHint{Role: "dev", Hint: &offer.Hint{Shapes: shapes, More: shapes, Uncut: true, CutIfMore: true}}
+	sent := msg.SetHint{Role: "dev", Hint: &offer.Hint{Shapes: shapes, More: shapes, Unlisted: 5, Uncut: true, CutIfMore: true}}
 	for _, content := range []string{JSON, Protobuf} {
 		text, err := EncodeCall(content, "F", sent)
 		require.NoError(t, err)

@@ -14,6 +14,7 @@ import (
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
 
@@ -85,6 +86,28 @@ func TestRolesShareAReasonOnlyIfTheyShareReservations(t *testing.T) {
 	require.Contains(t, rows[2].Reason, "leave only cpus:2 ")
 }
 
+func TestAMissingFunctionIsNamed(t *testing.T) {
+	attributes, err := resource.ParseAttributes("proffer/functions:yes;proffer/function/crop:yes")
+	require.NoError(t, err)
+	worker := registration("a", "cpus:4;mem:1024")
+	worker.Info.Attributes = attributes
+
+	r := newRig(t)
+	r.up("a")
+	r.say("a", worker)
+	r.scheduler("s", info("ann"))
+
+	onRack := offer.Constraint{Name: "rack", Is: offer.Exists}
+	for function, want := range map[string]string{"resize": `has the function "resize"`, "crop": "meets its constraints"} {
+		shape := offer.Shape{Unit: cpus(1), Count: 1, Constraints: []offer.ConstraintGroup{
+			{Attributes: []offer.Constraint{onRack, {Name: "proffer/function/" + function, Is: offer.Exists}}},
+			{Attributes: []offer.Constraint{onRack, {Name: "proffer/functions", Is: offer.NotExists}}},
+		}}
+		r.say("s", msg.SetHint{Role: "ann", Hint: &offer.Hint{Shapes: []offer.Shape{shape}}})
+		require.Contains(t, read[master.WaitingResult](r, msg.GetWaiting{}).Frameworks[0].Reason, want)
+	}
+}
+
 // waitingCrowd returns a master with full agents, and a framework whose tasks wait in many roles.
 func waitingCrowd(t tb, roles, agents int, allocator offer.Config) *rig {
 	r := newRig(t, func(c *master.Config) {
@@ -119,7 +142,7 @@ func waitingCrowd(t tb, roles, agents int, allocator offer.Config) *rig {
 }
 
 func TestTheReasonStaysTrueInACrowd(t *testing.T) {
-	long.Only(t, "it needs thousands of roles")
+	long.Only(t, "needs thousands of roles")
 
 	onlyTheLast := offer.Ranking{Allow: func(r role.Name, g offer.Agent) bool { return r == "owner" || g.Hostname() == "a9.example" }}
 	r := waitingCrowd(t, 2000, 12, offer.Config{Policy: onlyTheLast}) // as text, S9 is the last id

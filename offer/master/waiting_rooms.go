@@ -1,9 +1,11 @@
 package master
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -48,6 +50,7 @@ type roomChoice struct {
 	large    []room // could hold the task if they were empty
 	allowed  []room // the part of large that the task's constraints and hosts allow
 	tooSmall string // the reason if large is empty
+	excluded string // the reason if only allowed is empty
 }
 
 func newRoomFinder(alloc *offer.Allocator, agents []candidate, lends bool) *roomFinder {
@@ -94,6 +97,8 @@ func (f *roomFinder) find(c claimant, unit resource.Quantities, shape offer.Shap
 	choice.allowed = allowedBy(shape, choice.large)
 	if len(choice.large) == 0 {
 		choice.tooSmall = tooSmall(rooms, unit)
+	} else if len(choice.allowed) == 0 {
+		choice.excluded = whyExcluded(shape, choice.large)
 	}
 
 	if len(f.choices) == maxCached {
@@ -159,9 +164,32 @@ func allowedBy(s offer.Shape, rooms []room) []room {
 	})
 }
 
+// whyExcluded says why a shape allows none of the agents. It names a missing function, because users do not write that constraint.
+func whyExcluded(s offer.Shape, large []room) string {
+	var function string
+	var onlyFunctions offer.Shape
+
+	for _, group := range s.Constraints {
+		for _, c := range group.Attributes {
+			name, isFunction := taskmeta.FunctionIn(c.Name)
+			if isFunction || c.Name == taskmeta.FunctionsAttribute {
+				function = cmp.Or(function, name)
+				onlyFunctions.Constraints = append(onlyFunctions.Constraints, offer.ConstraintGroup{Attributes: []offer.Constraint{c}})
+				break
+			}
+		}
+	}
+
+	if function == "" || len(allowedBy(onlyFunctions, large)) > 0 {
+		return noAgentMatches
+	}
+	return fmt.Sprintf("no agent that is large enough has the function %q", function)
+}
+
 // tooSmall says why no agent could hold one task, even if it were empty.
 func tooSmall(rooms []room, unit resource.Quantities) string {
-	best, missing := rooms[0], unit.Len()+1
+	best := rooms[0]
+	missing := unit.Len() + 1
 	for _, r := range rooms {
 		if r.whole.Quantities().Contains(unit) {
 			return fmt.Sprintf("it needs %s, and reservations for other roles leave only %s of %s", unit, lack(r.total, unit), r.hostname)

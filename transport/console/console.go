@@ -30,14 +30,19 @@ type Options struct {
 	Authorize func(master.Request) error
 	// MayRead is like Authorize, for all tasks of a framework. If both are set, both must agree.
 	MayRead func(ctx context.Context, principal string, f offer.FrameworkID) error
+	// AllowChanges lets the viewers of [Embed] change the cluster, as far as master.Config.Authorize agrees: set weights and quota, drain
+	// agents, remove frameworks, and so on. [New] ignores it.
+	AllowChanges bool
 }
 
-// Console serves the web page of one master. Make one with [New], and call [Console.Close] at the end.
+// Console serves the web page of one master. Make one with [Embed] or [New], and call [Console.Close] at the end.
 type Console struct {
 	node  *host.MasterNode
 	api   *mesosv1.Server
 	o     Options
 	pages *http.ServeMux
+
+	embedded *operatorAccess // nil unless Embed made it
 
 	history *history
 	turn    turn
@@ -47,7 +52,8 @@ type Console struct {
 	closed bool
 }
 
-// New returns the page for the master that runs on node. Requests that are not for the page go to api.
+// New returns the page for the master that runs on node. Requests that are not for the page go to api. That serves operators and
+// /metrics only if it has [mesosv1.Options.Ask].
 func New(node *host.MasterNode, api *mesosv1.Server, o Options) *Console {
 	c := &Console{node: node, api: api, o: o, pages: http.NewServeMux(), feeds: map[string]*feed{}, history: newHistory(node),
 		turn: make(turn, 1)}
@@ -64,8 +70,13 @@ func New(node *host.MasterNode, api *mesosv1.Server, o Options) *Console {
 	return c
 }
 
-// Close stops reading from the master. Running requests end with their connections.
+// Close stops reading from the master. Running requests end with their connections. After [Embed], it also ends the operators'
+// streams of events, and refuses new requests.
 func (c *Console) Close() error {
+	if c.embedded != nil {
+		c.embedded.close()
+	}
+
 	c.closeFeeds()
 	c.history.close()
 	return nil
@@ -78,14 +89,23 @@ const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src
 // ServeHTTP serves GET / and all paths below /console/. It passes all other requests to the API.
 //
 // A browser adds the user's credentials to each request, even if a page of another site sends the request. So requests with credentials that
-// change something are refused if they come from another site.
+// change something are refused if they come from another site. After [Embed], every request may have credentials.
 func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if mesosv1.Principal(r.Context()) != "" {
+	if c.embedded != nil || mesosv1.Principal(r.Context()) != "" {
 		if err := http.NewCrossOriginProtection().Check(r); err != nil {
 			http.Error(w, "A page of another site made this request: "+err.Error(), http.StatusForbidden)
 			return
 		}
 	}
+
+	if c.embedded != nil {
+		c.serveEmbedded(w, r)
+		return
+	}
+	c.serve(w, r)
+}
+
+func (c *Console) serve(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path != "/" && !strings.HasPrefix(r.URL.Path, "/console/") {
 		c.api.ServeHTTP(w, r)
 		return

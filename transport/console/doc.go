@@ -1,9 +1,11 @@
-// Package console is the master's web page; most programs get it through package daemon. It shows a cluster: its free and used resources,
-// its tasks, and why frameworks wait for offers. [New] makes it, and the master serves it at /, together with the HTTP API:
+// Package console is the master's web page. It shows a cluster: its free and used resources, its tasks, and who waits and why.
+// [Embed] serves it for a master inside your program, behind your own login:
 //
-//	page := console.New(node, api, console.Options{})
+//	page := console.Embed(node, console.Options{})
 //	defer page.Close()
-//	http.Serve(listener, page)
+//	mux.Handle("/admin/", http.StripPrefix("/admin", login(page)))
+//
+// [New] is for a master that also serves schedulers over HTTP, as that of package daemon does.
 //
 // The master decides what a viewer may see: the page reads with the authenticated principal ([mesosv1.WithPrincipal]).
 //

@@ -19,6 +19,9 @@ type document struct {
 	Standby bool   `json:"standby,omitempty"` // another master may lead
 	Head    *head  `json:"head,omitempty"`
 	View    any    `json:"view,omitempty"`
+
+	Embedded bool `json:"embedded,omitempty"` // there are no submitted runs, and no output
+	ReadOnly bool `json:"readOnly,omitempty"`
 }
 
 // head is the part that the page always shows.
@@ -46,6 +49,9 @@ type fill struct {
 // document returns the document for q, and the version of the books. ready is false if the books have not been read yet.
 func (c *Console) document(ctx context.Context, f *feed, q query) (d document, version uint64, ready bool) {
 	d, version, ready = c.withoutCommands(ctx, f, q)
+	d.Embedded = c.embedded != nil
+	d.ReadOnly = d.Embedded && !c.o.AllowChanges
+
 	switch view := d.View.(type) { // the user's functions run without the lock of the feed
 	case overview:
 		c.addCommands(ctx, f.principal, view.Failed.Rows)
@@ -82,7 +88,7 @@ func (c *Console) withoutCommands(ctx context.Context, f *feed, q query) (d docu
 		Frameworks: len(b.frameworks), Offers: len(b.offers), Tasks: b.countTasks(), Sick: b.countSick()}}
 	switch q.view {
 	case "", "overview", "whatif":
-		d.View = f.overview(c.history.latest())
+		d.View = f.overview(q, c.history.latest())
 	case "agents":
 		d.View = b.agentRows(q)
 	case "frameworks":

@@ -42,8 +42,8 @@ func (c *Console) live(w http.ResponseWriter, r *http.Request) {
 	var sent, made time.Time
 	var cost time.Duration
 	for {
-		// For a large cluster a document takes longer to make. This uses at most a tenth of the time.
-		if since := time.Since(made); since >= 10*cost && (f.changedSince(seen) || since > time.Second) {
+		// For a large cluster a document takes longer to make. So it is made less often.
+		if since := time.Since(made); since >= cost+pauseAfter(cost, 9) && (f.changedSince(seen) || since > time.Second) {
 			made = time.Now()
 			doc, version, ready := c.document(r.Context(), f, q)
 			text, err := json.Marshal(doc)

@@ -87,13 +87,19 @@ func (c *Console) mayRead(ctx context.Context, r master.Request) error {
 func (c *Console) addCommands(ctx context.Context, principal string, rows []taskRow) {
 	allowed := map[master.Request]bool{}
 	for i, row := range rows {
+		if row.task.Command == "" {
+			continue
+		}
+
 		r := sandboxOf(row.task, principal)
 		if _, asked := allowed[r]; !asked {
-			allowed[r] = c.mayRead(ctx, r) == nil
+			masterAgrees := c.embedded == nil || c.embedded.showsCommand(ctx, principal, row.task)
+			allowed[r] = masterAgrees && c.mayRead(ctx, r) == nil
 		}
+
 		if allowed[r] {
 			rows[i].Command = row.task.Command
-		} else if row.task.Command != "" {
+		} else {
 			rows[i].Message = ""
 		}
 	}

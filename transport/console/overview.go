@@ -2,18 +2,18 @@ package console
 
 import (
 	"cmp"
-	"slices"
+	"math"
 	"strings"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
 
 type overview struct {
-	Roles  list[roleRow] `json:"roles"`
-	Failed list[taskRow] `json:"failed"` // the latest failed tasks
-	Sample int64         `json:"sample"` // time of the latest sample of the history
+	Roles   list[roleRow] `json:"roles"`
+	Failed  list[taskRow] `json:"failed"`  // the latest failed tasks
+	Waiting int           `json:"waiting"` // tasks, by the hints
+	Sample  int64         `json:"sample"`  // time of the latest sample of the history
 }
 
 // roleRow is a role together with all roles below it. Shares are dominant shares, from 0 to 1.
@@ -46,44 +46,61 @@ type userRow struct {
 }
 
 const (
-	maxRoles   = 500
 	maxClients = 5  // of a role
 	maxUsers   = 20 // of a role
 	maxFailed  = 5
 )
 
-func (f *feed) overview(sample int64) overview {
+func (f *feed) overview(q query, sample int64) overview {
 	total := amounts{}
 	for _, a := range f.books.agents {
 		for name, q := range a.Total.ScalarQuantities().All() {
 			total.add(name, q)
 		}
 	}
-	rows := slices.Clone(f.roles.rows)
-	fair := fairShares(rows)
-	waiting, declining := map[role.Name][]clientRow{}, map[role.Name]int{}
-	for k := range f.roles.clients {
-		if c := f.client(k); c.waits() {
-			waiting[k.role] = append(waiting[k.role], c)
-		} else if c.State == clientDeclined {
-			declining[k.role]++
-		}
+
+	o := overview{Sample: sample, Failed: f.books.taskRows(query{state: taskFailed, limit: maxFailed})}
+	for _, w := range f.roles.waiting { // any order: it is a sum
+		o.Waiting += w.Count
 	}
-	o, users := overview{Sample: sample}, f.books.usersByRole(total)
-	o.Roles = cut(rows, maxRoles, func(x, y offer.RoleReport) int { return compareInTree(x.Role, y.Role) }, func(r offer.RoleReport) roleRow {
-		row := roleRow{Role: string(r.Role), Depth: strings.Count(string(r.Role), "/"), Weight: r.Weight, Share: dominant(r.Allocated, total),
-			Offered: dominant(r.Allocated.Add(r.Offered), total), Fair: fair[r.Role], Allocated: quantities(r.Allocated),
-			Reserved: quantities(r.Reserved), Guarantee: quantities(r.Guarantee), Limit: limits(r.Limit), Frameworks: len(r.Frameworks),
-			Declining: declining[r.Role], Borrowed: quantities(r.Borrowed), Regular: dominant(r.Allocated.Sub(r.Borrowed), total),
-			Preemptions: f.roles.preemptions[r.Role]}
-		row.Waiting = cut(waiting[r.Role], maxClients, compareClients, func(c clientRow) clientRow { return c })
-		row.Users = cut(users[r.Role], maxUsers, func(x, y userRow) int {
-			return cmp.Or(cmp.Compare(y.Share, x.Share), cmp.Compare(x.Name, y.Name))
-		}, func(u userRow) userRow { return u })
-		return row
-	})
-	o.Failed = f.books.taskRows(query{state: taskFailed, limit: maxFailed})
+
+	shown, matching := f.roleTree(total).find(q)
+	users := f.books.usersByRole(total)
+	o.Roles = list[roleRow]{Rows: []roleRow{}, Total: matching}
+	for _, r := range shown {
+		o.Roles.Rows = append(o.Roles.Rows, f.roleRow(r, users[r.Role], total))
+	}
 	return o
+}
+
+func (f *feed) roleRow(r *roleNode, users []userRow, total amounts) roleRow {
+	if len(users) == 1 && users[0].Name == "" { // its row would only repeat that of the role
+		users = nil
+	}
+
+	return roleRow{
+		Role:        string(r.Role),
+		Depth:       strings.Count(string(r.Role), "/"),
+		Weight:      r.Weight,
+		Share:       r.share,
+		Offered:     dominant(r.Allocated.Add(r.Offered), total),
+		Fair:        math.Round(r.fair*1e9) / 1e9, // without the error of the search
+		Allocated:   quantities(r.Allocated),
+		Reserved:    quantities(r.Reserved),
+		Guarantee:   quantities(r.Guarantee),
+		Limit:       limits(r.Limit),
+		Frameworks:  len(r.Frameworks),
+		Declining:   r.declining,
+		Waiting:     cut(r.waiting, maxClients, compareClients, func(c clientRow) clientRow { return c }),
+		Users:       cut(users, maxUsers, compareUsers, func(u userRow) userRow { return u }),
+		Borrowed:    quantities(r.Borrowed),
+		Regular:     dominant(r.Allocated.Sub(r.Borrowed), total),
+		Preemptions: f.roles.preemptions[r.Role],
+	}
+}
+
+func compareUsers(x, y userRow) int {
+	return cmp.Or(cmp.Compare(y.Share, x.Share), cmp.Compare(x.Name, y.Name))
 }
 
 // usersByRole returns the users whose tasks hold resources, in any order.
@@ -114,44 +131,4 @@ func dominant(q resource.Quantities, total amounts) (share float64) {
 		}
 	}
 	return share
-}
-
-// fairShares divides the cluster by weight among the active roles, at each level of the tree. A role is active if it wants or has resources.
-func fairShares(rows []offer.RoleReport) map[role.Name]float64 {
-	active := map[role.Name]bool{}
-	for _, r := range rows {
-		if len(r.Frameworks) > 0 || !r.Allocated.IsEmpty() {
-			for name := r.Role; name != ""; name = above(name) {
-				active[name] = true
-			}
-		}
-	}
-	weights := map[role.Name]float64{} // of the active roles below a role
-	for _, r := range rows {
-		if active[r.Role] {
-			weights[above(r.Role)] += r.Weight
-		}
-		if len(r.Frameworks) > 0 { // the role's own frameworks share with the roles below it
-			weights[r.Role]++
-		}
-	}
-	fair := map[role.Name]float64{"": 1}
-	slices.SortFunc(rows, func(x, y offer.RoleReport) int { return compareInTree(x.Role, y.Role) }) // a role comes before the roles below it
-	for _, r := range rows {
-		if active[r.Role] {
-			fair[r.Role] = fair[above(r.Role)] * r.Weight / weights[above(r.Role)]
-		}
-	}
-	return fair
-}
-
-// above returns the parent of a role, or "" if it has none.
-func above(r role.Name) role.Name {
-	i := strings.LastIndexByte(string(r), '/')
-	return r[:max(i, 0)]
-}
-
-// compareInTree sorts each role before the roles below it, and these before its next sibling.
-func compareInTree(x, y role.Name) int {
-	return slices.Compare(strings.Split(string(x), "/"), strings.Split(string(y), "/"))
 }

@@ -27,6 +27,7 @@ type agentRow struct {
 	ForRoles   []reservedRow      `json:"forRoles,omitempty"`
 	Tasks      int                `json:"tasks"`
 	Attributes string             `json:"attributes,omitempty"`
+	Functions  []string           `json:"functions,omitempty"`
 	Since      int64              `json:"since,omitempty"`
 }
 
@@ -52,9 +53,10 @@ func (b *books) agentRows(q query) list[agentRow] {
 		}
 		id := offer.AgentID(e.id)
 		a, s := b.agents[id], b.sums(id)
+		functions, attributes := taskmeta.SplitAttributes(a.Info.Attributes)
 		return agentRow{ID: e.id, Host: e.host, State: agentState(a), Total: s.total.all.numbers(), Used: s.used.all.numbers(),
 			Offered: s.offered.all.numbers(), Reserved: s.total.reserved.numbers(), Idle: s.idle.numbers(), Tasks: b.running[id],
-			ForRoles: reservedRows(a.Total), Attributes: a.Info.Attributes.String(), Since: millis(a.Registered),
+			ForRoles: reservedRows(a.Total), Attributes: attributes, Functions: functions, Since: millis(a.Registered),
 			Trouble: strings.Trim(a.Health.Sick+"\n"+a.Health.Trouble, "\n")}
 	})
 }
@@ -101,6 +103,7 @@ func compareIDs(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cm
 type taskRow struct {
 	ID        string             `json:"id"`
 	Name      string             `json:"name"`
+	Function  string             `json:"function,omitempty"`
 	Framework string             `json:"framework"`
 	By        string             `json:"by"` // the framework's name
 	User      string             `json:"user"`
@@ -129,11 +132,16 @@ func (b *books) taskRows(q query) list[taskRow] {
 			q.agent != "" && string(t.Agent) != q.agent || q.role != "" && string(t.Role) != q.role || q.task != "" && string(t.ID) != q.task {
 			continue
 		}
-		if q.text == "" || q.finds(string(t.ID), t.Name, t.User, string(t.Role), b.frameworks[t.Framework].Info.Name, b.hostOf(t.Agent)) {
+		if q.text == "" || q.finds(string(t.ID), t.Name, b.functionOf(t), t.User, string(t.Role), b.frameworks[t.Framework].Info.Name, b.hostOf(t.Agent)) {
 			found = append(found, t)
 		}
 	}
 	return cut(found, q.limit, laterChange, b.taskRow)
+}
+
+func (b *books) functionOf(t *master.TaskReport) string {
+	executor := b.executors[msg.ExecutorRef{Framework: t.Framework, Agent: t.Agent, Executor: t.Executor}]
+	return taskmeta.FunctionName(t.Executor, executor.Info)
 }
 
 func laterChange(x, y *master.TaskReport) int {
@@ -150,7 +158,7 @@ func changed(t *master.TaskReport) offer.Time {
 func (b *books) taskRow(t *master.TaskReport) taskRow {
 	r := taskRow{ID: string(t.ID), Name: t.Name, Framework: string(t.Framework), By: b.frameworks[t.Framework].Info.Name, Role: string(t.Role),
 		Agent: string(t.Agent), Host: b.hostOf(t.Agent), State: t.State.String(), Group: groupOf(t), Resources: scalarsOf(t.Resources),
-		Launched: millis(t.Launched), Changed: millis(changed(t)), User: t.User, Sets: setsOf(t.Resources), task: t}
+		Launched: millis(t.Launched), Changed: millis(changed(t)), User: t.User, Sets: setsOf(t.Resources), Function: b.functionOf(t), task: t}
 	if t.Forwarded.Task != "" {
 		r.Reason, r.Message, r.Healthy = string(t.Forwarded.Reason), t.Forwarded.Message, t.Forwarded.Healthy
 	}
@@ -166,6 +174,7 @@ type frameworkRow struct {
 	User       string             `json:"user"`
 	State      string             `json:"state"`
 	Roles      []clientRow        `json:"roles"`
+	MoreRoles  int                `json:"moreRoles,omitempty"` // that Roles leaves out
 	Held       map[string]float64 `json:"held"`
 	Tasks      int                `json:"tasks"`
 	Offers     int                `json:"offers"`
@@ -249,6 +258,10 @@ func (f *feed) frameworkRows(q query) list[frameworkRow] {
 			Registered: millis(b.frameworks[i.ID].Registered), TimeLimit: taskmeta.TimeLimitOf(i).Seconds(), Preemptible: i.Preemptible()}
 		for _, name := range i.Roles {
 			r.Roles = append(r.Roles, f.client(clientKey{i.ID, name}))
+		}
+		if len(r.Roles) > fewRoles {
+			r.MoreRoles = len(r.Roles) - fewRoles
+			r.Roles = first(r.Roles, fewRoles, compareClients)
 		}
 		return r
 	})

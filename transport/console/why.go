@@ -58,6 +58,9 @@ func (f *feed) whyNot(ctx context.Context, q query) (any, error) {
 				break
 			}
 		}
+		if d.Chosen != nil && !slices.Contains(d.Clients.Rows, *d.Chosen) {
+			d.Clients.Rows = append(d.Clients.Rows, *d.Chosen)
+		}
 		for _, a := range f.books.agentRows(query{text: q.text, limit: maxVerdicts}).Rows {
 			agents = append(agents, offer.AgentID(a.ID))
 			d.Verdicts.Rows = append(d.Verdicts.Rows, verdictRow{Agent: a.ID, Host: a.Host})

@@ -1,6 +1,8 @@
 package mesosv1
 
 import (
+	"maps"
+	"slices"
 	"testing"
 
 	"github.com/proffer-go/proffer/transport/mesosv1/internal/sessiontest"
@@ -23,4 +25,13 @@ func (s *Server) LimitUnsent(bytes int) {
 	s.answers.mu.Lock()
 	defer s.answers.mu.Unlock()
 	s.answers.limit = bytes
+}
+
+// LegacyWrites returns each legacy path, with the methods that change something there.
+func LegacyWrites() map[string][]string {
+	paths := map[string][]string{}
+	for path, e := range legacyEndpoints {
+		paths[path] = slices.Collect(maps.Keys(e.write))
+	}
+	return paths
 }

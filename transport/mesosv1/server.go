@@ -3,6 +3,7 @@ package mesosv1
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"strings"
@@ -65,6 +66,8 @@ var (
 
 // Wrap returns the Server of a master that reaches its agents through inner. Only the master may open its port on the Server; other nodes
 // use inner.
+//
+// If inner is nil, the Server is no transport. It then serves only the operators of a master that runs on another one, through o.Ask.
 func Wrap(inner transport.Transport, o Options) *Server {
 	o.Version = cmp.Or(o.Version, wire.MesosVersion)
 	o.Body = cmp.Or(max(o.Body, 0), 16<<20)
@@ -76,6 +79,10 @@ func Wrap(inner transport.Transport, o Options) *Server {
 
 // Open opens the master's port. Subscriptions over HTTP are links of this port. If several ports are open, schedulers reach the latest.
 func (s *Server) Open(ctx context.Context, self msg.Node, in transport.Inbox) (transport.Port, error) {
+	if s.onlyOperators() {
+		return nil, errors.New("mesosv1: the Server has no inner transport; give one to Wrap")
+	}
+
 	p := newPort(s, in)
 	p.maxRoles = maxRolesOf(in)
 	p.files = newFileLinks(p, in)
@@ -93,6 +100,8 @@ func (s *Server) Open(ctx context.Context, self msg.Node, in transport.Inbox) (t
 // endpoints and, for Prometheus, GET /metrics. All are served under /master, too.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch path := strings.TrimPrefix(r.URL.Path, "/master"); {
+	case under(path, "/api/v1/scheduler") && s.onlyOperators():
+		http.Error(w, nobodyJoins, http.StatusForbidden)
 	case under(path, "/api/v1/scheduler"):
 		s.scheduler(w, r)
 	case s.o.Ask != nil && under(path, "/api/v1"):
@@ -104,16 +113,35 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_, _ = w.Write(append(wire.AppendString([]byte(`{"version":`), s.o.Version), "}\n"...))
 	case path == "/metrics" && s.o.Ask != nil:
 		s.metrics(w, r)
-	case path == "/redirect":
+	case path == "/redirect" && !s.onlyOperators():
 		s.redirect(w, r)
 	default:
 		if e, rest, ok := legacyEndpointOf(path); ok && s.o.Ask != nil {
 			s.legacy(w, r, e, rest)
 			return
 		}
-		http.Error(w, "There is nothing at this path. Schedulers POST to /api/v1/scheduler, and operators to /api/v1; "+
-			"GET /health tells that the master runs.", http.StatusNotFound)
+		s.notFound(w)
 	}
+}
+
+func (s *Server) onlyOperators() bool { return s.inner == nil }
+
+const nobodyJoins = "This address serves only operators. Schedulers and agents use the transport of the master's program; " +
+	"proffer run and proffer agent need the daemon, proffer master."
+
+// notFound answers with the paths that this Server has.
+func (s *Server) notFound(w http.ResponseWriter) {
+	schedulers := "Schedulers POST to /api/v1/scheduler."
+	if s.onlyOperators() {
+		schedulers = nobodyJoins
+	}
+
+	operators := "Operators POST to /api/v1."
+	if s.o.Ask == nil {
+		operators = "For operators and /metrics, the program must set mesosv1.Options.Ask, or use console.Embed."
+	}
+
+	http.Error(w, "There is nothing at this path. "+schedulers+" "+operators+" GET /health tells that the master runs.", http.StatusNotFound)
 }
 
 // under reports whether path is an endpoint or a path below it, because some clients add to the path.
@@ -124,7 +152,8 @@ func under(path, endpoint string) bool {
 
 // isLeading reports whether this master accepts calls.
 func (s *Server) isLeading() bool {
-	return s.port.Load() != nil && (s.o.Leading == nil || s.o.Leading())
+	hasMaster := s.onlyOperators() || s.port.Load() != nil
+	return hasMaster && (s.o.Leading == nil || s.o.Leading())
 }
 
 // leader returns the address of another master that leads, or "" if it is unknown.

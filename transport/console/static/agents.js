@@ -8,7 +8,7 @@ export function agents(page, hash) {
   const names = head.resources.map((r) => r.name).slice(0, 4);
   return [
     h("h2", {}, "Agents"),
-    h("div", { class: "tools" }, filter(hash, "Filter by host, id or attribute")),
+    h("div", { class: "tools" }, filter(hash, "Filter by host, id, function or attribute")),
     legend(),
     table("Agents", [["Host", "name"], ...names.map((name) => [`${resourceName(name)} free`, name === "cpus" || name === "mem" ? "gauge" : "gauge wide"]), ["Reserved", "wide"], ["Tasks", "number wide"]],
       view.rows.map((a) => ({
@@ -17,6 +17,7 @@ export function agents(page, hash) {
         cells: [
           [h("a", { href: link("tasks", { agent: a.id }) }, a.host || short(a.id)), a.host && h("span", { class: "note", title: a.id }, ` ${short(a.id)}`), a.state && h("div", {}, state("failed", a.state)),
             a.trouble?.split("\n").map((line) => h("div", { class: "note" }, line)),
+            a.functions && h("div", { class: "note" }, `functions: ${a.functions.join(", ")}`),
             a.attributes && h("div", { class: "note" }, a.attributes)],
           ...names.map((name) => a.total?.[name] !== undefined && [
             h("span", { class: "figure" }, amount(name, free(a, name))), h("span", { class: "note" }, ` of ${amount(name, a.total[name])}`),

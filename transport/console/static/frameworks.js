@@ -13,7 +13,8 @@ export const frameworks = ({ view }, hash, now, _, backlogs) => [
       cells: [
         [h("a", { href: link("tasks", { framework: f.id }) }, f.name || f.id), h("span", { class: "note", title: f.id }, ` ${short(f.id)}`),
           settings(f) && h("div", { class: "note" }, settings(f)), f.state !== "connected" && h("div", {}, state("failed", f.state))],
-        f.roles.map((c) => h("div", { "data-key": c.role }, c.role, " ", status(c, now), reason(c, backlogs[f.id]))),
+        [f.roles.map((c) => h("div", { "data-key": c.role }, c.role, " ", status(c, now), reason(c, backlogs[f.id]))),
+          f.moreRoles > 0 && h("a", { href: "#overview" }, `and ${count(f.moreRoles)} more`)],
         amounts(f.held), count(f.tasks), count(f.offers), age(f.registered, now),
       ],
     })), "There is no such framework."),

@@ -3,19 +3,26 @@ import { h } from "./dom.js";
 import { age, amount, amounts, count, frameworkTag, noun, percent, resourceName } from "./format.js";
 import { chart } from "./chart.js";
 import { reason } from "./frameworks.js";
-import { bar, fill, legend, link, table } from "./parts.js";
+import { bar, fill, filter, legend, link, more, table } from "./parts.js";
 import { taskTable } from "./tasks.js";
 import { usagePlots, usageTeams } from "./usage.js";
 
+const fewRoles = 12; // they need no filter
+
 export function overview(page, hash, now, history, backlogs, used) {
   const { head, view } = page;
+  const search = hash.query?.q;
+  const filtering = Boolean(search) || Boolean(document.activeElement?.dataset.query);
   // A team has one colour in all plots. The order of the names changes less often than that of the shares.
   const teams = [...new Set([...usageTeams(used), ...history?.roles ?? []].map((t) => t.name))].sort();
   const colour = (team) => `line${teams.indexOf(team.name)}`;
   return [
-    h("section", { "aria-labelledby": "full" }, h("h2", { id: "full" }, "How full it is"), usage(head), legend()),
-    h("section", { "aria-labelledby": "counts" }, h("h2", { id: "counts", class: "unseen" }, "What there is"), counts(head)),
-    h("section", { "aria-labelledby": "roles" }, h("h2", { id: "roles" }, "Roles"), roles(view.roles, now, backlogs)),
+    h("section", { "aria-labelledby": "full" }, h("h2", { id: "full" }, "How full it is"), usage(head, page.embedded), legend()),
+    h("section", { "aria-labelledby": "counts" }, h("h2", { id: "counts", class: "unseen" }, "What there is"), counts(head, page.embedded ? view.waiting : 0)),
+    h("section", { "aria-labelledby": "roles" }, h("h2", { id: "roles" }, "Roles"),
+      (view.roles.total > fewRoles || filtering) && h("div", { class: "tools", "data-key": "tools" }, filter(hash, "Filter by name")),
+      roles(view.roles, now, backlogs, search),
+      more(view.roles, hash, Number(hash.query?.limit ?? 100))),
     history?.times.length > 1 && h("section", { class: "charts", "aria-label": "The last hour" },
       chart("Used, of the cluster", history.times, history.use.map((r) => ({ ...r, name: resourceName(r.name) })), now),
       history.roles.length > 0 && chart("Shares of roles", history.times, history.roles, now, colour)),
@@ -25,7 +32,7 @@ export function overview(page, hash, now, history, backlogs, used) {
   ].filter(Boolean);
 }
 
-const usage = (head) => head.resources.length === 0 ? h("p", { class: "empty" }, "No agent has registered yet. Start one: proffer agent --master ADDRESS --work-dir DIR") :
+const usage = (head, embedded) => head.resources.length === 0 ? h("p", { class: "empty" }, "No agent has registered yet.", !embedded && " Start one: proffer agent --master ADDRESS --work-dir DIR") :
   h("dl", { class: "usage" }, head.resources.map((r) => h("div", { "data-key": r.name },
     h("dt", {}, resourceName(r.name)),
     h("dd", {},
@@ -34,23 +41,25 @@ const usage = (head) => head.resources.length === 0 ? h("p", { class: "empty" },
       h("span", { class: "note" }, `${amount(r.name, r.used)} of ${amount(r.name, r.total)} used`,
         r.offered > 0 && `, ${amount(r.name, r.offered)} offered`, r.idle > 0 && `, ${amount(r.name, r.idle)} reserved and idle`)))));
 
-function counts(head) {
+/** counts lists what there is. waiting is 0 for the daemon, whose runs hint at only some of their commands. */
+function counts(head, waiting) {
   const tasks = (group, text) => head.tasks[group] > 0 && h("li", { class: group }, h("a", { href: link("tasks", { state: group }) }, h("b", {}, count(head.tasks[group])), ` ${noun(head.tasks[group], "task")} ${text}`));
   return h("ul", { class: "counts" },
     h("li", {}, h("a", { href: "#agents" }, h("b", {}, count(head.agents)), head.agents === 1 ? " agent" : " agents")),
     head.sick > 0 && h("li", { class: "failed" }, h("a", { href: "#agents" }, h("b", {}, count(head.sick)), ` ${noun(head.sick, "agent")} sick`)),
     head.away > 0 && h("li", { class: "failed" }, h("a", { href: "#agents" }, h("b", {}, count(head.away)), head.away === 1 ? " agent away" : " agents away")),
     h("li", {}, h("a", { href: "#frameworks" }, h("b", {}, count(head.frameworks)), head.frameworks === 1 ? " framework" : " frameworks")),
+    waiting > 0 && h("li", {}, h("a", { href: "#why" }, h("b", {}, count(waiting)), ` ${noun(waiting, "task")} waiting`)),
     tasks("running", "running"), tasks("waiting", "starting"), tasks("failed", "failed"), tasks("unreachable", "out of contact"),
     h("li", {}, h("a", { href: "#offers" }, h("b", {}, count(head.offers)), head.offers === 1 ? " open offer" : " open offers")));
 }
 
-const roles = (list, now, backlogs) => table("Roles, their shares and who waits",
+const roles = (list, now, backlogs, search) => table("Roles, their shares and who waits",
   [["Role", ""], ["Share of the cluster", "share"], ["Fair", "number"], ["Weight", "number wide"], ["Holds", "wide"], ["Guarantee", "wide"], ["Limit", "wide"], ["Who waits", "reason"]],
   list.rows.flatMap((r) => [{
     key: r.role,
     cells: [
-      h("span", { class: `role depth${Math.min(r.depth, 6)}` }, r.depth > 0 ? r.role.slice(r.role.lastIndexOf("/") + 1) : r.role),
+      search ? r.role : h("span", { class: `role depth${Math.min(r.depth, 6)}` }, r.depth > 0 ? r.role.slice(r.role.lastIndexOf("/") + 1) : r.role),
       [h("span", { class: "figure" }, percent(r.share)),
         bar(`${r.role} uses ${percent(r.share)}; its fair share is ${percent(r.fair)}`,
           [["used", r.regular], ["borrowed", r.share - r.regular], ["offered", r.offered - r.share]], r.fair),
@@ -62,7 +71,7 @@ const roles = (list, now, backlogs) => table("Roles, their shares and who waits"
       Object.keys(r.limit).length ? amounts(r.limit) : "–",
       clients(r, now, backlogs),
     ],
-  }, ...users(r)]), "No framework has subscribed yet, and no role has quota.");
+  }, ...users(r)]), search ? "There is no such role." : "No framework has subscribed yet, and no role has quota.");
 
 /** lending tells what a role has borrowed, and how often its tasks were stopped. */
 const lending = (r) => Boolean(r.borrowed || r.preemptions) && h("div", { class: "note borrowed" },

@@ -51,13 +51,13 @@ function follow() {
 
 function render() {
   const tab = hash.view === "task" ? "tasks" : hash.view;
-  morph(document.getElementById("tabs"), Object.entries(tabs).map(([view, name]) =>
+  morph(document.getElementById("tabs"), Object.entries(tabs).filter(([view]) => view !== "runs" || !shown?.page.embedded).map(([view, name]) =>
     h("a", { "data-key": view, href: `#${view}`, "aria-current": view === tab && "page" }, name)));
   if (!shown || shown.of !== hash.view) return;
   const { page } = shown;
   const output = document.getElementById("output");
   const atEnd = !output || output.scrollHeight - output.scrollTop - output.clientHeight < 5;
-  morph(content, page.problem ? [h("p", { class: "problem" }, page.problem, page.standby && [" ", h("a", { href: "redirect" }, "Go to the master that leads")])] : views[hash.view](page, hash, Date.now(), extra[hash.view], backlogs, usage));
+  morph(content, page.problem ? [h("p", { class: "problem" }, page.problem, page.standby && !page.embedded && [" ", h("a", { href: "redirect" }, "Go to the master that leads")])] : views[hash.view](page, hash, Date.now(), extra[hash.view], backlogs, usage));
   content.dataset.view = hash.view;
   if (atEnd) document.getElementById("output")?.scrollTo(0, 1e9);
 }
@@ -84,7 +84,7 @@ let usageRead = 0;
 
 /** loadUsage fetches the use of the last days for the overview, at most once a minute. */
 async function loadUsage() {
-  if (hash.view !== "overview" || Date.now() - usageRead < 60_000) return;
+  if (hash.view !== "overview" || shown.page.embedded || Date.now() - usageRead < 60_000) return;
   usageRead = Date.now();
   usage = await readUsage(usageRead).catch(() => null);
   render();
@@ -100,7 +100,7 @@ async function load() {
   } else if (view === "whatif" && question(hash) !== loaded) {
     loaded = question(hash);
     extra.whatif = loaded && (await ask(loaded));
-  } else if (view === "task" && !reading) {
+  } else if (view === "task" && !shown.page.embedded && !reading) {
     reading = true;
     const output = await read(query).catch((error) => ({ error: String(error) }));
     reading = false;

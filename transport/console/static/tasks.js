@@ -15,7 +15,7 @@ export function tasks(page, hash, now) {
       h("nav", { class: "choice", "aria-label": "States" }, groups.filter((g) => !g || head.tasks[g] || g === hash.query.state).map((g) =>
         h("a", { "data-key": g, href: link("tasks", { ...hash.query, state: g, limit: "" }), "aria-current": (hash.query.state ?? "") === g && "true" },
           `${names[g] ?? g} `, h("span", { class: "note" }, count(g ? head.tasks[g] ?? 0 : all))))),
-      filter(hash, "Filter by name, user, role or host")),
+      filter(hash, "Filter by name, function, user, role or host")),
     chosen(hash),
     taskTable(view.rows, now),
     more(view, hash, Number(hash.query.limit ?? 100)),
@@ -30,11 +30,15 @@ function chosen(hash) {
     h("a", { href: link("tasks", { q: hash.query.q, state: hash.query.state }) }, "Show all"));
 }
 
+/** taskTitle prefers the function to a name that only repeats the id. */
+export const taskTitle = (t) => (t.id.startsWith(t.name) && t.function) || t.name || t.id;
+
 export const taskTable = (rows, now) => table("Tasks", [["Task", "name"], ["State", "reason"], ["User", "wide"], ["Framework", "wide"], ["Role", "wide"], ["Agent", "wide"], ["Has", "wide"], ["Changed", "number"]],
   rows.map((t) => ({
     key: `${t.framework} ${t.agent} ${t.id}`,
     cells: [
-      [h("a", { href: link("task", { framework: t.framework, agent: t.agent, task: t.id }) }, t.name || t.id), t.name && t.name !== t.id && h("div", { class: "note" }, t.id),
+      [h("a", { href: link("task", { framework: t.framework, agent: t.agent, task: t.id }) }, taskTitle(t)),
+        [t.function, t.id].map((text) => Boolean(text) && text !== taskTitle(t) && h("div", { class: "note" }, text)),
         t.command && t.command !== t.name && h("div", { class: "note command", title: t.command }, t.command)],
       [state(t.group, words(t.state)), why(t)],
       t.user, [t.by, h("span", { class: "note", title: t.framework }, frameworkTag(t.framework))],

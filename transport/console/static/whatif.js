@@ -13,7 +13,7 @@ const fields = {
 /** question returns the query from the URL, or "" if there is no query yet. */
 export const question = (hash) => (hash.view === "whatif" && Object.keys(hash.query).length > 1 ? String(new URLSearchParams(hash.query)) : "");
 
-export function whatif({ view }, hash, now, answer) {
+export function whatif({ view, readOnly }, hash, now, answer) {
   const kind = fields[hash.query.change] ? hash.query.change : "weight";
   return [
     h("h2", {}, "What would be offered to whom, if …"),
@@ -24,11 +24,11 @@ export function whatif({ view }, hash, now, answer) {
         h("input", { name, value: hash.query[name] ?? "", placeholder: example, list: name === "role" && "roles-known", required: name !== "guarantee" && name !== "limit", autocomplete: "off" }))),
       h("datalist", { id: "roles-known" }, view.roles.rows.map((r) => h("option", { value: r.role }))),
       h("button", {}, "Try it on a copy")),
-    ...(answer ? told(answer, kind, hash) : [h("p", { class: "note" }, "The answer counts everything that no task uses, as if it were offered anew. Nothing changes in the cluster.")]),
+    ...(answer ? told(answer, kind, hash, readOnly) : [h("p", { class: "note" }, "The answer counts everything that no task uses, as if it were offered anew. Nothing changes in the cluster.")]),
   ];
 }
 
-function told(answer, kind, hash) {
+function told(answer, kind, hash, readOnly) {
   if (answer.error) return [h("p", { class: "refused", role: "alert" }, answer.error)];
   const settable = kind !== "agent" && h("p", {}, h("button", { "data-set": kind }, kind === "weight" ? `Set this weight of ${hash.query.role} …` : `Set this quota of ${hash.query.role} …`));
   return [
@@ -37,7 +37,7 @@ function told(answer, kind, hash) {
       key: `${c.framework} ${c.role} ${c.agent}`,
       cells: [[c.name || short(c.framework), h("div", { class: "note" }, c.role)], c.agent, amounts(c.before), h("b", {}, amounts(c.after))],
     }))),
-    settable,
+    settable && readOnly ? h("p", { class: "note" }, "This page is read-only. To change the cluster, its program must set console.Options.AllowChanges.") : settable,
   ].filter(Boolean);
 }
 

@@ -110,6 +110,9 @@ func (o *operator) copyOutput(t taskRow, follow bool) error {
 	if t.agent == nil {
 		return fmt.Errorf("the output of %s is on agent %s, which is not registered now", t.ID, shortID(t.Agent))
 	}
+	if t.agent.Port == 0 {
+		return fmt.Errorf("the output of a task needs the daemon, proffer agent; the agent of %s runs inside a program, and serves no files", t.ID)
+	}
 	agent, err := o.remote.agentClient(t.agent.Hostname, t.agent.IP, t.agent.Port, t.agent.TLS)
 	if err != nil {
 		return err

@@ -27,6 +27,8 @@ output. proffer logs, why and kill take the ID, the NAME or the FRAMEWORK of a r
 Runs of proffer submit come first, with the counts of their commands. FLAGS has their priority, time limit and retries,
 and the runs that they still wait for. TIME_LIMIT is that of a proffer run.
 
+Other frameworks have a row for each role in which tasks wait, with their number in WAITING. FUNCTION is the Go function of a task.
+
 With names or ids it lists only these runs, also if they have ended. --json has the exit_status of each submitted run that has ended.`,
 	flags: func(f *cli.Flags) func(*operator) error {
 		all := f.Bool("all", false, "also list the tasks that have ended: at least the last 1,000 since the master started, and the submitted runs of a week")
@@ -127,6 +129,8 @@ type taskRow struct {
 	Ports         []int             `json:"ports,omitempty"`       // their numbers, at most the lowest 100
 	Restarts      *int              `json:"restarts,omitempty"`    // of a run with --restart, --retries or --preemptible
 	LastCause     string            `json:"last_cause,omitempty"`  // of these
+	Function      string            `json:"function,omitempty"`
+	Waiting       int               `json:"waiting,omitempty"` // tasks of a framework that is no run
 	runs.Settings
 	usedColumns
 
@@ -165,6 +169,13 @@ func (t taskRow) cells() []string {
 		portsCell(t.Ports)}
 }
 
+func (t taskRow) waitingCells() []string {
+	if t.Waiting == 0 {
+		return []string{""}
+	}
+	return []string{strconv.Itoa(t.Waiting)}
+}
+
 // cutCell returns at most so many bytes of a text, and an ellipsis for the rest.
 func cutCell(text string, most int) string {
 	if cut := msg.CutText(text, most); cut != text {
@@ -199,10 +210,32 @@ func (o *operator) tasks(only msg.TaskFilter) ([]taskRow, error) {
 		return nil, err
 	}
 	all := taskRows(state, waiting)
+	o.addFunctions(all)
 	for i, t := range all {
 		all[i].own = (t.Run != "" || t.submitted) && o.isCaller(t.principal, t.User)
 	}
 	return all, nil
+}
+
+// addFunctions names the functions of tasks. If the master does not tell its executors, their ids must do.
+func (o *operator) addFunctions(rows []taskRow) {
+	hasExecutor := func(t taskRow) bool { return t.report != nil && t.report.Executor != "" }
+	if !slices.ContainsFunc(rows, hasExecutor) {
+		return
+	}
+
+	all, _ := askMaster[master.ExecutorsResult](o, msg.GetExecutors{})
+	executors := map[msg.ExecutorRef]msg.ExecutorInfo{}
+	for _, e := range all.Executors {
+		executors[e.Ref()] = e.Info
+	}
+
+	for i, t := range rows {
+		if hasExecutor(t) {
+			ref := msg.ExecutorRef{Framework: t.Framework, Agent: t.Agent, Executor: t.report.Executor}
+			rows[i].Function = taskmeta.FunctionName(ref.Executor, executors[ref])
+		}
+	}
 }
 
 // tasksNamed reads at least the rows that [findTasks] finds for a name.
@@ -259,6 +292,9 @@ func taskRows(state master.StateResult, waiting master.WaitingResult) (rows []ta
 	for _, w := range waiting.Frameworks {
 		if row, known := frameworks[w.Framework]; known && !row.submitted { // those runs have rows of their own
 			row.State, row.Role, row.Resources, row.Message = stateWaiting, w.Role, amountsIn(w.Unit.All()), w.Reason
+			if row.Run == "" { // a run hints at only some of its commands
+				row.Waiting = w.Count
+			}
 			busy[w.Framework] = true
 			rows = append(rows, row)
 		}

@@ -43,6 +43,8 @@ func (o *operator) writeTasks(tasks []taskRow) error {
 		{"TIME_LIMIT", func(t taskRow) bool { return t.TimeLimit > 0 }, func(t taskRow) []string { return []string{t.timeLimit()} }},
 		{"TOOK PEAK_MEM", func(t taskRow) bool { return t.Ended }, taskRow.usedCells},
 		{"PREEMPTIBLE", func(t taskRow) bool { return t.Preemptible }, func(t taskRow) []string { return []string{strconv.FormatBool(t.Preemptible)} }},
+		{"FUNCTION", func(t taskRow) bool { return t.Function != "" }, func(t taskRow) []string { return []string{t.Function} }},
+		{"WAITING", func(t taskRow) bool { return t.Waiting > 0 }, taskRow.waitingCells},
 	}...)
 }
 

@@ -10,11 +10,12 @@ import (
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/role"
 )
 
 var whyCommand = operatorCommand{name: "why", args: "NAME", summary: "say why a run waits, or why a task ended",
 	help: `Prints the master's reason why a run or a framework cannot start a task, and says if it can never start. For a task it prints the state,
-and how the task ended. NAME is a name or an id that proffer ps --all shows.`,
+and how the task ended. NAME is a name or an id that proffer ps --all shows, or a role in which tasks wait.`,
 	flags: noFlags(func(o *operator) error { return o.withRun(o.Args[0], o.whyRun, o.why) })}.command()
 
 func (o *operator) why() error {
@@ -26,7 +27,7 @@ func (o *operator) why() error {
 	found := findTasks(rows, name)
 	switch {
 	case len(found) == 0:
-		return noSuchTask(name)
+		return o.whyRole(name, rows)
 	case len(frameworksOf(found)) > 1:
 		return ambiguous(o, name, taskHeader, frameworksOf(found))
 	}
@@ -58,14 +59,57 @@ func (o *operator) why() error {
 		if err != nil {
 			return err
 		}
-		for _, w := range waiting.Frameworks {
-			lines = append(lines, waitingLine(cmp.Or(t.Run, t.FrameworkName), w))
+		hasTasks := func(w master.WaitingRow) bool { return w.Count > 0 }
+		for _, w := range preferred(waiting.Frameworks, hasTasks, func(master.WaitingRow) bool { return true }) {
+			lines = append(lines, t.whyItWaits(w))
 		}
 	}
 	for _, line := range lines {
 		fmt.Fprintln(o.Stdout, printable(line))
 	}
 	return nil
+}
+
+// whyRole says why tasks wait in a role, or below it. rows has a row of each framework.
+func (o *operator) whyRole(name string, rows []taskRow) error {
+	tenant, err := role.Parse(name)
+	if err != nil {
+		return noSuchTask(name)
+	}
+
+	all, _ := askMaster[master.WaitingResult](o, msg.GetWaiting{}) // after an error, the name fits nothing that the caller may see
+	waiting := slices.DeleteFunc(all.Frameworks, func(w master.WaitingRow) bool { return !w.Role.IsWithin(tenant) })
+	if len(waiting) == 0 {
+		return fmt.Errorf("%w. No task waits in a role of that name", noSuchTask(name))
+	}
+
+	frameworks := map[offer.FrameworkID]taskRow{}
+	for _, t := range rows {
+		frameworks[t.Framework] = t
+	}
+
+	for _, w := range waiting {
+		fmt.Fprintln(o.Stdout, printable(frameworks[w.Framework].whyItWaits(w)))
+	}
+	return nil
+}
+
+// whyItWaits returns the line for a role of t's framework. A run has only one role, and hints at only some of its commands.
+func (t taskRow) whyItWaits(w master.WaitingRow) string {
+	name := cmp.Or(t.Run, t.FrameworkName, shortID(w.Framework))
+	if t.Run != "" || t.submitted || w.Count == 0 {
+		return waitingLine(name, w)
+	}
+
+	tasks := fmt.Sprint(w.Count, " tasks")
+	if w.Count == 1 {
+		tasks = "1 task"
+	}
+
+	if w.Never {
+		return fmt.Sprintf("%s has %s waiting in role %s, and the first cannot start in this cluster: %s", name, tasks, w.Role, w.Reason)
+	}
+	return fmt.Sprintf("%s has %s waiting in role %s: %s", name, tasks, w.Role, w.Reason)
 }
 
 // addAvoidances adds to the trouble of each agent that runs avoid it. Without an answer of the master it adds nothing.

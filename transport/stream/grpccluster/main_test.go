@@ -5,10 +5,13 @@ package main
 import (
 	"context"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -89,6 +92,28 @@ func TestOneCommandRunsAll(t *testing.T) {
 	p := start(t)
 	p.finishes(8)
 	require.ErrorIs(t, syscall.Kill(-p.Process.Pid, 0), syscall.ESRCH, "a process is left")
+}
+
+func TestPageShowsTheWork(t *testing.T) {
+	p := start(t, "-http=127.0.0.1:0", "-work=1h")
+	metrics := p.await(`http://127\.0\.0\.1:\d+/`) + "metrics"
+
+	require.Eventually(t, func() bool {
+		answer := must(http.Get(metrics))
+		defer answer.Body.Close()
+		return strings.Contains(string(must(io.ReadAll(answer.Body))), "proffer_master_tasks_running 4\n")
+	}, patience, 50*time.Millisecond)
+
+	request := must(http.NewRequest(http.MethodGet, metrics, nil))
+	request.Host = "other.example"
+	answer := must(http.DefaultClient.Do(request))
+	defer answer.Body.Close()
+	require.Equal(t, http.StatusForbidden, answer.StatusCode)
+}
+
+func TestPageStaysOnLoopback(t *testing.T) {
+	_, err := servePage(nil, ":0")
+	require.ErrorContains(t, err, "loopback")
 }
 
 func TestWorkFinishesAfterKills(t *testing.T) {

@@ -19,7 +19,7 @@ func square(ctx context.Context, task msg.TaskInfo) ([]byte, error) {
 	log.Printf("%s starts job %s", *name, task.Data)
 	n, err := strconv.Atoi(string(task.Data))
 	select {
-	case <-time.After(500 * time.Millisecond):
+	case <-time.After(*work):
 		return fmt.Append(nil, n*n), err
 	case <-ctx.Done():
 		return nil, ctx.Err()

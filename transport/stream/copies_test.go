@@ -87,6 +87,7 @@ func (m *machine) crash() {
 	(*m.conn.Load()).Close()
 }
 
+// docs/failures.md §1 two agents from one disk image
 func TestCopyOfAnAgentWaitsForTheEndOfTheOriginal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSite(t, stream.New(nil))

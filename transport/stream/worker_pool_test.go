@@ -33,13 +33,13 @@ func shout(_ context.Context, task msg.TaskInfo) ([]byte, error) {
 }
 
 func runWorker(ctx context.Context, address, name, dir string) error {
-	machine, err := detect.Host(ctx, detect.Options{})
+	machine, err := detect.Host(ctx, detect.Options{ClampToCgroup: true})
 	must(err)
 	checkpoint, err := dirstore.Open(dir) // offer/agent/dirstore
 	must(err)
 	defer checkpoint.Close()
 
-	cfg := agent.Config{Info: msg.AgentInfo{Hostname: name, Resources: machine.Resources}}
+	cfg := agent.Config{Info: msg.AgentInfo{Hostname: name, Resources: machine.Resources, Attributes: machine.Attributes}}
 	functions := host.Executors{"shout": host.Func(shout)}
 	worker, err := host.OpenAgent(ctx, client(address), cfg, functions, host.WithCheckpoint(checkpoint))
 	must(err)

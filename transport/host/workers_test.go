@@ -249,6 +249,11 @@ func TestStandingNamesTheLimitThatBarsARole(t *testing.T) {
 		ofTeam := limit("team", "cpus:2")
 		require.Empty(t, f.standing().AtLimit, "nothing waits")
 
+		f.mu.Lock()
+		sent := len(f.standings)
+		f.mu.Unlock()
+		require.Equal(t, 2, sent, "for the subscription and the worker, and none for tasks")
+
 		waiting(1)
 		require.Equal(t, ofTeam, f.standing().AtLimit)
 

@@ -53,7 +53,7 @@ const (
 const (
 	accepted = `HTTP/1\.1 202 Accepted\r\nDate: .*\r\nContent-Length: 0\r\n(?:Connection: close\r\n)?\r\n`
 	opened   = `^HTTP/1\.1 200 OK\r\nCache-Control: no-store\r\nConnection: close\r\nContent-Type: application/json\r\n` +
-		`Mesos-Stream-Id: \w+\r\nProffer-Hints: 1\r\nX-Accel-Buffering: no\r\nDate: .*\r\nTransfer-Encoding: chunked\r\n\r\n`
+		`Mesos-Stream-Id: \w+\r\nProffer-Hints: 1\r\nProffer-Max-Roles: 10000\r\nX-Accel-Buffering: no\r\nDate: .*\r\nTransfer-Encoding: chunked\r\n\r\n`
 	record       = `[0-9a-f]+\r\n\d+\n` // the sizes of a chunk, and of the record that fills it
 	last         = `\r\n0\r\n\r\n$`
 	isSubscribed = opened + record + `{"type":"SUBSCRIBED"`
@@ -91,7 +91,7 @@ var exchanges = []exchange{
 	{rule: "calls on one connection", info: plain, send: asPymesos + withStream + reviving, then: asNode + withStream + reviving, want: `^` + accepted + accepted + `$`},
 
 	{rule: "JSON unless Accept says more", send: asNode + subscribing(plain), want: opened},
-	{rule: "protobuf", want: `\r\nContent-Type: application/x-protobuf\r\nMesos-Stream-Id: .*\r\nProffer-Hints: 1\r\nX-Accel-Buffering: no\r\nDate: .*\r\nTransfer-Encoding: chunked\r\n\r\n` + record + `\x08\x01\x12`,
+	{rule: "protobuf", want: `\r\nContent-Type: application/x-protobuf\r\nMesos-Stream-Id: .*\r\nProffer-Hints: 1\r\nProffer-Max-Roles: 10000\r\nX-Accel-Buffering: no\r\nDate: .*\r\nTransfer-Encoding: chunked\r\n\r\n` + record + `\x08\x01\x12`,
 		send: strings.ReplaceAll(asMesosGo, "json", "x-protobuf") + "\n\x10\x01\x1a\x0d\x0a\x0b\x0a\x04root\x12\x03raw"},
 	{rule: "protobuf for a call in JSON", send: asNode + "Accept: application/x-protobuf\n" + subscribing(plain), want: `\r\nContent-Type: application/x-protobuf\r\n`},
 	{rule: "calls have an empty answer", info: plain, send: asPymesos + withStream + reviving, want: `^` + accepted + `$`},

@@ -76,7 +76,9 @@ func TestClientServesASchedulerOfManyTenants(t *testing.T) {
 			nodes.Go(func() { _ = host.RunAgent(ctx, network, worker, functions) })
 
 			c, info := curious{heard: make(chan any, 1000)}, msg.FrameworkInfo{Name: "service", User: "ann", Roles: []role.Name{"ann"}}
-			n, err := host.OpenScheduler(ctx, &mesosv1.Client{URL: server.URL, Protobuf: protobuf}, framework.SchedulerConfig{Framework: info}, c)
+			info.ID = "service"
+			client := &mesosv1.Client{URL: server.URL, Protobuf: protobuf}
+			n, err := host.OpenScheduler(ctx, client, framework.SchedulerConfig{Framework: info}, c)
 			require.NoError(t, err)
 			nodes.Go(func() { _ = n.Run(ctx) })
 
@@ -109,6 +111,10 @@ func TestClientServesASchedulerOfManyTenants(t *testing.T) {
 			}
 			atLimit := []msg.RoleAtLimit{{Role: "ann", Limited: "ann", Limit: none.Limits}}
 			require.Equal(t, msg.Standing{Workers: 1, Functions: []string{"proffer/function/f"}, AtLimit: atLimit}, got)
+
+			// A program can tell that its framework was removed.
+			require.NoError(t, leader.Operate(ctx, "", msg.TeardownFramework{Framework: info.ID}))
+			require.ErrorIs(t, host.RunScheduler(ctx, client, info, c), msg.ErrFrameworkRemoved)
 		})
 	}
 }

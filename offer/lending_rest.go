@@ -60,7 +60,8 @@ func (l *lender) reviewLater(g *agent) {
 
 // noteStart is called when a regular task starts on g.
 func (l *lender) noteStart(g *agent) {
-	r, used := &g.rest, g.lendableUse()
+	r := &g.rest
+	used := g.lendableUse()
 	if g.rests() {
 		r.peak = r.peak.Add(used.SubSaturating(r.peak))
 	}

@@ -119,7 +119,8 @@ func (l *lender) saveFor(guarantees []unusedGuarantee, all []*vacancy) {
 func (l *lender) saveBlocks(guarantee unusedGuarantee, open []*vacancy) {
 	name, lacking := guarantee.name, guarantee.amount
 	for _, v := range open {
-		g, block := v.agent, min(lacking, v.room.Get(name))
+		g := v.agent
+		block := min(lacking, v.room.Get(name))
 		if block > v.unsaved.Get(name) || !l.regular.allows(guarantee.role, g) {
 			continue
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/transport/host"
 )
 
 // A lendingStory has small regular jobs, and now and then a large one within the owner's guarantee.
@@ -90,7 +91,22 @@ func (story lendingStory) play(t *testing.T, withBorrowers bool) (owners []*lend
 		owners = append(owners, s.submit("owner", 1, story.largest, 3*time.Minute))
 		s.pass(11 * time.Minute)
 	}
+
+	endLending(s, random)
 	return owners
+}
+
+// endLending reserves resources that may be borrowed, turns lending off, and fills the reservation.
+func endLending(s *lendingSite, random *rand.Rand) {
+	_ = s.reserve("a0", "cpus:3;disk:375") // an error: regular work uses them
+	s.pass(time.Second)
+	s.Kill(host.DefaultMaster)
+	s.addMaster(0)
+
+	for range 3 {
+		s.submit("owner", 1, 1, time.Hour)
+		s.pass(time.Duration(random.IntN(60)) * time.Second)
+	}
 }
 
 // Each story is played with and without borrowers. The site also checks that no agent is overbooked, and that no regular task is stopped.

@@ -82,7 +82,7 @@ func TestAPreemptedServiceHasNotFailed(t *testing.T) {
 		require.Equal(t, Counts{Running: 1, Waiting: 1}, w.report("ann", id).Commands)
 		w.kill("bob", owner)
 	}
-	w.Advance(30 * time.Second)
+	w.Advance(90 * time.Second) // the owner came back soon, so its room rests for a minute
 	require.Equal(t, Counts{Running: 2}, w.report("ann", id).Commands)
 }
 

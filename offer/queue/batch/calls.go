@@ -1,11 +1,13 @@
 package batch
 
 import (
-	"errors"
+	"bytes"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue"
@@ -29,10 +31,8 @@ type call struct {
 	done   chan struct{} // closed when result and err are set
 	result []byte
 	err    error
+	job    *job // only of a call in calls.left
 }
-
-// errRunAgain tells Do to submit its own job, because the job that it took over was lost.
-var errRunAgain = errors.New("the task of the earlier session was lost")
 
 func newCalls() *calls {
 	return &calls{byJob: map[queue.JobID]*call{}, left: map[queue.JobID]*call{}, leftUntil: never}
@@ -89,7 +89,19 @@ func (cs *calls) endSession(cause error) []queue.JobID {
 }
 
 // leave keeps the result of a running job for a caller of the next session.
-func (cs *calls) leave(id queue.JobID) { cs.left[id] = cs.byJob[id] }
+func (cs *calls) leave(j *job) {
+	c := cs.byJob[j.ID]
+	c.job = j
+	cs.left[j.ID] = c
+}
+
+// isFor reports whether a left call has the same tenant, function and input as a new one.
+func (c *call) isFor(spec queue.Job, task msg.TaskInfo) bool {
+	own := c.job.task
+	isSameProgram := reflect.DeepEqual(own.Command, task.Command) &&
+		slices.Equal(taskmeta.FunctionKeys(own.Executor), taskmeta.FunctionKeys(task.Executor))
+	return isSameProgram && c.job.Role == spec.Role && bytes.Equal(own.Data, task.Data)
+}
 
 func (cs *calls) beginSession(now offer.Time) {
 	cs.ended = nil

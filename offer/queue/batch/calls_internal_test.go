@@ -53,7 +53,7 @@ func TestCallsWaitTwoMinutesForTheNextSession(t *testing.T) {
 	cs.begin("ends")
 	cs.begin("runs")
 	for _, id := range cs.endSession(nil) {
-		cs.leave(id)
+		cs.leave(&job{Job: queue.Job{ID: id}})
 	}
 	require.ErrorIs(t, caller.err, ErrEnded)
 

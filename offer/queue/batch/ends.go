@@ -27,7 +27,7 @@ func (s *Scheduler) runsAgain(m *member, t msg.TaskStatus) bool {
 		return !a.started && !hasResult(t) && t.Reason != msg.ReasonTaskInvalid && t.State != msg.TaskError
 	case a.adopted && t.State == msg.TaskKilled && s.now.Sub(a.since) < time.Minute:
 		return true // the earlier scheduler had given up this attempt
-	case j.origin == earlierSession && killedByOthers(t):
+	case a.leftOver && killedByOthers(t):
 		return true // another scheduler may have had the framework between the sessions
 	}
 	return lost(t)
@@ -72,7 +72,7 @@ func (s *Scheduler) countEnd(m *member, t msg.TaskStatus) {
 	delete(s.delayed.members, m.id)
 	m.agent.used = m.agent.used.Sub(a.job.size)
 	m.agent.countService(a.job, resource.Quantities.Sub)
-	a.stay = s.suspects.ended(s.now, m)
+	a.stay = s.suspects.ended(s.now, m, lost(t))
 	s.variants.ended(m)
 
 	if taskmeta.HasLabel(t.Labels, taskmeta.ExecutorTakenLabel) {
@@ -134,11 +134,11 @@ func (s *Scheduler) endAttempt(a *attempt, t msg.TaskStatus) {
 	}
 
 	if (a.again || returned) && !j.cancelled {
-		if j.origin != earlierSession {
+		isWanted := !a.leftOver || s.calls.takeLeft(j.ID) == nil // a caller has taken it over
+		if isWanted {
 			s.requeue(a, t, returned)
 			return
 		}
-		s.calls.answer(j.ID, nil, errRunAgain)
 	}
 
 	j.line.finish(j)

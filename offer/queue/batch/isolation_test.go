@@ -88,18 +88,32 @@ func TestMaxStarts(t *testing.T) {
 func TestQuickCrashesCostLongNeighboursLittle(t *testing.T) {
 	for _, crashes := range []int{2, 5} {
 		onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
-			for range 15 {
+			for range 14 {
 				f.do("ann", "30m")
 			}
 			time.Sleep(time.Minute)
 			newest := f.do("eve", "30m")
+			require.NoError(f, <-f.do("bob", "1s"))
 
 			f.crashWorker(crashes)
 			time.Sleep(time.Minute)
 			require.Equal(f, crashes == 5, len(newest) == 1)
-			require.EqualValues(f, 16-len(newest), f.running.Load())
+			require.EqualValues(f, 15-len(newest), f.running.Load())
 		})
 	}
+}
+
+func TestSuspectIsNotStoppedOnlyToStartAgain(t *testing.T) {
+	onFarm(t, master.Config{}, batch.Config{Queue: queue.Config{Reclaim: queue.ForPriority}}, func(f *farm) {
+		suspect := f.do("own", "3m")
+		f.crashWorker(2)
+		urgent := queue.Job{ID: "urgent", Role: "own", Priority: 1, Needs: resource.MustParse("cpus:16")}
+		require.NoError(f, f.jobs.Submit(urgent, taskFor("echo", "1s")))
+
+		require.NoError(f, <-suspect)
+		time.Sleep(10 * time.Second)
+		require.EqualValues(f, 3+1, f.starts.Load())
+	})
 }
 
 func TestDeployIsNoCrash(t *testing.T) {

@@ -1,6 +1,7 @@
 package batch_test
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -30,14 +31,22 @@ func (c connects) Registered(d framework.Driver, id offer.FrameworkID, m msg.Mas
 	close(c.done)
 }
 
+func (f *farm) nextSession(info msg.FrameworkInfo) {
+	second := connects{f.jobs, make(chan struct{})}
+	f.run(host.OpenScheduler(f.Context(), f.net, framework.SchedulerConfig{Framework: info}, second, noLog))
+	<-second.done
+}
+
 func TestCallInASecondSession(t *testing.T) {
 	for name, c := range map[string]struct {
 		newFramework bool
+		input        string
 		away, late   time.Duration // before and after the second session connects
 		starts       int64
 	}{
 		"its task runs":        {starts: 1},
 		"its task has ended":   {away: 5 * time.Minute, late: time.Minute, starts: 1},
+		"it is other work":     {input: "1s", starts: 2},
 		"it comes too late":    {late: 3 * time.Minute, starts: 2},
 		"the framework is new": {newFramework: true, starts: 2},
 	} {
@@ -53,11 +62,9 @@ func TestCallInASecondSession(t *testing.T) {
 			require.ErrorIs(f, <-first, batch.ErrEnded)
 
 			time.Sleep(c.away)
-			second := connects{f.jobs, make(chan struct{})}
-			f.run(host.OpenScheduler(f.Context(), f.net, framework.SchedulerConfig{Framework: info}, second, noLog))
-			<-second.done
+			f.nextSession(info)
 			time.Sleep(c.late)
-			require.NoError(f, <-f.call(f.Context(), row, "4m"), name)
+			require.NoError(f, <-f.call(f.Context(), row, cmp.Or(c.input, "4m")), name)
 			require.Equal(f, c.starts, f.starts.Load(), name)
 		})
 	}
@@ -124,5 +131,41 @@ func TestCallNeverGetsTheResultOfAnEarlierCall(t *testing.T) {
 		synctest.Wait()
 		f.jobs.StatusUpdate(f.session.Driver(), <-results)
 		require.NoError(f, <-second)
+	})
+}
+
+func TestSecondSessionAdoptsTheTaskOfAnotherServer(t *testing.T) {
+	onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
+		require.NoError(f, <-f.do("a", "1s"))
+		first, info, row := f.jobs, f.info(), queue.Job{ID: "row-1"}
+		f.session.Close()
+
+		f.startScheduler(batch.Config{}, info.ID)
+		f.call(f.Context(), row, "1m")
+		time.Sleep(10 * time.Second)
+		f.session.Close()
+
+		f.jobs = first
+		f.nextSession(info)
+		require.NoError(f, <-f.call(f.Context(), row, "1m"))
+		require.EqualValues(f, 2, f.starts.Load())
+	})
+}
+
+func TestAdoptedJobFreesTheExecutorThatWasMadeForIt(t *testing.T) {
+	onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
+		require.NoError(f, <-f.do("a", "1s"))
+		odd := taskFor("echo", "1m")
+		odd.Executor.Resources = resource.MustParse("cpus:15")
+		f.callWith(queue.Job{ID: "x"}, odd)
+		time.Sleep(10 * time.Second)
+		f.session.Close()
+		f.startScheduler(batch.Config{}, f.info().ID)
+		require.NoError(f, <-f.callWith(queue.Job{ID: "x"}, odd))
+
+		f.do("a", "1m")
+		f.do("a", "1m")
+		time.Sleep(10 * time.Second)
+		require.EqualValues(f, 2, f.running.Load())
 	})
 }

@@ -24,8 +24,9 @@ const (
 // fewer such jobs: first 16, then 4. For its last start it is alone: the worker is closed to all other jobs. Only a job that was lost
 // alone is given up.
 //
-// That search takes long if the neighbours do. But most bad jobs crash at once. So the job that was the last to start before a crash is
-// the prime suspect, and is isolated after the second crash already. Its worker opens again if it survives its first minute.
+// That search takes long if the neighbours do. But most bad jobs crash at once. So the newest job at a crash is a prime
+// suspect, and so is each new job beside long ones. It is isolated after its second crash already. Its worker opens again if it survives
+// its first minute.
 type suspects struct {
 	busy    map[offer.AgentID]*worker // the workers on which members run
 	waiting []*job                    // the suspects, in the order of submission
@@ -41,10 +42,32 @@ type suspects struct {
 // worker has what the scheduler runs on an agent, in all roles.
 type worker struct {
 	spec     offer.AgentSpec
-	members  map[*member]bool
-	newest   *member
-	starts   int // since it was last empty
+	members  map[*member]int // with the value of starts at their start
+	starts   int             // since it was last empty
 	suspects [isolated + 1]int
+	atLoss   *scene // nil: no member was lost since the last start
+}
+
+// scene says what ran on a worker when the first of its members was lost.
+type scene struct {
+	newest      *member
+	hasLongJobs bool
+}
+
+// pointsTo reports whether the members at a loss make m a prime suspect, provided that it was young.
+func (w *worker) pointsTo(now offer.Time, m *member) bool {
+	if w.atLoss == nil {
+		w.atLoss = &scene{newest: m}
+		for other, number := range w.members { // any order
+			if number > w.members[w.atLoss.newest] {
+				w.atLoss.newest = other
+			}
+			if now.Sub(other.attempt.since) >= quickCrash {
+				w.atLoss.hasLongJobs = true
+			}
+		}
+	}
+	return w.atLoss.newest == m || w.atLoss.hasLongJobs
 }
 
 // affected says which jobs may now use other workers than before.
@@ -72,13 +95,13 @@ func (ss *suspects) began(m *member) {
 	j, id := m.attempt.job, m.agent.spec.ID
 	w := ss.busy[id]
 	if w == nil {
-		w = &worker{members: map[*member]bool{}}
+		w = &worker{members: map[*member]int{}}
 		ss.busy[id] = w
 	}
 	w.spec = m.agent.spec
-	w.members[m] = true
-	w.newest = m
 	w.starts++
+	w.members[m] = w.starts
+	w.atLoss = nil
 
 	ss.count(w, j.suspicion, 1)
 	ss.forget(j)
@@ -93,9 +116,12 @@ func (ss *suspects) began(m *member) {
 }
 
 // ended undoes began.
-func (ss *suspects) ended(now offer.Time, m *member) stay {
+func (ss *suspects) ended(now offer.Time, m *member, isLost bool) stay {
 	id := m.agent.spec.ID
 	w := ss.busy[id]
+	last := stay{worker: id, lasted: now.Sub(m.attempt.since), alone: w.starts == 1}
+	last.standsOut = isLost && w.pointsTo(now, m)
+
 	delete(w.members, m)
 	ss.count(w, m.attempt.job.suspicion, -1)
 	ss.onTrial = slices.DeleteFunc(ss.onTrial, func(other *member) bool { return other == m })
@@ -105,7 +131,7 @@ func (ss *suspects) ended(now offer.Time, m *member) stay {
 		ss.vacancies.becameEmpty(now, id)
 		ss.affect(onlySuspects)
 	}
-	return stay{worker: id, lasted: now.Sub(m.attempt.since), alone: w.starts == 1, newest: w.newest == m}
+	return last
 }
 
 func (ss *suspects) count(w *worker, level suspicion, n int) {
@@ -131,7 +157,7 @@ func (ss *suspects) crashed(now offer.Time, j *job, last stay) (givenUp bool) {
 	}
 
 	if j.crashes == 1 {
-		j.isPrime = last.newest
+		j.isPrime = last.standsOut
 	}
 	j.isPrime = j.isPrime && last.lasted < quickCrash
 	j.suspicion = j.byStartsLeft()

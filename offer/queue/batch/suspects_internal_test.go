@@ -23,13 +23,13 @@ func TestOnlyAJobThatWasAloneIsGivenUp(t *testing.T) {
 	ss, j := newSuspects(), jobWith(unsuspected)
 	for _, next := range []suspicion{unsuspected, threeStartsLeft, twoStartsLeft, isolated, isolated} {
 		m, neighbour := startAt(ss, 0, j, "w"), startAt(ss, 0, jobWith(unsuspected), "w")
-		ss.ended(0, neighbour) // its loss is reported first
-		require.False(t, ss.crashed(0, j, ss.ended(0, m)))
+		ss.ended(0, neighbour, true) // its loss is reported first
+		require.False(t, ss.crashed(0, j, ss.ended(0, m, true)))
 		require.Equal(t, next, j.suspicion)
 	}
 
 	m := startAt(ss, 0, j, "w")
-	require.True(t, ss.crashed(0, j, ss.ended(0, m)))
+	require.True(t, ss.crashed(0, j, ss.ended(0, m, true)))
 	require.Empty(t, ss.busy)
 }
 

@@ -33,10 +33,10 @@ type crashRecord struct {
 
 // A stay describes the time of a member on its worker.
 type stay struct {
-	worker offer.AgentID
-	lasted time.Duration
-	alone  bool // the scheduler ran nothing else there
-	newest bool // it started nothing else there afterwards
+	worker    offer.AgentID
+	lasted    time.Duration
+	alone     bool // the scheduler ran nothing else there
+	standsOut bool // see worker.pointsTo
 }
 
 // byStartsLeft returns the suspicion of a job that has been lost.

@@ -1,8 +1,8 @@
 package batch
 
 import (
-	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
@@ -16,7 +16,6 @@ import (
 // The executor of a function never ends by itself, so the scheduler shuts idle variants down.
 type variants struct {
 	session *session
-	salt    msg.OfferID // makes the ids differ from those of earlier schedulers, whose tasks may still run
 	byAgent map[offer.AgentID]*agentVariants
 }
 
@@ -35,8 +34,7 @@ func (vs *variants) executorFor(j *job, on *msg.Offer) msg.ExecutorInfo {
 		return own
 	}
 
-	vs.salt = cmp.Or(vs.salt, on.ID)
-	variant := variantOf(own, vs.salt, on.Attributes)
+	variant := variantOf(own, on.Attributes)
 	if j.needsVariant {
 		return variant
 	}
@@ -46,17 +44,19 @@ func (vs *variants) executorFor(j *job, on *msg.Offer) msg.ExecutorInfo {
 	return own
 }
 
-// variantOf returns e with an id that only equal descriptions get. The worker finds the function by the Name.
-func variantOf(e msg.ExecutorInfo, salt msg.OfferID, worker resource.Attributes) msg.ExecutorInfo {
+// variantOf returns e with an id that only equal descriptions get, also from later schedulers. The worker finds the function by the Name.
+func variantOf(e msg.ExecutorInfo, worker resource.Attributes) msg.ExecutorInfo {
 	description, _ := msg.Marshal(launchOf(msg.TaskInfo{Executor: &e})) // after an error, the launch fails in any case
 
 	lacksName := hasAttribute(worker, taskmeta.FunctionsAttribute) && !hasAttribute(worker, taskmeta.FunctionAttribute(e.Name))
 	if e.Name == "" || lacksName {
 		e.Name = string(e.ID)
 	}
-	e.ID = msg.ExecutorID(msg.CutText(string(e.ID), maxBase) + "-" + digest(string(salt)+string(description), 8))
+	e.ID = msg.ExecutorID(variantPrefix(e.ID) + digest(string(description), 8))
 	return e
 }
+
+func variantPrefix(id msg.ExecutorID) string { return msg.CutText(string(id), maxBase) + "-" }
 
 func hasAttribute(all resource.Attributes, name string) bool {
 	for attribute := range all.All() {
@@ -78,6 +78,13 @@ func (vs *variants) began(m *member, id msg.ExecutorID) {
 	m.variant = id
 	there.members[id]++
 	there.idle = slices.DeleteFunc(there.idle, func(other msg.ExecutorID) bool { return other == id })
+}
+
+// adopt records a member that an earlier scheduler has launched on this executor.
+func (vs *variants) adopt(m *member, id msg.ExecutorID) {
+	if own := m.attempt.job.task.Executor; own != nil && strings.HasPrefix(string(id), variantPrefix(own.ID)) {
+		vs.began(m, id)
+	}
 }
 
 // ended undoes began. It ignores other members.

@@ -49,7 +49,7 @@ func TestPreemptionsUseUpNoRetry(t *testing.T) {
 		s.Preemptible, s.Nodes = true, int(seed%2)*2
 		id := w.submit("ann", s, Options{Retries: 1})
 		for n := range 3 {
-			w.Advance(time.Minute)
+			w.Advance(2 * time.Minute)
 			owner := w.submit("ann", job("owner", 2-s.Nodes/2, 2))
 			w.Advance(time.Duration(2000+w.random.IntN(700)) * time.Millisecond)
 			w.restart()

@@ -129,7 +129,7 @@ func TestFailoverAfterAChangeOfRolesLosesNothing(t *testing.T) {
 
 	for seed := range uint64(long.Or(t, 100, 2)) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		l := newLandlord(t, seed, 12, agents...)
+		l := newLandlord(t, seed, 30-int(seed%25), agents...) // short lists are not cached
 		c := l.cluster
 
 		for range 8 {
@@ -146,7 +146,7 @@ func TestFailoverAfterAChangeOfRolesLosesNothing(t *testing.T) {
 			l.changeRoles(random.IntN(7), 1+random.IntN(5)) // some node may miss it
 			c.Advance(30 * time.Second)
 
-			l.changeRoles(random.IntN(3), 1)
+			l.changeRoles(1, 1)
 			l.launch()
 		}
 

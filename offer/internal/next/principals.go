@@ -91,6 +91,12 @@ func (o *Order) SetPrincipal(c int32, principal string) {
 func (o *Order) countListed(x *client, change int32) {
 	r := &o.roles[x.role]
 	r.listed += change
+	if r.listed > 0 {
+		o.asking.Add(x.role)
+	} else {
+		o.asking.Drop(x.role)
+	}
+
 	if x.team == nil {
 		r.parties += change
 		return

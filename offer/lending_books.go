@@ -122,8 +122,7 @@ func (b lenderBooks) packs() bool {
 		return fill == Pack()
 	}
 
-	hasFixedOrder := a.ranking.Cost != nil || a.cfg.AgentOrder == OrderByName
-	return hasFixedOrder || a.rules.PackTasks && a.keeper != nil
+	return a.hasFixedOrder() || a.rules.PackTasks && a.keeper != nil
 }
 
 func (b lenderBooks) unusedGuarantees() (byName [][]unusedGuarantee) {

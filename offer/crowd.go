@@ -1,6 +1,7 @@
 package offer
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -35,7 +36,7 @@ type branch struct {
 
 // newCrowds returns nil if recent work does not count: without the fair shares of V2, or with an order of the user.
 func newCrowds(a *Allocator) *crowds {
-	isV2 := a.rules.ByPrincipal || a.rules.KeepUnhinted
+	isV2 := a.rules.KeepUnhinted || a.rules.PackTasks // so it takes more than one changed rule to lose the weights
 	if !isV2 || !a.rules.Hints || a.cfg.NewOrderer != nil {
 		return nil
 	}
@@ -94,6 +95,16 @@ func (cs *crowds) takesTurns(c *client) bool {
 	return false
 }
 
+// explain returns a sentence if recent work puts c behind others.
+func (cs *crowds) explain(c *client) string {
+	for b := cs.find(branchName{c.role.name, true}); b != nil; b = b.parent {
+		if b.account.HasHadTurn() {
+			return fmt.Sprintf("recent work counts, so others come first: role %q has had more than they, for its weight", b.role)
+		}
+	}
+	return ""
+}
+
 func (cs *crowds) clone() *crowds {
 	if cs == nil {
 		return nil
@@ -136,7 +147,7 @@ func (a *Allocator) countEnd(c *client, task *amount.Bundle) {
 
 	share := a.order.Fraction(&task.All)
 	for b := a.crowds.find(branchName{c.role.name, true}); b != nil; b = b.parent {
-		a.crowds.siblingsOf(b).JobEnds(crowdRoles{a}, &b.account, share, a.cluster.totals.Get(cpus))
+		a.crowds.siblingsOf(b).JobEnds(crowdRoles{a}, &b.account, share)
 	}
 }
 
@@ -187,6 +198,8 @@ func (a *Allocator) pastAndRecent(name branchName) float64 {
 type crowdRoles struct{ a *Allocator }
 
 func (r crowdRoles) Now() time.Duration { return r.a.since() }
+
+func (r crowdRoles) Totals() []int64 { return r.a.cluster.totals.N[:] }
 
 func (r crowdRoles) Describe(b *branch) recent.Role {
 	return recent.Role{

@@ -104,7 +104,7 @@ func (h *history) judgeOrder(k *task, s queue.Start, running []*task) {
 	guarantees := slices.ContainsFunc(someRoles, func(name role.Name) bool { return h.guarantees[name] != amounts{} })
 	for _, l := range h.waiting() {
 		sooner := l.Role == k.Role && h.before(l, k) ||
-			len(h.roles) <= 3 && h.share(held(running, l.Role), l.Role) < h.share(held(running, k.Role), k.Role)
+			len(h.roles) <= 3 && !h.q.HasLead(l.Role) && h.share(held(running, l.Role), l.Role) < h.share(held(running, k.Role), k.Role)
 		h.want(guarantees || !sooner || !h.canStart(l, running) || h.isInLobby(l), "%s starts before %s", k.ID, l.ID)
 	}
 	h.seen["plain order"]++

@@ -287,6 +287,7 @@ func (q *Queue) countWaiting(leaf *team, n int) {
 		if t.waiting == max(n, 0) {
 			q.checkLack(t)
 			q.shareChanged(t)
+			q.workChanged(t)
 		}
 	}
 }

@@ -14,7 +14,7 @@ type rank struct {
 	dirty   bool    // the team is in outdone of its parent
 	listed  bool    // the team is in order of its parent
 
-	share  float64 // the first key of the order: (now + past) / weight
+	share  float64 // the first key of the order: (now + past) / weight + the lead of recent work
 	turn   uint64  // the second key: served, as it was when the team got its place
 	served uint64  // Queue.services at its last start
 
@@ -164,6 +164,7 @@ func (q *Queue) rate(t *team) {
 	}
 	share := q.shareOf(t.counts)
 	t.now, t.share = share/t.weight, (share+t.past.counted)/t.weight
+	t.share += t.work.lead
 	t.plain = t.now
 	if !t.isLeaf && q.cfg.Reclaim&ForShares != 0 {
 		q.scratch = t.uses(q.scratch)

@@ -31,6 +31,10 @@ func (q *Queue) tick() past.Tick { return past.TickOf(q.cfg.HalfLife) }
 
 // useChanged records that the running jobs of a leaf have changed.
 func (q *Queue) useChanged(leaf *team) {
+	for t := leaf; t != q.root; t = t.parent {
+		q.workChanged(t)
+	}
+
 	if q.cfg.HalfLife == 0 {
 		return
 	}

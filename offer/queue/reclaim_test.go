@@ -184,7 +184,7 @@ func timeOfA(f *floor, days, cpus int, runs map[role.Name]time.Duration) float64
 // docs/queue/preemption.md §2
 func TestFairnessOverTime(t *testing.T) {
 	type lengths = map[role.Name]time.Duration
-	for halfLife, want := range map[time.Duration][]float64{0: {86, 14, 50, 50}, 24 * time.Hour: {50.6, 73.9, 23, 50}} {
+	for halfLife, want := range map[time.Duration][]float64{0: {50, 75, 50, 50}, 24 * time.Hour: {50.6, 73.9, 23, 50}} {
 		cfg := queue.Config{HalfLife: halfLife}
 		got := []float64{timeOfA(newFloor(t, cfg, "cpus:16"), 30, 16, lengths{"a": time.Hour, "b": minutes(10)})}
 		f := newFloor(t, cfg, "cpus:16")

@@ -175,11 +175,15 @@ func (q *Queue) tracksEnd(j *job) bool { return j.class.estimated && q.cfg.Behin
 // end frees the resources of a running job.
 func (q *Queue) end(r *run) {
 	j, t := r.job, r.job.leaf
+	if !r.fresh {
+		q.countEnd(j)
+	}
 	q.unlist(r)
 	for i := 0; i < len(r.places) && !r.fresh; i++ {
 		r.places[i].agent.lastUsed = q.now
 	}
 	q.useChanged(t)
+	q.kept.endTurn(j)
 	q.stops.ended(r)
 	q.untrack(r)
 	q.lobby.ended(j)

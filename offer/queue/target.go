@@ -87,7 +87,9 @@ func (m *model) keep(r *run) {
 func (m *model) wait(j *job, front bool) *job {
 	k := m.add(j)
 	k.front = front
-	m.to.lobby.enter(k)
+	if !m.from.drainsCrowd(j) {
+		m.to.lobby.enter(k)
+	}
 	return k
 }
 

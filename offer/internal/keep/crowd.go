@@ -1,6 +1,10 @@
 package keep
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/proffer-go/proffer/offer/internal/recent"
+)
 
 // This file has what differs in a crowd (package recent). There the fair shares follow recent work, so a target is only a turn.
 
@@ -14,6 +18,7 @@ func (c *client) drains() bool {
 	return slices.ContainsFunc(c.shapes, func(s *shape) bool { return s.kept > 0 })
 }
 
-func (k *Keeper) awaitsTurn(s *shape) bool {
-	return s.size > mostDraining && s.hasJob() && s.kept == 0 && k.books.TakesTurns(s.client.index) && !k.hasTurn(s)
+// drainsInTurn reports whether room may idle for s beyond the budget. Its recent work limits how often that is.
+func (k *Keeper) drainsInTurn(s *shape) bool {
+	return !s.isGang() && !s.isGuess() && s.size <= recent.LargestTurn && k.books.TakesTurns(s.client.index)
 }

@@ -10,11 +10,15 @@
 // Work is a share times nanoseconds. Every product is converted to float64 before it is added, so all processors compute the same bits.
 package recent
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Roles connects the accounts to their owner, whose record of a role is an R.
 type Roles[R any] interface {
 	Now() time.Duration
+	Totals() []int64 // of the cluster's resources
 	Describe(R) Role
 	Reorder(R) // its Account.Lead has changed
 	Closed(R)  // its account has nothing to remember
@@ -32,8 +36,15 @@ type Role struct {
 func (r *Role) isBusy() bool { return r.Holds || r.Waits }
 
 const (
-	fewJobs = 8 // with so many running jobs, the present share is exact enough
-	meanOf  = 8 // the means of an account cover about so many jobs
+	// ManyJobs is the number of running jobs from which the present share of a role is exact enough.
+	ManyJobs = 8
+	// PerJob is the part of its share that a job of the usual length adds to the Lead. With more, exact shares would begin to swing.
+	PerJob = .5
+	// LargestTurn is the largest share that may be drained because a task has its turn. More would idle too much of the cluster.
+	LargestTurn = .5
+
+	sampleSize = 64 // HasHadTurn looks at so many siblings, so that a list of all reasons stays cheap
+	meanOf     = 8  // the means of an account cover about so many jobs
 )
 
 // An Account has the recent work of one role. The zero value is closed; Group.Update opens it.
@@ -43,25 +54,43 @@ type Account[R any] struct {
 	index int       // in group.accounts
 
 	role Role
-	at   time.Duration // of role and lead
-	lead float64       // work, divided by the weight
+	record
+}
 
-	surcharge   float64 // on its work, for past use
+// record has what an account remembers.
+type record struct {
+	at       time.Duration // work is counted until then
+	lead     float64       // work, divided by the weight
+	deferred float64       // more of that, which its next jobs add to lead
+
+	counted   float64       // the lead by which it is ordered,
+	countedAt time.Duration // as of this time
+
+	surcharge   float64 // on its work, for past use; negative if it has had little
 	idleReviews int     // since it was last busy
 
 	jobs     int     // that have ended, up to meanOf
 	jobShare float64 // their mean
+	smallest float64 // of their shares
 	jobWork  float64 // the mean work between their ends
 	newWork  float64 // since the last end
 }
 
-// Lead returns what recent work adds to the weighted share of the role. One job of the usual length counts as if it still ran. Outside a
-// crowd, the result is 0.
+// Lead returns what recent work adds to the weighted share of the role. Outside a crowd, the result is 0.
 func (a *Account[R]) Lead() float64 {
 	if !a.InCrowd() {
 		return 0
 	}
-	return a.lead / a.group.runTime
+	return a.counted * PerJob / a.group.runTime
+}
+
+// LeadBelowOneJob is like Lead, but counts for less than one running job. So nobody who passes the role gets a whole job ahead of it.
+func (a *Account[R]) LeadBelowOneJob() float64 {
+	const nearly = .999
+	if !a.InCrowd() {
+		return 0
+	}
+	return min(a.Lead(), nearly*a.smallest/a.role.Weight)
 }
 
 // InCrowd reports whether the role and its siblings are a crowd.
@@ -70,18 +99,26 @@ func (a *Account[R]) InCrowd() bool { return a.group != nil && a.group.isCrowd()
 // TakesTurns reports whether the role is in a crowd, and holds so few jobs that it can get its share only over time.
 func (a *Account[R]) TakesTurns() bool { return a.InCrowd() && a.holdsFew() }
 
-// IsAhead reports whether recent work puts the role behind a sibling that comes now.
-func (a *Account[R]) IsAhead() bool { return a.InCrowd() && a.lead > a.group.entry }
+// HasHadTurn reports whether the role takes turns, and recent work puts it behind a waiting sibling.
+func (a *Account[R]) HasHadTurn() bool {
+	if !a.TakesTurns() {
+		return false
+	}
 
-// Round returns how many equal jobs its crowd starts for each one of the role. Outside a crowd, it is 1.
-func (a *Account[R]) Round() float64 {
+	isPoorer := func(b *Account[R]) bool { return b.role.Waits && b.counted < a.counted }
+	others := a.group.accounts
+	return slices.ContainsFunc(others[:min(len(others), sampleSize)], isPoorer)
+}
+
+// CrowdSize returns the number of busy roles in its crowd, or 1.
+func (a *Account[R]) CrowdSize() int {
 	if !a.InCrowd() {
 		return 1
 	}
-	return max(a.group.weight/a.role.Weight, 1)
+	return max(a.group.busy, 1)
 }
 
-func (a *Account[R]) holdsFew() bool { return !a.role.Holds || a.role.Share < fewJobs*a.jobShare }
+func (a *Account[R]) holdsFew() bool { return !a.role.Holds || a.role.Share < ManyJobs*a.jobShare }
 
 // advance counts the work until now.
 func (a *Account[R]) advance(now time.Duration) {
@@ -93,14 +130,43 @@ func (a *Account[R]) advance(now time.Duration) {
 	a.at = now
 }
 
+// recount lets the present lead count in the order.
+func (a *Account[R]) recount(roles Roles[R]) {
+	a.counted = a.lead
+	a.countedAt = a.at
+	roles.Reorder(a.owner)
+}
+
+// awaitsReview reports whether the order can keep the last lead for now. Roles that run side by side should be compared as of one time.
+// Otherwise exact shares would begin to swing.
+func (a *Account[R]) awaitsReview() bool {
+	return a.role.Holds && float64(a.at-a.countedAt) < a.group.runTime
+}
+
 // mostLead keeps leads finite, whatever the weights are.
 const mostLead = 1e250
 
 // price returns what some work adds to the lead.
 func (a *Account[R]) price(work float64) float64 { return work * (1 + a.surcharge) / a.role.Weight }
 
+// deferLongJob is called when a job with this share ends. If it was unusually long, the role would now miss many turns in a row. So it
+// pays in instalments: its next jobs count about twice.
+func (a *Account[R]) deferLongJob(share float64) {
+	usual := max(a.jobWork, share*a.group.runTime)
+	instalment := a.price(2*min(a.newWork, usual)) + a.deferred/(2*meanOf)
+	unpaid := max(a.deferred+a.price(a.newWork)-instalment, 0)
+
+	a.lead += a.deferred
+	a.deferred = min(unpaid, a.lead)
+	a.lead -= a.deferred
+}
+
 // countJob adds a job that has ended to the means.
 func (a *Account[R]) countJob(share float64) {
+	if a.jobs == 0 || share < a.smallest {
+		a.smallest = share
+	}
+
 	a.jobs = min(a.jobs+1, meanOf)
 	a.jobShare += (share - a.jobShare) / float64(a.jobs)
 	a.jobWork += (a.newWork - a.jobWork) / float64(a.jobs)

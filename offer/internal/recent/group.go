@@ -2,8 +2,10 @@ package recent
 
 // A Group has the open accounts of sibling roles. The zero value has none. It must not be moved; see CopyTo.
 type Group[R any] struct {
-	accounts []*Account[R]
-	busy     int // accounts
+	accounts  []*Account[R]
+	busy      int               // accounts
+	totals    [mostTotals]int64 // about those that their shares refer to
+	asleepFor int               // so many more jobs end before work is counted again
 
 	// Since the last review:
 	ends      int     // of jobs
@@ -14,15 +16,23 @@ type Group[R any] struct {
 	runTime    float64 // of a usual job
 	weight     float64 // of the busy roles
 	entry      float64 // the lead of a role that comes now
-	cpus       int64   // of the cluster
 }
 
 func (g *Group[R]) isCrowd() bool { return g.crowdedFor > 0 }
 
 // Update is called after the share of a role has changed, or whether it waits. a is its account.
 func (g *Group[R]) Update(roles Roles[R], owner R, a *Account[R]) {
+	if g.asleepFor > 0 {
+		if a.group != nil {
+			return
+		}
+		g.wake(roles)
+	}
+	g.followSize(roles)
+
 	if a.group == nil {
-		*a = Account[R]{owner: owner, group: g, index: len(g.accounts), lead: g.entry}
+		*a = Account[R]{owner: owner, group: g, index: len(g.accounts)}
+		a.lead = g.entry
 		g.accounts = append(g.accounts, a)
 	}
 
@@ -32,8 +42,8 @@ func (g *Group[R]) Update(roles Roles[R], owner R, a *Account[R]) {
 	switch {
 	case !a.role.isBusy() && a.jobs == 0: // only ends of jobs lead to a review
 		g.Close(roles, a)
-	case g.isCrowd():
-		roles.Reorder(owner)
+	case g.isCrowd() && !a.awaitsReview():
+		a.recount(roles)
 	}
 }
 
@@ -48,23 +58,35 @@ func (g *Group[R]) setRole(a *Account[R], to Role) {
 	a.role = to
 }
 
-// JobEnds is called while the role still holds the job, which has this share of a cluster with so many cpus.
+// JobEnds is called while the role still holds the job, which has this share.
 //
 // Now and then it reviews all accounts. The more there are, the less often it does, so the mean cost of a job does not grow with them.
-func (g *Group[R]) JobEnds(roles Roles[R], a *Account[R], share float64, cpus int64) {
+func (g *Group[R]) JobEnds(roles Roles[R], a *Account[R], share float64) {
 	if a.group == nil || share <= 0 {
 		return
 	}
 
+	if g.asleepFor > 0 {
+		g.asleepFor--
+		if g.asleepFor == 0 {
+			g.wake(roles)
+		}
+		return
+	}
+
+	g.followSize(roles)
 	a.advance(roles.Now())
 	if a.jobs == 0 {
 		g.firstWork += a.newWork
+	}
+	if isOnlyJob := a.role.Share < 1.5*share; g.isCrowd() && (isOnlyJob || a.deferred > 0) {
+		a.deferLongJob(share)
 	}
 	a.countJob(share)
 
 	g.ends++
 	if g.ends >= max(leastEnds, g.busy/2, len(g.accounts)/(2*mostIdleReviews)) {
-		g.review(roles, cpus)
+		g.review(roles)
 	}
 }
 

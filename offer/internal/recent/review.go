@@ -11,11 +11,14 @@ const (
 	leastEnds       = 4  // of jobs between two reviews
 	calmReviews     = 4  // a crowd ends after so many reviews that find none, so a short pause does not end it
 	mostIdleReviews = 32 // the debt of an idle role ends after so many
+	mostSleep       = 32 // so many reviews may be left out
 	mostJobsAhead   = 4  // of the next role that waits
-	mostSurcharge   = 3  // so past use slows a role down, but never stops it
+	longestJob      = 32 // a job that still runs counts at most as so many
+	mostTotals      = 8  // names of resources that followSize watches
+	mostPrice       = 4  // of work, as a factor; so past use slows a role down, but never stops it
 )
 
-func (g *Group[R]) review(roles Roles[R], cpus int64) {
+func (g *Group[R]) review(roles Roles[R]) {
 	wasCrowd := g.isCrowd()
 
 	for _, a := range g.accounts {
@@ -23,18 +26,18 @@ func (g *Group[R]) review(roles Roles[R], cpus int64) {
 		g.setRole(a, roles.Describe(a.owner))
 	}
 	g.findCrowd()
-	g.followGrowth(cpus)
 
 	if g.isCrowd() {
 		g.weigh()
 		g.closeGaps()
 	} else {
-		g.scaleLeads(0)
+		g.clearLeads()
+		g.sleepIfRoomy()
 	}
 
 	if wasCrowd || g.isCrowd() {
 		for _, a := range g.accounts {
-			roles.Reorder(a.owner)
+			a.recount(roles)
 		}
 	}
 
@@ -67,18 +70,56 @@ func (g *Group[R]) findCrowd() {
 	g.crowdedFor = calmReviews
 }
 
-// followGrowth shrinks the leads if the cluster has grown. Otherwise one job from before would weigh as much as many new ones.
-func (g *Group[R]) followGrowth(cpus int64) {
-	if 0 < g.cpus && g.cpus < cpus {
-		g.scaleLeads(float64(g.cpus) / float64(cpus))
+func (g *Group[R]) clearLeads() {
+	g.entry = 0
+	for _, a := range g.accounts {
+		a.lead = 0
+		a.deferred = 0
 	}
-	g.cpus = cpus
 }
 
-func (g *Group[R]) scaleLeads(factor float64) {
-	g.entry *= factor
+// sleepIfRoomy saves time where the roles hold many jobs. Nothing is counted until about all of these have ended, or a new role comes.
+func (g *Group[R]) sleepIfRoomy() {
+	running := 0.
 	for _, a := range g.accounts {
-		a.lead *= factor
+		if a.jobShare > 0 {
+			running += a.role.Share / a.jobShare
+		}
+	}
+
+	if running >= float64(ManyJobs*g.busy) {
+		g.asleepFor = int(min(running, float64(mostSleep*g.ends)))
+	}
+}
+
+func (g *Group[R]) wake(roles Roles[R]) {
+	g.asleepFor = 0
+	for _, a := range g.accounts {
+		a.at = roles.Now()
+		g.setRole(a, roles.Describe(a.owner))
+	}
+}
+
+// followSize begins anew if a total of the cluster has changed more than twofold. Otherwise one old job could outweigh many new ones.
+func (g *Group[R]) followSize(roles Roles[R]) {
+	var totals [mostTotals]int64
+	copy(totals[:], roles.Totals())
+
+	isNear := func(x, y int64) bool { return x/2 <= y && y/2 <= x }
+	if totals == g.totals || slices.EqualFunc(g.totals[:], totals[:], isNear) {
+		return
+	}
+
+	g.totals = totals
+	g.entry = 0
+	g.firstWork = 0
+
+	for _, a := range g.accounts {
+		g.setRole(a, roles.Describe(a.owner))
+		a.record = record{at: roles.Now()}
+		if g.isCrowd() {
+			a.recount(roles)
+		}
 	}
 }
 
@@ -97,7 +138,7 @@ func (g *Group[R]) weigh() {
 	for _, a := range g.accounts {
 		a.surcharge = 0
 		if due := a.role.Weight / g.weight * past; due > 0 {
-			a.surcharge = min(max(a.role.Past/due-1, 0), mostSurcharge)
+			a.surcharge = min(max(a.role.Past/due, 1./mostPrice), mostPrice) - 1
 		}
 	}
 }
@@ -105,7 +146,11 @@ func (g *Group[R]) weigh() {
 // closeGaps gives the poorest waiting role the lead 0, and moves each other role to within reach of the waiting one before it.
 func (g *Group[R]) closeGaps() {
 	// The entry moves like an idle role. It pays for the first jobs, so that no stream of newcomers can starve the others.
-	entry := &Account[R]{role: Role{Weight: 1}, lead: g.entry + g.firstWork/g.weight, index: -1}
+	entry := &Account[R]{role: Role{Weight: 1}, index: -1}
+	if g.weight > 0 {
+		entry.jobWork = min(g.firstWork/g.weight, mostLead)
+	}
+	entry.lead = g.entry + entry.jobWork
 
 	line := append(slices.Clip(g.accounts), entry)
 	slices.SortFunc(line, func(a, b *Account[R]) int { return cmp.Or(cmp.Compare(a.lead, b.lead), a.index-b.index) })
@@ -145,12 +190,13 @@ func (g *Group[R]) closeGaps() {
 func (a *Account[R]) reach(g *Group[R]) float64 {
 	job := max(a.jobWork, a.jobShare*g.runTime)
 	if a.jobs == 0 {
-		job = a.role.Share * g.runTime
+		job = max(job, a.role.Share*g.runTime)
 	}
 
 	work := float64(mostJobsAhead * job)
+	work += min(a.newWork, longestJob*job)
 	if a.holdsFew() { // the leads of the others must be able to outweigh its past use
-		work += float64(max(a.role.Past, 0) * g.runTime)
+		work += float64(max(a.role.Past, 0) / PerJob * g.runTime)
 	}
 	return a.price(work)
 }
@@ -163,7 +209,7 @@ func (g *Group[R]) closeIdle(roles Roles[R]) {
 		}
 
 		a.idleReviews++
-		if a.lead <= g.entry || a.idleReviews > mostIdleReviews {
+		if a.lead+a.deferred <= g.entry || a.idleReviews > mostIdleReviews {
 			g.Close(roles, a)
 		}
 	}

@@ -62,7 +62,7 @@ func BenchmarkTrace(b *testing.B) {
 	}
 }
 
-// Two users need the whole cluster, for four hours and for one. A half-life gives them equal time, with and without kept room.
+// Two users need the whole cluster, for four hours and for one. They get equal time, with and without a half-life and kept room.
 func TestHalfLifeSplitsTheTimeEvenly(t *testing.T) {
 	const window = 200 * time.Hour // each user has work for all of it
 	trace := &workload.Trace{Processors: 8}
@@ -81,7 +81,7 @@ func TestHalfLifeSplitsTheTimeEvenly(t *testing.T) {
 		t.Logf("keep-room %v, half-life %v: %.0f h of %.0f h", keep, halfLife, held.Hours(), window.Hours())
 		return held.Hours() / window.Hours()
 	}
-	require.InDelta(t, .8, partOfFirstUser(0, 0), .02)
+	require.InDelta(t, .5, partOfFirstUser(0, 0), .02)
 	require.InDelta(t, .5, partOfFirstUser(0, day), .05)
 	require.InDelta(t, .5, partOfFirstUser(3*day, day), .05)
 }

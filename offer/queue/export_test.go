@@ -1,0 +1,24 @@
+package queue
+
+import (
+	"slices"
+
+	"github.com/proffer-go/proffer/role"
+)
+
+// HasLead reports whether recent work may count in the order of a role.
+func (q *Queue) HasLead(r role.Name) bool {
+	t := q.teamOf[r]
+	return t != nil && (t.isInCrowd() || t.leaf.isInCrowd())
+}
+
+// ForgetRecentWork forgets it, as a restart does.
+func (q *Queue) ForgetRecentWork() {
+	q.root.eachBelow(func(t *team) bool {
+		t.work.kids.CloseAll(crowdRoles{q})
+		for _, kid := range slices.SortedFunc(slices.Values(t.kids), compareNames) {
+			q.workChanged(kid)
+		}
+		return true
+	})
+}

@@ -91,12 +91,7 @@ func (o *Order) SetPrincipal(c int32, principal string) {
 func (o *Order) countListed(x *client, change int32) {
 	r := &o.roles[x.role]
 	r.listed += change
-	if r.listed > 0 {
-		o.asking.Add(x.role)
-	} else {
-		o.asking.Drop(x.role)
-	}
-
+	o.showRole(x.role, r.listed > 0)
 	if x.team == nil {
 		r.parties += change
 		return

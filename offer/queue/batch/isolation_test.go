@@ -310,3 +310,20 @@ func TestErrorAtTheLimitOfRolesWithJobs(t *testing.T) {
 		require.ErrorIs(f, err, queue.ErrTooMany)
 	})
 }
+
+func TestShortJobsThatRunDoNotCountAsWaiting(t *testing.T) {
+	onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
+		require.NoError(f, <-f.do("ann", "0s"))
+		for range 40 {
+			go func() {
+				for <-f.do("ann", "1s") == nil {
+				}
+			}()
+		}
+
+		time.Sleep(2500 * time.Millisecond)
+		answer, err := f.master.Ask(f.Context(), "", msg.GetWaiting{})
+		require.NoError(f, err)
+		require.Equal(f, 40-16, answer.(master.WaitingResult).Frameworks[0].Count)
+	})
+}

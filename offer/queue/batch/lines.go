@@ -23,6 +23,7 @@ type lines struct {
 	touched []*line              // they have changed since their last visit
 	timed   *btree.BTreeG[*line] // those that wait for line.next, the earliest first
 
+	recounts      recounts
 	extendsLimits bool // Config.Launch has extended a time limit, so hints state none
 }
 

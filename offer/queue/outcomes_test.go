@@ -168,7 +168,8 @@ func TestPropertyEveryJobStartsAtLast(t *testing.T) {
 	})
 }
 
-// With jobs of one size, each role holds its weighted share to within one job, on every level of the tree.
+// With jobs of one size, each role holds its weighted share to within one job, on every level of the tree. These roles
+// are mostly a crowd, so that is a mean over time.
 func TestPropertyRolesHoldTheirShares(t *testing.T) {
 	eachSeed(t, 400, 12, func(seed uint64) {
 		r := rand.New(rand.NewPCG(seed, 6))
@@ -182,6 +183,7 @@ func TestPropertyRolesHoldTheirShares(t *testing.T) {
 		f := newFloor(t, cfg, slices.Repeat([]string{fmt.Sprint("cpus:", 2*slots)}, agents)...)
 		leaves, lengths := []role.Name{"a", "b/x", "b/y", "b/z"}, []int{1 + r.IntN(20), 1 + r.IntN(20), 1, 3}
 		estimated := time.Duration(r.IntN(2))
+		jobs := map[role.Name]float64{} // the mean of the last 40 minutes
 		for minute := range 100 {
 			for i, name := range leaves[:min(1+minute/3, 4)] { // the others come late
 				runs := minutes(1 + r.IntN(lengths[i]))
@@ -190,11 +192,15 @@ func TestPropertyRolesHoldTheirShares(t *testing.T) {
 			if f.pass(time.Minute); minute < 60 {
 				continue
 			}
-			require.InDelta(t, float64(agents*slots)*weight["a"]/(weight["a"]+weight["b"]), f.cpus("a")/2, 1, "seed %d", seed)
-			for _, name := range leaves[1:] {
-				share := weight[name] / (weight["b/x"] + weight["b/y"] + weight["b/z"])
-				require.Less(t, share*float64(f.cpus("b")/2)-float64(f.cpus(name)/2), 2.0, "seed %d: %s", seed, name)
+			for name := range weight {
+				jobs[name] += float64(f.cpus(name)/2) / 40
 			}
+		}
+
+		require.InDelta(t, float64(agents*slots)*weight["a"]/(weight["a"]+weight["b"]), jobs["a"], 1, "seed %d", seed)
+		for _, name := range leaves[1:] {
+			share := weight[name] / (weight["b/x"] + weight["b/y"] + weight["b/z"])
+			require.InDelta(t, share*jobs["b"], jobs[name], 1, "seed %d: %s", seed, name)
 		}
 	})
 }

@@ -20,5 +20,19 @@ func (c *client) drains() bool {
 
 // drainsInTurn reports whether room may idle for s beyond the budget. Its recent work limits how often that is.
 func (k *Keeper) drainsInTurn(s *shape) bool {
-	return !s.isGang() && !s.isGuess() && s.size <= recent.LargestTurn && k.books.TakesTurns(s.client.index)
+	return s.fitsTurn() && !k.drainBudget.awaited && k.books.TakesTurns(s.client.index)
+}
+
+func (s *shape) fitsTurn() bool { return !s.isGang() && !s.isGuess() && s.size <= recent.LargestTurn }
+
+// isBudgetAwaited reports whether a job waits that can drain only within the budget. Turns would keep that in debt for ever.
+func (k *Keeper) isBudgetAwaited() bool {
+	needsBudget := func(s *shape) bool { return s.since != never && s.size > mostDraining && !s.fitsTurn() }
+
+	for i := range k.hinted.All() {
+		if slices.ContainsFunc(k.clients[i].shapes, needsBudget) {
+			return true
+		}
+	}
+	return false
 }

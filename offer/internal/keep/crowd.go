@@ -3,6 +3,7 @@ package keep
 import (
 	"slices"
 
+	"github.com/proffer-go/proffer/offer/internal/fairshare"
 	"github.com/proffer-go/proffer/offer/internal/recent"
 )
 
@@ -35,4 +36,37 @@ func (k *Keeper) isBudgetAwaited() bool {
 		}
 	}
 	return false
+}
+
+// excuseTeammates keeps the recent work of teammates from holding up a job within its user's part. A team may stay ahead for ever.
+func (m *model) excuseTeammates() {
+	k := m.k
+
+	for i := range k.hinted.All() {
+		s := k.clients[i].firstWaiting()
+		if s == nil || k.isConfined(s) || !k.keepsAtOnce(s) {
+			continue
+		}
+
+		user := m.clients[i].user
+		for n := user.Up; n != m.Root; n = n.Up {
+			n.Excused = n.Excused || m.hasTeammateIn(n, user)
+		}
+	}
+}
+
+// hasTeammateIn reports whether other users hold something below team.
+func (m *model) hasTeammateIn(team, user *fairshare.Node) bool {
+	return !m.used[user].Contains(&m.used[team].Vec)
+}
+
+// isConfined reports whether s cannot use the whole cluster. Its user's part of the cluster then says little about what it is due.
+func (k *Keeper) isConfined(s *shape) bool {
+	return s.matching != nil || slices.ContainsFunc(s.client.Roles, k.limited.Has)
+}
+
+// waitsForOwnWork reports whether the long wait of s may be due to the recent work of its own user.
+func (m *model) waitsForOwnWork(s *shape) bool {
+	own := m.roles[s.client.Role]
+	return own.Lead > 0 && m.k.isConfined(s) && !m.hasTeammateIn(own, m.clients[s.client.index].user)
 }

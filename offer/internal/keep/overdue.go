@@ -36,7 +36,7 @@ func (m *model) putOverdueFirst() {
 func (m *model) isOverdue(s *shape) bool {
 	k, c := m.k, s.client
 	waited := k.now() - max(s.since, c.launched)
-	if s.isSearch() || waited <= times(overdueAfter, k.runTimes.scale()) {
+	if s.isSearch() || waited <= times(overdueAfter, k.runTimes.scale()) || m.waitsForOwnWork(s) {
 		return false
 	}
 

@@ -150,10 +150,10 @@ const mostLead = 1e250
 func (a *Account[R]) price(work float64) float64 { return work * (1 + a.surcharge) / a.role.Weight }
 
 // deferLongJob is called when a job with this share ends. If it was unusually long, the role would now miss many turns in a row. So it
-// pays in instalments: its next jobs count about twice.
+// pays in instalments: its next jobs count about one and a half times.
 func (a *Account[R]) deferLongJob(share float64) {
 	usual := max(a.jobWork, share*a.group.runTime)
-	instalment := a.price(2*min(a.newWork, usual)) + a.deferred/(2*meanOf)
+	instalment := a.price(1.5*min(a.newWork, usual)) + a.deferred/(2*meanOf)
 	unpaid := max(a.deferred+a.price(a.newWork)-instalment, 0)
 
 	a.lead += a.deferred

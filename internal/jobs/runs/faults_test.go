@@ -252,7 +252,7 @@ func TestLargeLaunches(t *testing.T) {
 		w.start()
 		w.Advance(time.Minute)
 		for n := range runs {
-			require.Equal(t, Counts{Succeeded: count}, w.report("ann", nameOf(n+1)).Commands)
+			require.Equal(t, Counts{Succeeded: count}, w.report("ann", nameOf(n+1)).Commands, "a command is lost")
 		}
 		require.Equal(t, slices.Repeat([]int{1}, runs*count), slices.Collect(maps.Values(starts)))
 	}

@@ -25,7 +25,12 @@ func TestMutants(t *testing.T) {
 				out := faults.MustFail(t, name, pkg, test)
 				require.Regexp(t, `has started \d+ times|is lost|are stored|is \{State|starts too early|overtakes|its share|starves|is idle`, out)
 			}
-			found(".", cmp.Or(regexp.MustCompile(`\bTest\w+`).FindString(text), "TestMastersDie"))
+
+			pkg := "."
+			if strings.Contains(text, "of package batch") {
+				pkg = "../../../offer/queue/batch"
+			}
+			found(pkg, cmp.Or(regexp.MustCompile(`\bTest\w+`).FindString(text), "TestMastersDie"))
 			if strings.Contains(text, "Real processes") && long.OrMore(t, 1, 0) > 0 {
 				found("../../command", "TestSubmittedRunsSurviveKills")
 			}

@@ -90,7 +90,7 @@ func (w realWorker) work(ctx context.Context, task msg.TaskInfo) ([]byte, error)
 	input := string(task.Data)
 	switch {
 	case input == "overflow":
-		overflowStack(0)
+		return []byte{byte(overflowStack(0))}, nil
 	case w.Name == "last":
 	case input == "polite", input == "deaf":
 		if err := os.WriteFile(filepath.Join(w.Dir, input), nil, 0o600); err != nil {

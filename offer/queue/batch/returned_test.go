@@ -3,12 +3,15 @@ package batch_test
 import (
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
 	"github.com/proffer-go/proffer/offer/queue"
@@ -84,4 +87,38 @@ func TestLargeLaunchesAreSplit(t *testing.T) {
 	c.Advance(10 * time.Second)
 	require.Len(t, c.Tasks(), 50)
 	require.Less(t, most*7*60_000, 8<<20)
+}
+
+type killCount struct {
+	framework.HostDriver
+	atomic.Int64
+}
+
+func (d *killCount) Kill(task msg.TaskID, agent offer.AgentID, policy msg.KillPolicy) error {
+	d.Add(1)
+	return d.HostDriver.Kill(task, agent, policy)
+}
+
+// So a program can store why a gang has failed.
+func TestProgramHearsOfAFailureBeforeTheKills(t *testing.T) {
+	var kills killCount
+	killsAtEnd := make(chan int64, 2)
+	cfg := batch.Config{
+		LaunchMembers: func(_ queue.JobID, tasks []msg.TaskInfo, _ []msg.Offer) { tasks[0].Data = []byte("fails") },
+		MemberEnded:   func(queue.JobID, int, msg.TaskStatus) { killsAtEnd <- kills.Load() },
+	}
+
+	onFarm(t, master.Config{}, cfg, func(f *farm) {
+		time.Sleep(time.Minute)
+		kills.HostDriver = f.session.Driver().(framework.HostDriver)
+		f.jobs.Reregistered(&kills, msg.MasterInfo{})
+		time.Sleep(time.Minute)
+
+		gang := queue.Job{ID: "gang", Role: "own", Count: 2, Needs: resource.MustParse("cpus:1")}
+		require.NoError(f, f.jobs.Submit(gang, taskFor("echo", "1h")))
+		time.Sleep(time.Minute)
+		require.Len(f, killsAtEnd, 2)
+		require.Zero(f, <-killsAtEnd, "a kill overtakes its cause")
+		require.EqualValues(f, 1, <-killsAtEnd)
+	})
 }

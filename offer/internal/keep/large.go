@@ -7,8 +7,8 @@ import (
 	"github.com/proffer-go/proffer/offer/internal/amount"
 )
 
-// This file finds the jobs that would lose room in a failover. Claims do not tell: on a full cluster a large job has none yet, and
-// one of many equal jobs may have one on a leftover.
+// This file finds the jobs that would lose room in a failover. Claims do not identify these jobs. On a full cluster, a large job
+// has no claim yet. And a job among many equal jobs may have a claim on leftover resources.
 
 // mostSizes limits the sizes of tasks that a use tells apart.
 const mostSizes = 32

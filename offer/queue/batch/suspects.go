@@ -287,7 +287,8 @@ func (ss *suspects) easiestToEmpty(since offer.Time) (best offer.AgentID) {
 	for _, id := range slices.Sorted(maps.Keys(ss.busy)) {
 		w := ss.busy[id]
 		if len(w.members) < fewest && w.mayEmptySoon(since) && ss.isWanted(w.spec) {
-			best, fewest = id, len(w.members)
+			best = id
+			fewest = len(w.members)
 		}
 	}
 	return best

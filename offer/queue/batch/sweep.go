@@ -115,7 +115,8 @@ const unreachableWait = 2 * time.Second
 func (w *sweep) askAgain(now offer.Time, m *member) {
 	m.unsure = true
 	if w.next == never || w.wait > 2*unreachableWait {
-		w.next, w.wait = min(w.next, now.Add(unreachableWait)), unreachableWait
+		w.next = min(w.next, now.Add(unreachableWait))
+		w.wait = unreachableWait
 	}
 }
 

@@ -131,7 +131,8 @@ func (d *delayed) add(m *member, t msg.TaskStatus, due offer.Time) {
 		return
 	}
 	m.pending, m.due = t, due
-	d.members[m.id], d.next = m, min(d.next, m.due)
+	d.members[m.id] = m
+	d.next = min(d.next, m.due)
 }
 
 func (s *Scheduler) expireDelayed() {

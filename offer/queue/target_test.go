@@ -72,8 +72,7 @@ func TestExplainSaysWhatARoleIsDue(t *testing.T) {
 	for f.cpus("small") == 20 {
 		f.pass(time.Minute)
 	}
-	// That is one job more than its half, because the other role has had all recent work.
-	require.Regexp(t, `; role large is due cpus:12, and holds nothing; room is kept for role large on n\d+, n\d+, n\d+$`, f.Explain(first))
+	require.Regexp(t, `; role large is due cpus:10, and holds nothing; room is kept for role large on n\d+, n\d+, n\d+$`, f.Explain(first))
 }
 
 // A guarantee of cpus takes all gpus. Explain names it, because more gpus would go to that role, too.

@@ -23,6 +23,9 @@
 //
 // testdata/c36c3408 was written by that commit: tapes and a worker's checkpoint from two programs with batch.Do, in the folders service and
 // lending; the registry of the first; and the registry of a master with a preempted run, with that master's answers.
+//
+// testdata/e7be5a74 was written by that commit, from programs with batch.Do: tapes; a registry with the mark for large jobs; and the
+// checkpoint of a worker with two functions, whose framework has 300 roles.
 package released_test
 
 import (

@@ -19,6 +19,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/offer/queue/batch"
+	"github.com/proffer-go/proffer/offer/registry"
 	"github.com/proffer-go/proffer/offer/registry/filestore"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/transport/daemon"
@@ -33,6 +34,7 @@ type storedWorker struct {
 	cfg       agent.Config
 	restored  msg.Restored
 	preempted int // tasks
+	roles     int // of all frameworks
 }
 
 // openWorker opens a checkpoint, and checks that each record is read whole.
@@ -55,6 +57,8 @@ func openWorker(t *testing.T, dir string) storedWorker {
 			worker.id = kept.Info.ID
 			worker.cfg = agent.Config{Node: kept.Node, BootID: kept.Boot, Info: kept.Info, Entropy: [16]byte{1}, Checkpoint: true}
 			worker.cfg.Info.ID = ""
+		case msg.KeptFramework:
+			worker.roles += len(kept.Info.Roles)
 		case msg.KeptTask:
 			if kept.Preempted != nil {
 				worker.preempted++
@@ -82,10 +86,15 @@ func TestCheckpointWithAPreemptedTaskOpens(t *testing.T) {
 	require.Len(t, m.Tasks(), 4)
 }
 
-// docs/failures.md §6, §7: a worker pool of commit c36c3408 was killed while order-17 ran. The worker returns with its id, although it has
+// docs/failures.md §6, §7: a released worker pool was killed while order-17 ran. The worker returns with its id, although it has
 // lost the function echo and gained another one, and the job runs again.
 func TestWorkerPoolGoesOn(t *testing.T) {
-	dir := unpacked(t, "c36c3408") + "/service"
+	for _, commit := range []string{"c36c3408", "e7be5a74"} {
+		t.Run(commit, func(t *testing.T) { continuePool(t, unpacked(t, commit)+"/service") })
+	}
+}
+
+func continuePool(t *testing.T, dir string) {
 	synctest.Test(t, func(t *testing.T) {
 		store, err := filestore.Open(dir + "/registry")
 		require.NoError(t, err)
@@ -118,6 +127,31 @@ func TestWorkerPoolGoesOn(t *testing.T) {
 		require.Equal(t, worker.id, call("order-17", "hold"))
 		require.Equal(t, worker.id, call("order-18", "gained"))
 	})
+}
+
+// docs/design.md §6: a checkpoint of commit e7be5a74 has all tenants of its service.
+func TestCheckpointWithManyRolesOpens(t *testing.T) {
+	worker := openWorker(t, unpacked(t, "e7be5a74")+"/service/checkpoint")
+	require.GreaterOrEqual(t, worker.roles, 300)
+}
+
+// docs/failures.md §7: a registry of commit e7be5a74 says that a large job waited. So the next master withholds free room at first.
+func TestMarkForLargeJobsIsRead(t *testing.T) {
+	for commit, marked := range map[string]bool{"c36c3408": false, "e7be5a74": true} {
+		store, err := filestore.Open(unpacked(t, commit) + "/service/registry")
+		require.NoError(t, err)
+		defer store.Close()
+
+		m, err := master.New(master.Config{Node: "master", Entropy: [16]byte{1}, Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
+		require.NoError(t, err)
+		require.NoError(t, m.Step(1e12, registry.Load(t.Context(), store)))
+
+		var ready master.Ready
+		require.True(t, m.Ready(&ready))
+		first := ready.Commits[0]
+		require.NoError(t, m.Step(1e12, first.Answer(first.At+1, nil)))
+		require.Equal(t, marked, m.Allocator().Failover().WithholdsRoom, commit)
+	}
 }
 
 // docs/design.md §6: a master serves the runs of commit c36c3408 as that commit did. r2 has preempted r1, which waits again.

@@ -25,7 +25,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          fetch-depth: 0 # static reads the commit that the module with etcd requires
+          fetch-depth: 0 # static reads the last release, and the commit that the module with etcd requires
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"

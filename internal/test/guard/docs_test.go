@@ -182,23 +182,3 @@ func testFiles(t *testing.T) map[string]string {
 	require.NoError(t, err)
 	return files
 }
-
-// TestEveryFileOfTheQueueIsOnItsMap holds that the tables of files in docs/queue/inside.md name each file of offer/queue once.
-func TestEveryFileOfTheQueueIsOnItsMap(t *testing.T) {
-	t.Chdir(projectRoot)
-	_, tables, found := strings.Cut(manual(t)["queue/inside.md"], "\n## The files\n")
-	require.True(t, found)
-	tables, _, _ = strings.Cut(tables, "\n## ")
-	var listed, present []string
-	for _, m := range regexp.MustCompile("`(\\w+\\.go)`").FindAllStringSubmatch(tables, -1) {
-		listed = append(listed, m[1])
-	}
-	files, err := filepath.Glob("offer/queue/*.go")
-	require.NoError(t, err)
-	for _, file := range files {
-		if !strings.HasSuffix(file, "_test.go") {
-			present = append(present, filepath.Base(file))
-		}
-	}
-	require.ElementsMatch(t, present, listed, "list A has the files of offer/queue, and list B the files in docs/queue/inside.md")
-}

@@ -194,10 +194,10 @@ func (r *Run) newTemplate() *template {
 	task := msg.TaskInfo{Name: r.Name, MaxCompletion: r.Time, Kill: msg.KillPolicy{Grace: r.Grace}, Container: r.container(),
 		Command: &msg.CommandInfo{Value: r.Command[0]}}
 	if r.Many != nil {
-		task.Labels = []resource.Label{{Key: taskmeta.BriefLabel}}
+		task.Labels = []resource.Label{taskmeta.Mark(taskmeta.BriefLabel)}
 	}
 	if r.Time > 0 || r.Grace > 0 {
-		task.Labels = append(task.Labels, resource.Label{Key: taskmeta.GraceLabel})
+		task.Labels = append(task.Labels, taskmeta.Mark(taskmeta.GraceLabel))
 	}
 	return &template{job, task}
 }

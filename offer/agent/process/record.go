@@ -33,7 +33,7 @@ type record struct {
 func (r record) task() msg.TaskInfo {
 	t := msg.TaskInfo{ID: r.Task, Kill: msg.KillPolicy{Grace: r.KillGrace}, MaxCompletion: r.Limit}
 	if r.GraceAtLimit {
-		t.Labels = []resource.Label{{Key: taskmeta.GraceLabel}}
+		t.Labels = []resource.Label{taskmeta.Mark(taskmeta.GraceLabel)}
 	}
 	return t
 }

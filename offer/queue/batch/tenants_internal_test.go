@@ -2,6 +2,7 @@ package batch
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -111,4 +112,32 @@ func TestTenantsFindTheRefusedRole(t *testing.T) {
 	require.Equal(t, []role.Name{"own", "a", "b", "c", "d"}, d.accepted.Roles)
 	require.Len(t, d.failed, 1)
 	require.ErrorIs(t, d.failed["bad"], ErrRole)
+}
+
+// visit makes one short call for each of so many tenants, ten a second.
+func (d *roleDesk) visit(tenants int) {
+	for i := range tenants {
+		name := role.Name(fmt.Sprint("tenant-", i))
+		d.tenants.enter(name, "x")
+		d.advance(100 * time.Millisecond)
+		d.tenants.leave(name, "x")
+	}
+}
+
+func TestRareTenantsDoNotPileUp(t *testing.T) {
+	d := newRoleDesk(10_000)
+	d.visit(900)
+	require.Less(t, len(d.accepted.Roles), 70)
+	require.Less(t, len(d.tenants.dropped), 750)
+}
+
+func TestRegularTenantsKeepTheirRoles(t *testing.T) {
+	d := newRoleDesk(10_000)
+	d.visit(150)
+	d.visit(150)
+	d.call("new")
+
+	before := d.changes
+	d.visit(150)
+	require.Equal(t, before, d.changes)
 }

@@ -47,7 +47,8 @@ func BenchmarkTrace(b *testing.B) {
 			for b.Loop() {
 				var sum, longest, large time.Duration
 				largeJobs := 0
-				for i, wait := range waitsOf(b, trace, how) {
+				waits := waitsOf(b, trace, how)
+				for i, wait := range waits {
 					sum, longest = sum+wait, max(longest, wait)
 					if trace.Jobs[i].Count > trace.Processors/2 {
 						large += wait
@@ -57,9 +58,30 @@ func BenchmarkTrace(b *testing.B) {
 				b.ReportMetric(sum.Hours()/float64(len(trace.Jobs)), "h-mean-wait")
 				b.ReportMetric(large.Hours()/float64(max(largeJobs, 1)), "h-large-wait")
 				b.ReportMetric(longest.Hours(), "h-longest-wait")
+				reportTopUser(b, trace.Jobs, waits)
 			}
 		})
 	}
+}
+
+// reportTopUser reports the user with the largest sum of waits apart from all others.
+func reportTopUser(b *testing.B, jobs []workload.Job, waits []time.Duration) {
+	hours := map[int64]float64{}
+	count := map[int64]int{}
+	top := jobs[0].User
+	total := 0.0
+	for i, job := range jobs {
+		hours[job.User] += waits[i].Hours()
+		count[job.User]++
+		total += waits[i].Hours()
+		if hours[job.User] > hours[top] {
+			top = job.User
+		}
+	}
+
+	b.ReportMetric(float64(count[top]), "jobs-of-top-user")
+	b.ReportMetric(hours[top]/float64(count[top]), "h-top-user")
+	b.ReportMetric((total-hours[top])/float64(max(len(jobs)-count[top], 1)), "h-other-users")
 }
 
 // Two users need the whole cluster, for four hours and for one. They get equal time, with and without a half-life and kept room.

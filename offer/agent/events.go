@@ -57,12 +57,14 @@ const (
 	EventSurvivors
 	// EventDropped: a link or a message of an executor, or a message for one, was dropped without an answer; Text says why.
 	EventDropped
+	// EventTasksAbandoned: the agent starts under a new name, and will never report the tasks in its checkpoint; Text counts them.
+	EventTasksAbandoned
 )
 
 var eventNames = [...]string{"none", "registered", "reregistered", "disconnected", "executor started", "executor subscribed",
 	"executor stopping", "executor exited", "task received", "task delivered", "task updated", "task forgotten", "task refused",
 	"operation applied", "operation failed", "framework removed", "recovered", "stopped", "draining", "drain ended", "refused",
-	"survivors", "dropped"}
+	"survivors", "dropped", "tasks abandoned"}
 
 // String returns the name of the kind.
 func (k EventKind) String() string {

@@ -16,7 +16,7 @@ import (
 	"github.com/proffer-go/proffer/transport/host"
 )
 
-// This file tests the recipes for a framework's id in docs/workers.md.
+// This file tests the recipes for a framework's id in docs/transport.md.
 
 const idTimeout = time.Minute
 

@@ -26,6 +26,14 @@ func (s *SchedulerSession) receive(m msg.Message) error {
 		return nil // events before SUBSCRIBED are ignored
 	}
 	s.alive()
+
+	m, isWhole := s.attributes.Restore(m)
+	if !isWhole {
+		s.hang(s.link)
+		s.down(msg.LinkDown{Link: s.link}) // on a new link, the master sends all attributes again
+		return nil
+	}
+
 	switch m := m.(type) {
 	case msg.Offers:
 		s.emit(OnOffers(m))

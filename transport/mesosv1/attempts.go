@@ -14,6 +14,9 @@ const attemptHeader = "Proffer-Attempt"
 // standingHeader carries its WantsStanding.
 const standingHeader = "Proffer-Standing"
 
+// attributesHeader carries its KeepsAttributes.
+const attributesHeader = "Proffer-Keeps-Attributes"
+
 type attemptKey struct{}
 
 // withAttempt returns the context for the requests of a subscription. So the headers follow redirects.
@@ -30,11 +33,15 @@ func writeAttempt(r *http.Request) {
 	if s.WantsStanding {
 		r.Header.Set(standingHeader, "1")
 	}
+	if s.KeepsAttributes {
+		r.Header.Set(attributesHeader, "1")
+	}
 }
 
 // readAttempt completes a subscription from the headers, if the request has them.
 func readAttempt(r *http.Request, s *msg.Subscribe) error {
 	s.WantsStanding = r.Header.Get(standingHeader) != ""
+	s.KeepsAttributes = s.WantsStanding && r.Header.Get(attributesHeader) != "" // only extended offers can say what they omit
 
 	text := r.Header.Get(attemptHeader)
 	if text == "" {

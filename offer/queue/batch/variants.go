@@ -59,12 +59,8 @@ func variantOf(e msg.ExecutorInfo, worker resource.Attributes) msg.ExecutorInfo 
 func variantPrefix(id msg.ExecutorID) string { return msg.CutText(string(id), maxBase) + "-" }
 
 func hasAttribute(all resource.Attributes, name string) bool {
-	for attribute := range all.All() {
-		if attribute.Name == name {
-			return true
-		}
-	}
-	return false
+	_, has := all.First(name)
+	return has
 }
 
 // began records a member that was launched with a variant.

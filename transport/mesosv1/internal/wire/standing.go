@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"encoding/json"
 	"reflect"
 
 	"github.com/proffer-go/proffer/offer/msg"
@@ -21,6 +22,8 @@ func standing(o *Object, s *msg.Standing) {
 	Texts(o, "functions", &s.Functions)
 	List(o, "at_limit", &s.AtLimit, roleAtLimit)
 	Flag(o, "recovering", &s.Recovering)
+	Own(o, "lacking", May, len(s.Lacking) > 0, func(b []byte) error { return json.Unmarshal(b, &s.Lacking) },
+		func() ([]byte, error) { return json.Marshal(s.Lacking) })
 }
 
 func roleAtLimit(o *Object, r *msg.RoleAtLimit) {

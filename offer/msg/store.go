@@ -20,6 +20,9 @@ type (
 		Seq      uint64
 		Revision uint64
 		Err      error
+		// Intact says that the host has read the registry again after Err. It had the master's last state, with all of this commit or
+		// none of it, and was at Revision. The master then goes on, if the commit had only the mark for a large job.
+		Intact bool `json:",omitempty"`
 	}
 )
 

@@ -82,8 +82,11 @@ type Store interface {
 	// If each returns an error, Load stops and returns it. Neither the store nor the caller may change these values later.
 	Load(ctx context.Context, each func(Op) error) (Revision, error)
 	// Commit applies all of ops if the store is at revision at. It returns the new revision when the data are durable.
-	// If the error is ErrStale, ErrOps or ErrBound, nothing was written. After any other error the result is unknown,
-	// and the caller must stop leading. The store may keep the keys and values of ops, but not the slice.
+	// If the error is ErrStale, ErrOps or ErrBound, nothing was written. After any other error the result is unknown. The caller
+	// must then stop leading, unless a Load shows its last state, with all of ops or none. So Load must fail if the store
+	// cannot go on safely, as after a torn write or a failed fsync.
+	//
+	// The store may keep the keys and values of ops, but not the slice.
 	Commit(ctx context.Context, at Revision, ops []Op) (Revision, error)
 }
 

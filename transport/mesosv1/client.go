@@ -19,7 +19,8 @@ var (
 	ErrMalformed = wire.ErrMalformed
 	// ErrRefused means that the master answered a call with an error status. errors.As finds the *StatusError.
 	ErrRefused = errors.New("mesosv1: refused")
-	// ErrSubscription means that the master ended the subscription with an error. The error has the master's text.
+	// ErrSubscription means that the master ended the subscription with an error. The error has the master's text, and
+	// errors.Is finds its [msg.ErrorCode].
 	ErrSubscription = errors.New("mesosv1: subscription ended by the master")
 	// ErrSilent means that heartbeats did not arrive, or that a master or an agent did not answer in time. A call may still take effect.
 	ErrSilent = errors.New("mesosv1: the master is silent")
@@ -134,7 +135,7 @@ func (s *Stream) Next() (msg.Message, error) {
 				return m, nil
 			}
 		case msg.Error:
-			err := fmt.Errorf("%w: %s", ErrSubscription, m.Message)
+			err := fmt.Errorf("%w: %w", ErrSubscription, masterError(m))
 			s.cancel(err)
 			return nil, err
 		default:
@@ -142,6 +143,12 @@ func (s *Stream) Next() (msg.Message, error) {
 		}
 	}
 }
+
+// masterError has the master's text, and matches its code.
+type masterError msg.Error
+
+func (e masterError) Error() string        { return e.Message }
+func (e masterError) Is(target error) bool { return e.Code != "" && target == e.Code }
 
 func (s *Stream) next() (msg.Message, error) {
 	if every := s.Subscribed.HeartbeatInterval; every > 0 {

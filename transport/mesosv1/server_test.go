@@ -186,6 +186,8 @@ func TestStreamIdentity(t *testing.T) {
 		_, err = first.Next()
 	}
 	require.ErrorIs(t, err, mesosv1.ErrSubscription)
+	require.ErrorIs(t, err, msg.ErrFailedOver)
+	require.NotErrorIs(t, err, msg.ErrFrameworkRemoved)
 	require.ErrorContains(t, err, "Framework failed over")
 	require.ErrorContains(t, first.Call(t.Context(), msg.Revive{}), "another instance")
 	require.NoError(t, second.Call(t.Context(), msg.Revive{}))

@@ -71,6 +71,19 @@ func TestMetricsOfWaitingTasks(t *testing.T) {
 	require.Equal(t, map[string]float64{"": 0}, waiting())
 }
 
+func TestTasksOfADisconnectedSchedulerDoNotCountAsWaiting(t *testing.T) {
+	r := newRig(t)
+	lasting := info("ann")
+	lasting.FailoverTimeout = time.Hour
+	r.scheduler("s", lasting)
+	r.say("s", msg.SetHint{Role: "ann", Hint: hintOfCounts(1, 2)})
+	require.EqualValues(t, 3, r.figures()["master/tasks_waiting"])
+
+	r.down("s")
+	require.Zero(t, r.figures()["master/tasks_waiting"])
+	require.Zero(t, r.figures()["master/tasks_waiting/ann"])
+}
+
 func TestRolesShareAReasonOnlyIfTheyShareReservations(t *testing.T) {
 	r := newRig(t)
 	r.agent("a", "cpus:1;cpus(lab):1;cpus(lab/ann):1;cpus(web):8")

@@ -44,8 +44,9 @@ type Console struct {
 
 	embedded *operatorAccess // nil unless Embed made it
 
-	history *history
-	turn    turn
+	history   *history
+	turn      turn
+	shutdowns shutdowns
 
 	mu     sync.Mutex
 	feeds  map[string]*feed // by principal
@@ -57,6 +58,8 @@ type Console struct {
 func New(node *host.MasterNode, api *mesosv1.Server, o Options) *Console {
 	c := &Console{node: node, api: api, o: o, pages: http.NewServeMux(), feeds: map[string]*feed{}, history: newHistory(node),
 		turn: make(turn, 1)}
+	c.shutdowns.serving = map[*http.Server]context.Context{}
+
 	static, err := fs.Sub(files, "static")
 	if err != nil {
 		panic(err) // cannot happen: the directory is embedded
@@ -91,6 +94,8 @@ const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src
 // A browser adds the user's credentials to each request, even if a page of another site sends the request. So requests with credentials that
 // change something are refused if they come from another site. After [Embed], every request may have credentials.
 func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	c.shutdowns.watch(r.Context()) // early, because a server does not report a Shutdown that has already begun
+
 	if c.embedded != nil || mesosv1.Principal(r.Context()) != "" {
 		if err := http.NewCrossOriginProtection().Check(r); err != nil {
 			http.Error(w, "A page of another site made this request: "+err.Error(), http.StatusForbidden)

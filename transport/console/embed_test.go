@@ -1,17 +1,20 @@
 package console
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/role/quota"
 )
 
 const setGoldWeight = `{"type":"UPDATE_WEIGHTS","update_weights":{"weight_infos":[{"role":"gold","weight":2}]}}`
@@ -103,4 +106,45 @@ func TestCloseEndsTheStreamsOfAnEmbeddedPage(t *testing.T) {
 		require.Contains(t, <-ended, "SUBSCRIBED")
 		require.Equal(t, http.StatusServiceUnavailable, record(page, operatorRequest(`{"type":"GET_WEIGHTS"}`)).Code)
 	})
+}
+
+func TestStreamsLetTheirServerShutDown(t *testing.T) {
+	page := embedBeside(t, startCluster(t, master.Config{}), Options{})
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+
+	for range 2 { // the page outlives a server
+		server := httptest.NewServer(page)
+		defer server.Close()
+
+		tab, err := http.Get(server.URL + "/console/live")
+		require.NoError(t, err)
+		defer tab.Body.Close()
+		require.Equal(t, http.StatusOK, tab.StatusCode)
+
+		events, err := http.Post(server.URL+"/api/v1", "application/json", strings.NewReader(`{"type":"SUBSCRIBE"}`))
+		require.NoError(t, err)
+		defer events.Body.Close()
+		require.Equal(t, http.StatusOK, events.StatusCode)
+
+		require.NoError(t, server.Config.Shutdown(ctx))
+	}
+}
+
+func TestMetricsWithoutZeros(t *testing.T) {
+	page := embedBeside(t, startCluster(t, master.Config{}), Options{})
+	limit, err := quota.Parse("idle", "", "cpus:0;mem:0")
+	require.NoError(t, err)
+	require.NoError(t, page.node.Operate(t.Context(), "", msg.UpdateQuota{Configs: []quota.Config{limit}}))
+
+	scrape := func(query string) string {
+		return record(page, httptest.NewRequest(http.MethodGet, "/metrics"+query, nil)).Body.String()
+	}
+	require.Equal(t, 17, strings.Count(scrape(""), `role="idle"`))
+	require.Contains(t, scrape("?zeros=few"), "true or false")
+
+	few := scrape("?zeros=false")
+	require.Equal(t, 3, strings.Count(few, `role="idle"`), "the weight, and two limits")
+	require.Contains(t, few, `proffer_role_limit{role="idle",resource="cpus"} 0`)
+	require.Contains(t, few, "proffer_master_tasks_waiting 0")
 }

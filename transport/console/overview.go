@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 
+	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
@@ -60,8 +61,10 @@ func (f *feed) overview(q query, sample int64) overview {
 	}
 
 	o := overview{Sample: sample, Failed: f.books.taskRows(query{state: taskFailed, limit: maxFailed})}
-	for _, w := range f.roles.waiting { // any order: it is a sum
-		o.Waiting += w.Count
+	for client, w := range f.roles.waiting { // any order: it is a sum
+		if f.books.frameworks[client.framework].State == master.FrameworkConnected {
+			o.Waiting += w.Count
+		}
 	}
 
 	shown, matching := f.roleTree(total).find(q)

@@ -191,7 +191,7 @@ type clientRow struct {
 	Role      string `json:"role"`
 	State     string `json:"state"` // one of the states below
 	Offers    int    `json:"offers"`
-	Since     int64  `json:"since"`            // of waiting
+	Since     int64  `json:"since"`            // of its last offer, or since when it asks for one
 	Tasks     int    `json:"tasks,omitempty"`  // that wait, by its hint
 	Reason    string `json:"reason,omitempty"` // why it waits
 	Never     bool   `json:"never,omitempty"`  // waiting does not help

@@ -92,9 +92,14 @@ func (f *feed) whyNot(ctx context.Context, q query) (any, error) {
 	if err != nil {
 		return d, err
 	}
+
+	chosen := offer.FrameworkID(d.Chosen.Framework)
 	for i, id := range agents {
 		row := &d.Verdicts.Rows[i]
-		row.Reason = taskmeta.ReasonForUsers(row.Reason, offer.FrameworkID(d.Chosen.Framework), id, f.frameworkInfo)
+		row.Reason = taskmeta.ReasonForUsers(row.Reason, chosen, id, f.frameworkInfo)
+		if !taskmeta.HasUser(f.frameworkInfo(chosen)) {
+			row.Reason = taskmeta.ReasonWithoutUser(row.Reason)
+		}
 	}
 	return d, nil
 }

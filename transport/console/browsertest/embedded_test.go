@@ -51,8 +51,13 @@ func TestEmbeddedPageOfAWorkerPool(t *testing.T) {
 	pool.AddWorker("worker-2")
 	rowMatches(t, ctx, "gold", `75 %\s+75 %.*28 tasks.*due cpus:12`)
 	rowMatches(t, ctx, "basic", `25 %\s+25 %.*36 tasks.*due cpus:4`)
-	require.NotRegexp(t, "unnamed|Runs", ask[string](t, ctx, "document.body.innerText"))
+	require.NotRegexp(t, "unnamed|Runs|ts user|for 0 s", ask[string](t, ctx, "document.body.innerText"))
 	photograph(t, ctx, "workers")
+
+	ask[any](t, ctx, "void import('./console/format.js').then((loaded) => { window.format = loaded })")
+	holds(t, ctx, "window.format?.amounts({cpus: 0.25}) === '0.25 CPUs'")
+	holds(t, ctx, "format.frameworkTag('jobs', 'jobs') === ''")
+	holds(t, ctx, "format.withoutOffer(1000, 16000) === ', no offer for 15 s'")
 
 	goTo(t, ctx, "agents", "q=crop")
 	shows(t, ctx, "functions: crop, resize")

@@ -1,6 +1,7 @@
 // Formatting of numbers, amounts and times.
 
 const plain = new Intl.NumberFormat("en", { maximumFractionDigits: 1 });
+const exact = new Intl.NumberFormat("en", { maximumFractionDigits: 3 }); // the master counts thousandths
 const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 
 export const count = (n) => whole.format(n);
@@ -11,9 +12,9 @@ export const noun = (n, one) => (n === 1 ? one : `${one}s`);
 const sizes = ["MiB", "GiB", "TiB", "PiB"];
 const inBytes = new Set(["mem", "disk"]); // the API reports them in MiB
 
-/** amount formats an amount of a resource: 3.5, or 7.5 GiB. */
+/** amount formats an amount of a resource: 0.25, or 7.5 GiB. */
 export function amount(name, value) {
-  if (!inBytes.has(name)) return plain.format(value);
+  if (!inBytes.has(name)) return exact.format(value);
   let unit = 0;
   for (; Math.abs(value) >= 1024 && unit < sizes.length - 1; unit++) value /= 1024;
   return `${plain.format(value)} ${sizes[unit]}`;
@@ -46,14 +47,22 @@ export function age(since, now) {
   return `${Math.floor(seconds / 86400)} days`;
 }
 
+const notableWait = 5000; // milliseconds; a busy framework gets offers more often
+
+/** withoutOffer tells for how long a framework has had no offer. Its tasks may have waited for longer. */
+export const withoutOffer = (since, now) => (since > 0 && now - since >= notableWait ? `, no offer for ${age(since, now)}` : "");
+
 /** words writes the name of a state or a reason as people do: TASK_RUNNING is running. */
 export const words = (name) => name.replace(/^TASK_/, "").toLowerCase().replaceAll("_", " ");
 
 /** short removes the parts of an id that stand for its master and its owner. The commands accept the rest. */
 export const short = (id) => id.replace(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-(u[0-9a-f]{8}-)?/, "");
 
+/** idTag returns the id that follows a name, unless it would repeat the name. */
+export const idTag = (id, name) => (id === name ? "" : ` ${short(id)}`);
+
 /** frameworkTag tells frameworks of one name apart. The framework of a user's submitted runs needs none. */
-export const frameworkTag = (id) => (/^runs-[0-9a-f]{12}$/.test(id) ? "" : ` ${short(id)}`);
+export const frameworkTag = (id, name) => (/^runs-[0-9a-f]{12}$/.test(id) ? "" : idTag(id, name));
 
 /** sentence begins a reason of the master with a capital letter, unless it begins with a host or an amount. */
 export const sentence = (reason) => (/^\S+( has room| is large enough|:\d)/.test(reason) ? reason : reason.charAt(0).toUpperCase() + reason.slice(1));

@@ -1,6 +1,6 @@
 // Frameworks: what they hold, and what they wait for.
 import { h } from "./dom.js";
-import { age, amounts, count, sentence, short } from "./format.js";
+import { age, amounts, count, idTag, sentence, withoutOffer } from "./format.js";
 import { filter, link, more, state, table } from "./parts.js";
 import { settings } from "./runs.js";
 
@@ -11,7 +11,7 @@ export const frameworks = ({ view }, hash, now, _, backlogs) => [
     view.rows.map((f) => ({
       key: f.id,
       cells: [
-        [h("a", { href: link("tasks", { framework: f.id }) }, f.name || f.id), h("span", { class: "note", title: f.id }, ` ${short(f.id)}`),
+        [h("a", { href: link("tasks", { framework: f.id }) }, f.name || f.id), h("span", { class: "note", title: f.id }, idTag(f.id, f.name || f.id)),
           settings(f) && h("div", { class: "note" }, settings(f)), f.state !== "connected" && h("div", {}, state("failed", f.state))],
         [f.roles.map((c) => h("div", { "data-key": c.role }, c.role, " ", status(c, now), reason(c, backlogs[f.id]))),
           f.moreRoles > 0 && h("a", { href: "#overview" }, `and ${count(f.moreRoles)} more`)],
@@ -23,7 +23,7 @@ export const frameworks = ({ view }, hash, now, _, backlogs) => [
 
 /** status tells what a framework does in a role. */
 export function status(c, now) {
-  const since = c.since ? ` for ${age(c.since, now)}` : "";
+  const since = withoutOffer(c.since, now);
   const text = { away: "", content: "wants no offers", decides: "has offers", declined: "declined its offers", limit: `waits${since}`, waits: `waits${since}` }[c.state];
   return c.state === "waits" || c.state === "limit" ? h("a", { class: "state waiting", href: link("why", { framework: c.framework, role: c.role }) }, text) : h("span", { class: "note" }, text);
 }

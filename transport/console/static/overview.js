@@ -1,6 +1,6 @@
 // The first view: how full the cluster is, who holds what, and what went wrong.
 import { h } from "./dom.js";
-import { age, amount, amounts, count, frameworkTag, noun, percent, resourceName } from "./format.js";
+import { amount, amounts, count, frameworkTag, noun, percent, resourceName, withoutOffer } from "./format.js";
 import { chart } from "./chart.js";
 import { reason } from "./frameworks.js";
 import { bar, fill, filter, legend, link, more, table } from "./parts.js";
@@ -96,7 +96,7 @@ function clients({ frameworks, declining, waiting }, now, backlogs) {
   return [
     waiting.rows.map((c, i) => h("div", { "data-key": c.framework },
       h("a", { href: link("why", { framework: c.framework, role: c.role }) }, c.name || c.framework),
-      h("span", { class: "note", title: c.framework }, frameworkTag(c.framework), c.since > 0 && `, for ${age(c.since, now)}`),
+      h("span", { class: "note", title: c.framework }, frameworkTag(c.framework, c.name || c.framework), withoutOffer(c.since, now)),
       backlogs[c.framework] && waitingRuns(backlogs[c.framework]),
       (c.tasks > 1 || backlogs[c.framework] || !c.reason || c.reason !== waiting.rows[i + 1]?.reason) && reason(c, backlogs[c.framework]))), // a shared reason follows the last one
     rest > 0 && h("a", { href: "#frameworks" }, `and ${count(rest)} more`),

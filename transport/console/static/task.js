@@ -12,7 +12,7 @@ export function task({ view, embedded }, hash, now, output) {
     t.reason && ["Reason", words(t.reason)], t.message && ["Message", t.message],
     t.healthy !== undefined && ["Health", t.healthy ? "healthy" : state("failed", "unhealthy")],
     t.function && ["Function", t.function], t.command && ["Command", h("code", {}, t.command)], t.user && ["User", t.user],
-    ["Framework", h("a", { href: link("tasks", { framework: t.framework }) }, t.by + frameworkTag(t.framework) || t.framework)], ["Role", t.role],
+    ["Framework", h("a", { href: link("tasks", { framework: t.framework }) }, t.by + frameworkTag(t.framework, t.by) || t.framework)], ["Role", t.role],
     ["Agent", h("a", { href: link("tasks", { agent: t.agent }) }, `${t.host} ${short(t.agent)}`)], ["Has", amounts(t.resources, t.sets)],
     ["Launched", `${new Date(t.launched).toLocaleString()}, ${age(t.launched, now)} ago`], ["Id", t.id],
   ].filter(Boolean);

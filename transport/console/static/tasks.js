@@ -41,7 +41,7 @@ export const taskTable = (rows, now) => table("Tasks", [["Task", "name"], ["Stat
         [t.function, t.id].map((text) => Boolean(text) && text !== taskTitle(t) && h("div", { class: "note" }, text)),
         t.command && t.command !== t.name && h("div", { class: "note command", title: t.command }, t.command)],
       [state(t.group, words(t.state)), why(t)],
-      t.user, [t.by, h("span", { class: "note", title: t.framework }, frameworkTag(t.framework))],
+      t.user, [t.by, h("span", { class: "note", title: t.framework }, frameworkTag(t.framework, t.by))],
       t.role, `${t.host} ${short(t.agent)}`, amounts(t.resources, t.sets), age(t.changed, now),
     ],
   })), "There is no such task.");

@@ -35,7 +35,7 @@ export function usagePlots(usage, colour) {
     plot(title, usage.dates, teams.map((t) => ({ name: t.name, colour: colour(t), total: sum(t.rows, kind), values: usage.dates.map((d) => sum(t.rows.filter((r) => r.day === d), kind)) })))));
 }
 
-const hours = (n) => (n > 0 && n < 0.1 ? "< 0.1" : amount("", n));
+const hours = (n) => (n > 0 && n < 0.1 ? "< 0.1" : amount("", Math.round(n * 10) / 10));
 
 function plot(title, dates, teams) {
   const top = Math.max(...dates.map((_, d) => teams.reduce((all, t) => all + t.values[d], 0)));

@@ -38,7 +38,8 @@ func TestMasterLogsWhomItLosesAndWhy(t *testing.T) {
 		"the agent crashes":   {func(n nodes) { n.agent.Close() }, []string{"agent disconnected.*host=w1 link=.*closed", "agent removed.*host=w1 cause=.unreachable"}},
 		"the scheduler crashes": {func(n nodes) { n.scheduler.Close() },
 			[]string{"framework disconnected.*name=web link=.*closed", "framework removed.*name=web.*did not come back"}},
-		"the agent misses a new master": {func(n nodes) { n.restart(); n.agent.Close() }, []string{"agent removed.*host=w1.*after the start"}},
+		"the scheduler hangs up, and stays away": {func(n nodes) { n.scheduler.Driver().Stop(true) }, []string{"framework removed.*did not come back"}},
+		"the agent misses a new master":          {func(n nodes) { n.restart(); n.agent.Close() }, []string{"agent removed.*host=w1.*after the start"}},
 	} {
 		var logged bytes.Buffer
 		synctest.Test(t, func(t *testing.T) {

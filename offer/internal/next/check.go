@@ -50,6 +50,9 @@ func (o *Order) Check(again *Order, roles, clients []int32, charged []amount.Vec
 			}
 		}
 	}
+	if !o.held.Equal(&again.held) {
+		return fmt.Errorf("all clients hold %v, the books give %v", o.held, again.held)
+	}
 	return o.byRole.Check()
 }
 

@@ -33,6 +33,7 @@ type campusConfig struct {
 	offer.Config
 	silent  int  // so many percent of the users send no hints
 	varied  bool // users have several kinds of jobs, avoid hosts, and answer slowly; limits are not judged
+	choosy  bool // hosts have few ports and plan maintenance; some jobs need a port, or have a time limit
 	noSkips bool
 }
 
@@ -40,6 +41,8 @@ type campusHost struct {
 	id             offer.AgentID
 	cpus, reserved int // the second is a part of the first
 	owner          *campusTeam
+	ports          resource.Resources
+	window         offer.Window
 	drained, away  bool
 	ended          offer.Time // a task last ended then
 }
@@ -183,19 +186,24 @@ func (h *campusHost) total() resource.Resources {
 	if h.reserved > 0 {
 		text += fmt.Sprintf(";cpus(%s):%d", h.owner.name, h.reserved)
 	}
-	return resource.MustParse(text)
+	return resource.MustParse(text).Add(h.ports)
 }
 
 func (c *campus) addHost() {
 	c.names++
 	h := &campusHost{id: offer.AgentID(fmt.Sprint("host", c.names)), cpus: oneOf(c, 4, 8)}
+	if c.choosy {
+		h.ports = resource.MustParse("ports:[80-82]")
+		h.window = oneOf(c, offer.Window{}, offer.Window{Start: c.now.Add(3 * time.Minute), Duration: time.Minute})
+	}
+
 	c.note("%s joins with %d cpus", h.id, h.cpus)
 	c.hosts = append(c.hosts, h)
 	c.register(h)
 }
 
 func (c *campus) register(h *campusHost) {
-	spec := offer.AgentSpec{ID: h.id, Total: h.total(), Inactive: h.drained, New: !h.away}
+	spec := offer.AgentSpec{ID: h.id, Total: h.total(), Inactive: h.drained, New: !h.away, Window: h.window}
 	for _, x := range c.tasks {
 		if x.host == h {
 			spec.Used = append(spec.Used, offer.Use{Framework: x.user.id, Role: x.user.team.name, Resources: x.resources})
@@ -221,6 +229,11 @@ func (c *campus) addUser() {
 			j.Avoid = []offer.AgentID{oneOf(c, c.hosts...).id, oneOf(c, c.hosts...).id}
 		}
 		j.Unit = resource.MustParse(fmt.Sprintf("cpus:%d;mem:%d", j.cpus, mem)).Quantities()
+		if c.choosy {
+			j.Unit = j.Unit.Add(resource.MustParse(oneOf(c, "", "", "ports:[80-80]")).Quantities())
+			j.TimeLimit = oneOf(c, 0, 0, 2*time.Minute)
+		}
+
 		u.jobs = append(u.jobs, j)
 		c.note("%s of team %s has jobs of %d × %d cpus; hints: %t", u.id, u.team.name, j.Members, j.cpus, !u.silent)
 	}

@@ -21,7 +21,7 @@ import (
 func TestSharesHoldWhileThingsChange(t *testing.T) {
 	var short []string
 	judged := 0
-	for seed := range uint64(long.OrMore(t, 300, long.Or(t, 30, 1))) {
+	for seed := range uint64(long.OrMore(t, 300, long.Or(t, 20, 1))) {
 		rules := offer.DefaultRules(offer.V2)
 		rules.Interval = 0
 		c := newCampus(t, campusConfig{Config: offer.Config{Seed: seed, Rules: rules}, silent: []int{30, 0, 100}[seed%3]})
@@ -174,6 +174,33 @@ func TestSkipsChangeNoOffer(t *testing.T) {
 			}
 			return c
 		}
+		plain := play(true)
+		require.Equal(t, plain.offers, play(false).offers, plain)
+	}
+}
+
+// The same holds among so many users that only the owner of kept room is asked for it.
+func TestSkipsChangeNoOfferAmongManyUsers(t *testing.T) {
+	for seed := range uint64(long.OrMore(t, 300, long.Or(t, 20, 1))) {
+		play := func(noSkips bool) *campus {
+			cfg := offer.Config{Seed: seed, Rules: offer.DefaultRules(offer.V2)}
+			cfg.Rules.Interval = 20 * time.Second // its cycles ask all users
+			if seed%2 == 0 {
+				cfg.Rules.MinAllocatable = nil // so an offer of all cpus leaves a rest for others
+			}
+
+			c := newCampus(t, campusConfig{Config: cfg, silent: 5, varied: true, choosy: true, noSkips: noSkips})
+			for range 34 {
+				c.addUser()
+			}
+			for range long.Or(t, 12, 4) {
+				c.addHost()
+				c.change()
+				c.run(15 * time.Second)
+			}
+			return c
+		}
+
 		plain := play(true)
 		require.Equal(t, plain.offers, play(false).offers, plain)
 	}

@@ -6,8 +6,8 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// A tenant is a role that package batch adds for a call, and drops soon after. Executors see all of them. Nobody else needs them from
-// the agent: each task names its role, and the scheduler tells a new master the rest.
+// A tenant is a role that package batch adds for a call, and drops soon after. Executors see all of them. A master does not need them
+// from the agent: each task names its role, and the scheduler tells a new master the rest.
 
 // keptFramework returns a record that stays the same while tenants come and go.
 func keptFramework(info msg.FrameworkInfo) msg.KeptFramework {
@@ -39,7 +39,7 @@ func (f *framework) restoreTenants() {
 	f.info = taskmeta.WithRoles(f.info, own, sortedKeys(tenants))
 }
 
-// dropManyTenants shortens the lists of roles for which an older master would refuse the whole report.
+// dropManyTenants shortens long lists of roles. Else an older master would refuse the whole report.
 func dropManyTenants(frameworks []msg.FrameworkInfo) {
 	for i, info := range frameworks {
 		if len(info.Roles) > role.DefaultMaxRoles {

@@ -34,7 +34,7 @@ func TestExecutorsSeeTenantsThatWorkersDoNotStore(t *testing.T) {
 			return host.Func(func(context.Context, msg.TaskInfo) ([]byte, error) { return fmt.Append(nil, s.Framework.Roles), nil })(s)
 		}
 		store := agent.NewMemory()
-		f.worker("w", host.Executors{"": showRoles}, host.WithCheckpoint(store))
+		w := f.worker("w", host.Executors{"": showRoles}, host.WithCheckpoint(store))
 
 		for i := range 10 {
 			tenant := fmt.Sprint("tenant-", i)
@@ -44,18 +44,21 @@ func TestExecutorsSeeTenantsThatWorkersDoNotStore(t *testing.T) {
 			require.Regexp(t, "own.*"+tenant, string(seen))
 
 			time.Sleep(time.Second)
-			require.Equal(t, info.Roles, storedRoles(t, store))
+			var stored []role.Name
+			require.NoError(t, w.Do(t.Context(), func(*agent.Machine) { stored, err = storedRoles(store) }))
+			require.NoError(t, err)
+			require.Equal(t, info.Roles, stored)
 		}
 	})
 }
 
-func storedRoles(t *testing.T, store agent.Store) (roles []role.Name) {
-	require.NoError(t, store.Load(t.Context(), func(_ string, value []byte) error {
+func storedRoles(store agent.Store) (roles []role.Name, err error) {
+	err = store.Load(context.Background(), func(_ string, value []byte) error {
 		record, err := msg.UnmarshalKept(value)
 		if kept, ok := record.(msg.KeptFramework); ok {
 			roles = kept.Info.Roles
 		}
 		return err
-	}))
-	return roles
+	})
+	return roles, err
 }

@@ -17,6 +17,10 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/offer/registry"
+	"github.com/proffer-go/proffer/offer/registry/filestore"
+	"github.com/proffer-go/proffer/role"
 )
 
 const patience = 2 * time.Minute
@@ -109,6 +113,19 @@ func TestPageShowsTheWork(t *testing.T) {
 	answer := must(http.DefaultClient.Do(request))
 	defer answer.Body.Close()
 	require.Equal(t, http.StatusForbidden, answer.StatusCode)
+}
+
+func TestWeightsOfTheProgramReplaceStoredOnes(t *testing.T) {
+	dir := t.TempDir()
+	store := must(filestore.Open(dir + "/master"))
+	old := must(registry.Put(registry.Weight{Weight: role.Weight{Role: "gold", Weight: 9}}))
+	must(store.Commit(t.Context(), 0, []registry.Op{old}))
+	require.NoError(t, store.Close())
+
+	p := start(t, "-address=127.0.0.1:0", "-http=127.0.0.1:0", "-dir="+dir, "master")
+	answer := must(http.Get(p.await(`http://127\.0\.0\.1:\d+/`) + "metrics"))
+	defer answer.Body.Close()
+	require.Contains(t, string(must(io.ReadAll(answer.Body))), `proffer_role_weight{role="gold"} 3`)
 }
 
 func TestPageStaysOnLoopback(t *testing.T) {

@@ -26,7 +26,7 @@ import (
 	"github.com/proffer-go/proffer/transport/stream"
 )
 
-// This file has the programs of the service. Only they use the library.
+// This file has the programs of the service.
 
 func (w *world) serverProgram() func(*process) {
 	store := diskStore{registry.NewMemory()}
@@ -61,7 +61,7 @@ func (s diskStore) Commit(ctx context.Context, at registry.Revision, ops []regis
 func (w *world) schedulerProgram(p *process) { w.startScheduler(p, w.client(p)) }
 
 func (w *world) startScheduler(p *process, tr *stream.Transport) {
-	jobs, err := batch.New(batch.Config{
+	cfg := batch.Config{
 		Now: func() offer.Time { return offer.Time(time.Now().UnixNano()) },
 		Ended: func(id queue.JobID, last msg.TaskStatus) {
 			failure := ""
@@ -72,7 +72,12 @@ func (w *world) startScheduler(p *process, tr *stream.Transport) {
 				w.judgeEnd(string(id), failure, last.Data)
 			}
 		},
-	})
+	}
+	if len(w.platform) > 0 {
+		w.configureForPlatform(&cfg)
+	}
+
+	jobs, err := batch.New(cfg)
 	assert.NoError(w.t, err)
 	id := w.table.handOver(func(j *job) {
 		spec := queue.Job{ID: queue.JobID(j.id), Role: "jobs", Needs: resource.MustParse("cpus:1;mem:64;slots:1")}
@@ -131,6 +136,9 @@ func (w *world) executors(p *process, spec workerSpec) host.Executors {
 	all := host.Executors{}
 	for _, function := range []string{commonFunction, cmp.Or(spec.speciality, commonFunction)} {
 		all[function] = host.Func(func(ctx context.Context, t msg.TaskInfo) ([]byte, error) {
+			p.working.Add(1)
+			defer p.working.Add(-1)
+
 			result, err := w.work(ctx, function, t.Name, t.Data)
 			if err != errCrash {
 				return result, err
@@ -148,21 +156,42 @@ func (w *world) executors(p *process, spec workerSpec) host.Executors {
 }
 
 func (w *world) workerProgram(spec workerSpec) func(*process) {
-	disks := map[string]*agent.Memory{}
-	has := resource.MustParse(fmt.Sprintf("cpus:%d;mem:%d;slots:%d", spec.slots+1, 64*(spec.slots+2), spec.slots))
+	disks := map[int]*agent.Memory{}
 	return func(p *process) {
-		name, opts := p.machine.name, w.options(p)
-		if disks[name] == nil {
-			disks[name] = agent.NewMemory()
+		m, opts := p.machine, w.options(p)
+		if disks[m.disks] == nil {
+			disks[m.disks] = agent.NewMemory()
 		}
 		if spec.disk {
-			opts = append(opts, host.WithCheckpoint(disks[name]))
+			opts = append(opts, host.WithCheckpoint(disks[m.disks]))
 		}
-		cfg := agent.Config{BootID: fmt.Sprint(p.machine.boots), Info: msg.AgentInfo{Hostname: name, Resources: has}}
+
+		has := resource.MustParse(fmt.Sprintf("cpus:%d;mem:%d;slots:%d", m.slots+1, 64*(m.slots+2), m.slots))
+		cfg := agent.Config{BootID: fmt.Sprint(m.boots), Info: msg.AgentInfo{Hostname: m.name, Resources: has}}
 		n, err := host.OpenAgent(p.ctx, w.client(p), cfg, w.executors(p, spec), opts...)
 		assert.NoError(w.t, err)
 		w.runNode(p, n)
 	}
+}
+
+// stopInOrder is what the manual's worker does at SIGTERM.
+func (p *process) stopInOrder() {
+	grace, cancel := context.WithTimeout(p.ctx, time.Minute)
+	defer cancel()
+	_ = p.nodes[0].(*host.AgentNode).StopInOrder(grace)
+}
+
+func (w *world) metrics() map[string]float64 {
+	p := w.machines[0].process
+	answer, err := p.nodes[0].(*host.MasterNode).Ask(p.ctx, "", msg.GetMetrics{})
+	assert.NoError(w.t, err)
+
+	values := map[string]float64{}
+	result, _ := answer.(master.MetricsResult)
+	for _, m := range result.Metrics {
+		values[m.Name] = m.Value
+	}
+	return values
 }
 
 func (w *world) client(p *process) *stream.Transport {

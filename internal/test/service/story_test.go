@@ -74,6 +74,8 @@ type story struct {
 	faults     []fault
 	callsDo    bool    // instead of Submit
 	deploy     *deploy // after all jobs have ended; nil: none
+	platform   []restart
+	promises   []promise
 }
 
 type workerSpec struct {
@@ -161,6 +163,7 @@ func newStory(seed uint64, waveBytes int) story {
 func (s story) play(t *testing.T) {
 	defer func() {
 		if t.Failed() {
+			s.waves = s.waves[:min(len(s.waves), 10)] // steady calls are too many to read
 			t.Logf("the story: %+v, scheduler %+v, deploy %+v; -story-trace shows more", s, s.scheduler, s.deploy)
 		}
 	}()

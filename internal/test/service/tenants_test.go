@@ -1,6 +1,7 @@
 package service_test
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -171,6 +172,13 @@ func (s story) troubleTime() (sum time.Duration) {
 		slots = min(slots, w.slots)
 		restart = max(restart, w.restartsIn)
 	}
+	for _, r := range s.platform {
+		if r.kills { // each job may need a worker to itself
+			return s.timeOneByOne()
+		}
+		slots = min(slots, cmp.Or(r.slots, slots))
+	}
+
 	for _, w := range s.waves {
 		sum += w.takes * time.Duration(w.jobs/slots)
 		switch w.trouble {

@@ -24,6 +24,7 @@ type world struct {
 	table    jobTable
 
 	supervisors sync.WaitGroup
+	firstCrash  atomic.Pointer[time.Time]
 
 	mu          sync.Mutex
 	server      *process // nil: the master is down
@@ -37,6 +38,8 @@ type machine struct {
 	program       func(*process) // starts its nodes
 	process       *process
 	starts, boots int
+	disks         int           // that it has lost
+	slots         int           // of a worker
 	thaws         atomic.Int64  // the end of the latest freeze, in Unix nanoseconds
 	registered    atomic.Int64  // a master last accepted its agent then
 	inFault       chan struct{} // a lock for which virtual time does not wait
@@ -56,6 +59,8 @@ type process struct {
 	running sync.WaitGroup
 	serve   func(io.ReadWriteCloser) // of a master
 	dead    atomic.Bool              // it has crashed: nothing that it still does counts
+	leaves  atomic.Bool              // it stops in order
+	working atomic.Int64             // calls of its functions
 }
 
 type node interface {
@@ -67,7 +72,7 @@ func newWorld(t *testing.T, s story) *world {
 	w := &world{story: s, t: t, began: time.Now(), table: jobTable{jobs: map[string]*job{}}}
 	w.machines = []*machine{{name: "server", program: w.serverProgram()}}
 	for i, spec := range s.workers {
-		w.machines = append(w.machines, &machine{name: fmt.Sprint("worker-", i+1), line: spec.line, program: w.workerProgram(spec)})
+		w.machines = append(w.machines, &machine{name: fmt.Sprint("worker-", i+1), line: spec.line, slots: spec.slots, program: w.workerProgram(spec)})
 	}
 	if s.scheduler != nil {
 		w.machines = append(w.machines, &machine{name: "scheduler", line: *s.scheduler, program: w.schedulerProgram})
@@ -100,6 +105,7 @@ func (w *world) run() {
 			}
 		})
 	}
+	w.playPlatform()
 	faults.Wait()
 	time.Sleep(time.Until(w.calm))
 	w.table.add(&job{id: probe})
@@ -109,6 +115,12 @@ func (w *world) run() {
 	// A master waits up to 90 s for a lost worker.
 	w.await(2*time.Minute+w.workTime()+3*w.transferTime()+w.troubleTime(), func(*job) bool { return true })
 	time.Sleep(100 * time.Second) // a job may still end twice, or a link may break
+	if len(w.platform) > 0 {
+		w.judgeIdle()
+	}
+	for _, p := range w.promises {
+		w.judgePromise(p)
+	}
 	if w.deploy != nil && !w.t.Failed() {
 		w.playDeploy(*w.deploy)
 	}
@@ -207,7 +219,7 @@ func (w *world) setServer(p *process) {
 func (w *world) runNode(p *process, n node) {
 	p.nodes = append(p.nodes, n)
 	p.running.Go(func() {
-		if err := n.Run(p.ctx); p.ctx.Err() == nil && !p.dead.Load() {
+		if err := n.Run(p.ctx); p.ctx.Err() == nil && !p.dead.Load() && !p.leaves.Load() {
 			w.errorf("a node has ended by itself: %v", err)
 		}
 	})
@@ -218,6 +230,10 @@ func (w *world) end(m *machine, how faultKind) {
 	if p.serve != nil {
 		w.setServer(nil)
 	}
+	if how == crash {
+		w.firstCrash.CompareAndSwap(nil, &since)
+	}
+
 	p.dead.Store(how != stop)
 	w.eachConnection(m, func(c *connection) {
 		c.hit.Store(true)
@@ -244,6 +260,7 @@ func (w *world) end(m *machine, how faultKind) {
 		w.calmAfter(30 * time.Second) // silence ends a link
 	case replace:
 		m.name += "x"
+		m.disks++
 	}
 }
 
@@ -257,7 +274,7 @@ func (w *world) dial(ctx context.Context, p *process) (io.ReadWriteCloser, error
 		return nil, errors.New("no connection")
 	}
 	near, far := connect(p, w.server, func() { w.errorf("a healthy link of machine %d broke", slices.Index(w.machines, p.machine)) })
-	near.hit.Store(late || p.ctx.Err() != nil)
+	near.hit.Store(late || p.ctx.Err() != nil || p.leaves.Load())
 	w.connections = append(w.connections, near.connection)
 	go w.server.serve(far)
 	return near, nil
@@ -280,8 +297,10 @@ type job struct {
 
 	started time.Time
 	crashes int
-	ended   bool
+	endedAt time.Time
 }
+
+func (j *job) hasEnded() bool { return !j.endedAt.IsZero() }
 
 // probe is the job that is submitted after the last fault. Each worker has room for it.
 const probe = "probe"
@@ -304,7 +323,7 @@ func (t *jobTable) handOver(submit func(*job), explain func(*job) string) (frame
 	defer t.mu.Unlock()
 	t.submit, t.explain = submit, explain
 	for _, j := range t.list {
-		if !j.ended && !j.orphan {
+		if !j.hasEnded() && !j.orphan {
 			submit(j)
 		}
 	}
@@ -315,7 +334,7 @@ func (t *jobTable) describeOpen(these func(*job) bool) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, j := range t.list {
-		if !j.ended && these(j) {
+		if !j.hasEnded() && these(j) {
 			return j.id + " " + t.explain(j)
 		}
 	}
@@ -367,7 +386,7 @@ func (w *world) judgeEnd(id, failure string, result []byte) {
 	defer w.table.mu.Unlock()
 	j := w.table.jobs[id]
 	switch {
-	case j.ended:
+	case j.hasEnded():
 		w.errorf("%s has ended twice", id)
 	case j.trouble == crashesWorker && !strings.Contains(failure, "crashes its worker"):
 		w.errorf("the end of %s does not name the crashes: %q", id, failure)
@@ -380,5 +399,5 @@ func (w *world) judgeEnd(id, failure string, result []byte) {
 	case !bytes.Equal(result, j.resultBytes()):
 		w.errorf("%s has the result %.40q", id, result)
 	}
-	j.ended = true
+	j.endedAt = time.Now()
 }

@@ -26,6 +26,23 @@ func TestServiceGoesOnDuringASearch(t *testing.T) {
 	t.Run("two crashes beside a long job", s.play)
 }
 
+// An innocent job starts just before the bad one. It must not get the only worker to itself.
+func TestLongNeighbourOfABadJobStallsNobody(t *testing.T) {
+	long.Only(t, "plays a quarter of an hour")
+
+	const begins = 2 * time.Minute
+	s := story{callsDo: true, workers: []workerSpec{{slots: 6, line: lineSpec{mbit: 1000}}}, promises: []promise{quarterHour}}
+	s.waves = []wave{
+		{jobs: 1, takes: 3 * time.Minute},
+		{at: begins - time.Second, jobs: 1, takes: 20 * time.Minute},
+		{at: begins, jobs: 1, takes: 25 * time.Second, trouble: crashesWorker},
+	}
+	for at := time.Duration(0); at < begins+quarterHour.period; at += 10 * time.Second {
+		s.waves = append(s.waves, wave{at: at, jobs: 1, takes: 15 * time.Second})
+	}
+	s.play(t)
+}
+
 // A promise says how many good calls end after the first crash, in percent of those that come in that period.
 type promise struct {
 	period  time.Duration

@@ -167,6 +167,10 @@ func (s story) troubleTime() (sum time.Duration) {
 		return 0
 	}
 
+	if len(s.promises) > 0 {
+		sum = time.Minute // for which a prime suspect may close the only worker
+	}
+
 	slots, restart := math.MaxInt, time.Duration(0)
 	for _, w := range s.workers {
 		slots = min(slots, w.slots)

@@ -24,6 +24,7 @@ func standing(o *Object, s *msg.Standing) {
 	Flag(o, "recovering", &s.Recovering)
 	Own(o, "lacking", May, len(s.Lacking) > 0, func(b []byte) error { return json.Unmarshal(b, &s.Lacking) },
 		func() ([]byte, error) { return json.Marshal(s.Lacking) })
+	Texts(o, "had_turn", &s.HadTurn)
 }
 
 func roleAtLimit(o *Object, r *msg.RoleAtLimit) {

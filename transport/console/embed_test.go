@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"errors"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -129,6 +130,41 @@ func TestStreamsLetTheirServerShutDown(t *testing.T) {
 
 		require.NoError(t, server.Config.Shutdown(ctx))
 	}
+}
+
+// pipeListener accepts the connections in its channel.
+type pipeListener chan net.Conn
+
+func (l pipeListener) Addr() net.Addr { return &net.UnixAddr{} }
+
+func (l pipeListener) Accept() (net.Conn, error) {
+	if conn, open := <-l; open {
+		return conn, nil
+	}
+	return nil, net.ErrClosed
+}
+
+func (l pipeListener) Close() error {
+	close(l)
+	return nil
+}
+
+func TestTabThatReadsNothingLetsItsServerShutDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := &http.Server{Handler: embedBeside(t, startCluster(t, master.Config{}), Options{})}
+		listener := make(pipeListener)
+		go func() { _ = server.Serve(listener) }()
+
+		tab, served := net.Pipe()
+		defer tab.Close()
+		listener <- served
+		require.NoError(t, httptest.NewRequest(http.MethodGet, "/console/live", nil).Write(tab))
+		time.Sleep(5 * time.Second)
+
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+		require.NoError(t, server.Shutdown(ctx))
+	})
 }
 
 func TestMetricsWithoutZeros(t *testing.T) {

@@ -1,9 +1,9 @@
 package host
 
 import (
-	"bytes"
 	"context"
 	"errors"
+	"hash/maphash"
 	"io/fs"
 	"maps"
 
@@ -14,14 +14,29 @@ import (
 // checkedStore remembers what a master's store should contain. So it can find out what a failed commit has done.
 type checkedStore struct {
 	store    registry.Store
-	contents map[string][]byte // it shares the values with the store
+	contents checksums
+}
+
+// checksums has a hash of each key's value. The values would be a second copy of the registry in memory.
+type checksums map[string]uint64
+
+var checksumSeed = maphash.MakeSeed()
+
+func (c checksums) apply(ops ...registry.Op) {
+	for _, op := range ops {
+		if op.Delete {
+			delete(c, op.Key)
+		} else {
+			c[op.Key] = maphash.Bytes(checksumSeed, op.Value)
+		}
+	}
 }
 
 // Load implements registry.Store.
 func (s *checkedStore) Load(ctx context.Context, each func(registry.Op) error) (registry.Revision, error) {
-	s.contents = map[string][]byte{}
+	s.contents = checksums{}
 	return s.store.Load(ctx, func(op registry.Op) error {
-		s.contents[op.Key] = op.Value
+		s.contents.apply(op)
 		return each(op)
 	})
 }
@@ -30,7 +45,7 @@ func (s *checkedStore) Load(ctx context.Context, each func(registry.Op) error) (
 func (s *checkedStore) Commit(ctx context.Context, at registry.Revision, ops []registry.Op) (registry.Revision, error) {
 	next, err := s.store.Commit(ctx, at, ops)
 	if err == nil {
-		registry.Apply(s.contents, ops)
+		s.contents.apply(ops...)
 	}
 	return next, err
 }
@@ -49,9 +64,9 @@ func (s *checkedStore) answerFailure(ctx context.Context, c registry.Commit, cau
 	}
 
 	if at > c.At {
-		registry.Apply(expected, c.Ops)
+		expected.apply(c.Ops...)
 	}
-	if maps.EqualFunc(s.contents, expected, bytes.Equal) {
+	if maps.Equal(s.contents, expected) {
 		answer.Intact = true
 		answer.Revision = uint64(at)
 	}

@@ -194,6 +194,7 @@ func TestFullDiskWarnsOnceAndStillEndsOtherChanges(t *testing.T) {
 func TestMarkWithAnUnknownResultEndsTheMaster(t *testing.T) {
 	withForeignKey := func(ops []registry.Op) []registry.Op { return append([]registry.Op{{Key: "weights/x"}}, ops...) }
 	onlyFirst := func(ops []registry.Op) []registry.Op { return ops[:1] }
+	otherValue := func(ops []registry.Op) []registry.Op { return []registry.Op{ops[0], {Key: ops[1].Key}} }
 
 	for name, fault := range map[string]diskFault{
 		"timeout":       {err: context.DeadlineExceeded},
@@ -201,6 +202,7 @@ func TestMarkWithAnUnknownResultEndsTheMaster(t *testing.T) {
 		"lost lease":    {err: registry.ErrStale},
 		"broken store":  {err: errNoSpace, readErr: errNoSpace},
 		"foreign write": {err: errNoSpace, writes: withForeignKey},
+		"foreign value": {err: errNoSpace, writes: otherValue},
 		"half a commit": {err: errNoSpace, writes: onlyFirst},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -179,6 +181,90 @@ func TestWorkerThatStopsAfterItsMasterIsNotMissing(t *testing.T) {
 		time.Sleep(time.Minute)
 		require.Equal(t, "result", string(f.status("job").Data))
 	})
+}
+
+// launchWith launches a task with these resources on the only agent.
+func (f *farm) launchWith(task msg.TaskInfo, needs resource.Resources) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	last := f.offers[len(f.offers)-1]
+	task.Agent = last.Agent
+	task.Resources = needs
+	//lint:ignore SA1019 the test chooses the exact resources
+	require.NoError(f.t, f.driver.Launch([]msg.OfferID{last.ID}, msg.Filters{None: true}, task))
+}
+
+func TestKilledWorkerKeepsItsVolumeAndMayLoseItsGPU(t *testing.T) {
+	for _, name := range []string{"w", "other"} {
+		onFarm(t, msg.FrameworkInfo{Checkpoint: true, Capabilities: msg.Capabilities{GPUResources: true}}, func(t *testing.T, f *farm) {
+			dir, store := t.TempDir(), host.WithCheckpoint(agent.NewMemory())
+			start := func(name, resources string, gpus ...string) *host.AgentNode {
+				info := msg.AgentInfo{Hostname: name, Resources: resource.MustParse(resources + ";mem:512;disk(team/ann):8")}
+				cfg := agent.Config{BootID: "boot", Info: info, WorkDir: dir, GPUs: gpus}
+				w, err := host.OpenAgent(t.Context(), f.net, cfg, shortAndLong, store, withoutLog)
+				require.NoError(t, err)
+
+				f.run(w.Run, w.Close)
+				return w
+			}
+			w := start("w", "cpus:4;gpus:1", "0")
+
+			var volume resource.Resources
+			for disk := range resource.MustParse("disk(team/ann):8").All() {
+				disk.Disk = &resource.Disk{Persistence: &resource.Persistence{ID: "v"}, Volume: &resource.Volume{ContainerPath: "data", Mode: resource.ReadWrite}}
+				volume, _ = resource.New(disk)
+			}
+			create := msg.ChangeAgent{Agent: f.agents().Agents[0].Info.ID, Op: reservation.Create{Volumes: volume}, Wait: true}
+			require.NoError(t, f.master.Operate(t.Context(), "", create))
+			time.Sleep(3 * time.Second)
+
+			f.launchWith(callOf("long", "before"), volume.Add(resource.MustParse("cpus:4;mem:8;gpus:1")))
+			require.Equal(t, msg.TaskRunning, f.status("before").State)
+
+			found, _ := filepath.Glob(filepath.Join(dir, "volumes", "roles", "*", "v"))
+			require.Len(t, found, 1)
+			file := filepath.Join(found[0], "file")
+			require.NoError(t, os.WriteFile(file, nil, 0o600))
+
+			w.Close()
+			_, err := start(name, "cpus:1").Ended()
+			require.NoError(t, err)
+
+			f.launchWith(callOf("long", "after"), volume.Add(resource.MustParse("cpus:1;mem:8")))
+			time.Sleep(100 * time.Second)
+			require.Equal(t, msg.TaskRunning, f.status("after").State)
+			require.FileExists(t, file)
+		})
+	}
+}
+
+func TestStopWithoutAMasterEndsDrainedAndLastingAgentsForGood(t *testing.T) {
+	for _, drained := range []bool{true, false} {
+		onFarm(t, durable, func(t *testing.T, f *farm) {
+			options := []host.Option{host.WithCheckpoint(agent.NewMemory())}
+			if !drained { // the wrapper hides that its executors are functions
+				launcher := host.NewFunctionLauncher(f.net, shortAndLong)
+				options = append(options, host.WithLauncher(struct{ host.AdoptingLauncher }{launcher}))
+			}
+
+			w := f.worker("w", shortAndLong, options...)
+			id := f.agents().Agents[0].Info.ID
+			if drained {
+				require.NoError(t, f.master.Operate(t.Context(), "", msg.DrainAgent{Agent: id}))
+				time.Sleep(time.Second)
+			}
+
+			f.master.Close()
+			time.Sleep(time.Second)
+			w.Stop()
+
+			f.startMaster()
+			f.worker("w", shortAndLong, options...)
+			require.NotEqual(t, id, f.agents().Agents[0].Info.ID)
+			require.False(t, f.agents().Agents[0].Deactivated)
+		})
+	}
 }
 
 func TestFunctionsMayBeAddedAfterOpenAgent(t *testing.T) {

@@ -63,7 +63,7 @@ func TestRestartAgent(t *testing.T) {
 	require.NoError(t, c.Check())
 }
 
-// docs/failures.md §1 agent restarts, tasks do not survive: their loss is reported, and remaining executors are ended.
+// docs/failures.md §1 agent restarts, tasks have died or not started: their loss is reported, and remaining executors are ended.
 func TestRestartAgentOfOthers(t *testing.T) {
 	c, r, id := playing(t, false, agent.NewMemory())
 	executor := c.Nodes()[1]

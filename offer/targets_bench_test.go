@@ -102,6 +102,7 @@ func (s choosySite) hint(random *rand.Rand) *offer.Hint {
 	for range 2 {
 		cpus := 1 << random.IntN(4)
 		shape.Unit = s.amount(cpus, cpus*1024+random.IntN(cpus*2048), "*").Quantities()
+		shape.Running = 10 * s.agents / s.users / cpus // about half of what a user holds
 		hint.Shapes = append(hint.Shapes, shape)
 	}
 	return &hint

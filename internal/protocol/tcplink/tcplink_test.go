@@ -111,6 +111,12 @@ func TestWhoIsAdmitted(t *testing.T) {
 	choosesLax := old.Clone()
 	choosesLax.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return lax, nil }
 
+	inYear := func(year int) *tls.Config {
+		secure := old.Clone()
+		secure.Time = func() time.Time { return time.Date(year, time.January, 1, 0, 0, 0, 0, time.UTC) }
+		return secure
+	}
+
 	for name, c := range map[string]struct {
 		server, client *tls.Config
 		node           msg.Node
@@ -120,6 +126,7 @@ func TestWhoIsAdmitted(t *testing.T) {
 		"change, step 1":      {old, ofSecret(t, oldSecret, newSecret), "proffer", "up as proffer"},
 		"change, step 2":      {ofSecret(t, oldSecret, newSecret), ofSecret(t, newSecret, oldSecret), "proffer", "up as proffer"},
 		"change, step 3":      {ofSecret(t, newSecret, oldSecret), ofSecret(t, newSecret), "proffer", "up as proffer"},
+		"wrong clocks":        {inYear(1970), inYear(2200), "proffer", "up as proffer"},
 		"another secret":      {old, ofSecret(t, newSecret), "proffer", "another secret"},
 		"a skipped step":      {old, ofSecret(t, newSecret, oldSecret), "proffer", "another secret"},
 		"no TLS at the peer":  {old, nil, "a", "both sides or neither"},

@@ -73,3 +73,11 @@ func TestSuspectThatCannotStartCostsLittle(t *testing.T) {
 	require.Positive(t, closed["empty"])
 	require.Less(t, closed["empty"], seconds/50)
 }
+
+func TestExcusesAreLimited(t *testing.T) {
+	var r crashRecord
+	for _, crashes := range []int{1, 2, 2, 2, 3, 4, 5} {
+		r.countLoss(stay{lasted: time.Hour, hasLikelyCause: true})
+		require.Equal(t, crashes, r.crashes)
+	}
+}

@@ -13,10 +13,10 @@ import (
 // The worker has 16 slots, and no job is bad.
 func TestWhoRunsAfterCrashes(t *testing.T) {
 	for name, c := range map[string]struct{ longJobs, newJobs, crashes, running int }{
-		"many new jobs share a worker":          {2, 6, 2, 7},
-		"one of few new jobs runs alone":        {5, 2, 2, 1},
-		"newcomers run apart":                   {1, 6, 3, 1},
-		"jobs that began together run in fours": {0, 7, 3, 4},
+		"many new jobs share a worker":           {2, 6, 2, 7},
+		"one of few new jobs runs alone":         {5, 2, 2, 1},
+		"one newcomer runs beside all long jobs": {6, 6, 3, 7},
+		"jobs that began together run in fours":  {0, 7, 3, 4},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
@@ -39,4 +39,25 @@ func TestWhoRunsAfterCrashes(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestLongNewcomersRunApartOnlyForAMinute(t *testing.T) {
+	onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
+		f.do("ann", "65s")
+		time.Sleep(time.Minute)
+		for range 6 {
+			f.do("ann", "30m")
+		}
+		time.Sleep(time.Second)
+		newest := f.do("ann", "15s")
+
+		f.crashWorker(2)
+		require.NoError(f, <-newest)
+		f.crashWorker(1)
+
+		for _, running := range []int{1, 2, 3, 4, 4} {
+			require.EqualValues(f, running, f.running.Load())
+			time.Sleep(time.Minute)
+		}
+	})
 }

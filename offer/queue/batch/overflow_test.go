@@ -74,6 +74,10 @@ func TestJobsThatWaitForTheirKeyCountAsWaiting(t *testing.T) {
 		f.callWith(queue.Job{ID: "bob's", Role: "bob", Key: "k"}, taskFor("echo", "1h"))
 		require.Equal(f, 3, f.waiting())
 
+		answer, err := f.master.Ask(f.Context(), "", msg.GetWaiting{})
+		require.NoError(f, err)
+		require.Contains(f, answer.(master.WaitingResult).Frameworks[0].Reason, "until their key is free")
+
 		f.restartMaster()
 		time.Sleep(time.Minute)
 		require.Equal(f, 3, f.waiting())

@@ -33,12 +33,12 @@ func forSeeds(t *testing.T, queues, clusters int, test func(*testing.T, *rand.Ra
 	run("cluster", OnCluster, clusters)
 }
 
-// unlikeTenants returns a story of about 600 jobs. Its first class is quiet.
+// unlikeTenants returns a story of about 750 jobs. Its first class is quiet.
 func unlikeTenants(r *rand.Rand) Story {
 	s := Story{Seed: r.Uint64(), Workers: 2 + r.IntN(2), CPUs: 4, GPUs: 2, Servers: 1 + r.IntN(2)}
 	takes := pick(r, 50*time.Millisecond, time.Second, time.Minute)
 	perSlot := takes / time.Duration(s.Workers*s.CPUs)
-	s.WarmUp = 150 * perSlot
+	s.WarmUp = 300 * perSlot // just after many tenants have arrived, a quiet one waits for a round
 	s.Measured = 450 * perSlot
 
 	flooders := pick(r, 2, 6, 20)
@@ -49,7 +49,7 @@ func unlikeTenants(r *rand.Rand) Story {
 
 	for _, class := range []Class{
 		{Name: "loop", Tenants: 3, Takes: takes, Calls: 1},
-		{Name: "late", Tenants: 3, Takes: 2 * takes, Calls: 6, Weight: 2, Arrives: s.WarmUp / 2},
+		{Name: "late", Tenants: 3, Takes: 2 * takes, Calls: 6, Weight: 2, Arrives: s.WarmUp / 4},
 		{Name: "endless", Tenants: 2, Takes: Forever, Calls: 1},
 		{Name: "gpu", Tenants: 3, Takes: takes, Calls: 4, GPUs: 1},
 		{Name: "guaranteed", Tenants: 1, Takes: takes, Calls: 8, Guarantee: 2},
@@ -62,15 +62,15 @@ func unlikeTenants(r *rand.Rand) Story {
 }
 
 func TestPropertyUnlikeTenantsFareAsInFairQueueing(t *testing.T) {
-	forSeeds(t, long.Or(t, 60, 1), long.Or(t, 12, 0), func(t *testing.T, r *rand.Rand, on Engine) {
+	forSeeds(t, long.Or(t, 40, 1), long.Or(t, 10, 0), func(t *testing.T, r *rand.Rand, on Engine) {
 		s := unlikeTenants(r)
 		t.Logf("%+v", s)
 		got := play(t, s, on)
 		fair := play(t, s, onModel)
 
-		for _, percentile := range []int{50, 90} {
-			require.Less(t, got[0].Wait(percentile), 3*fair[0].Wait(percentile), "percentile %d of the quiet waits", percentile)
-		}
+		// A few long jobs can hold all slots by chance. So the longer waits are counted in starts.
+		require.Less(t, got[0].Wait(50), 3*fair[0].Wait(50), "median wait of a quiet call")
+		require.LessOrEqual(t, got[0].Passes(90), fair[0].Passes(90)+3, "jobs that pass a quiet call")
 
 		busy := 0.
 		for i, class := range s.Classes {

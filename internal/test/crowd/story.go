@@ -50,13 +50,19 @@ type Class struct {
 
 // A Result says what a class got in the measured time.
 type Result struct {
-	CPUs  float64         // that it held on average
-	waits []time.Duration // sorted; also of the calls that still wait
+	CPUs   float64         // that it held on average
+	waits  []time.Duration // sorted; also of the calls that still wait
+	passes []int           // the same for the jobs that started during each wait, without those of guaranteed tenants
 }
 
 // Wait returns a percentile of the waits.
 func (r Result) Wait(percentile int) time.Duration {
 	return r.waits[(len(r.waits)-1)*percentile/100]
+}
+
+// Passes returns a percentile of the numbers of jobs that started while a call waited.
+func (r Result) Passes(percentile int) int {
+	return r.passes[(len(r.passes)-1)*percentile/100]
 }
 
 // An Engine prepares a world. Its result takes a call, and passes it to world.start in its turn.
@@ -72,10 +78,11 @@ type tenant struct {
 
 type call struct {
 	*tenant
-	id      queue.JobID
-	came    offer.Time
-	length  time.Duration
-	started bool
+	id           queue.JobID
+	came         offer.Time
+	startsBefore int // world.starts when it came
+	length       time.Duration
+	started      bool
 }
 
 func (c *call) job() queue.Job { return queue.Job{ID: c.id, Role: c.role, Needs: c.needs} }
@@ -89,6 +96,7 @@ type world struct {
 
 	submit      func(*call)
 	calls       map[queue.JobID]*call
+	starts      int        // of tenants without a guarantee
 	from, until offer.Time // the measured time
 }
 
@@ -124,6 +132,7 @@ func (s Story) Play(on Engine) ([]Result, error) {
 	}
 	for _, r := range results {
 		slices.Sort(r.waits)
+		slices.Sort(r.passes)
 	}
 	return results, w.Err()
 }
@@ -194,7 +203,7 @@ func (w *world) callInTurn(tenants []*tenant, turn int) {
 }
 
 func (w *world) call(t *tenant) {
-	c := &call{tenant: t, id: queue.JobID(fmt.Sprint(len(w.calls))), came: w.Now(), length: t.runTime()}
+	c := &call{tenant: t, id: queue.JobID(fmt.Sprint(len(w.calls))), came: w.Now(), startsBefore: w.starts, length: t.runTime()}
 	w.calls[c.id] = c
 	w.submit(c)
 }
@@ -203,6 +212,9 @@ func (w *world) call(t *tenant) {
 func (w *world) start(c *call, finish func()) {
 	c.started = true
 	w.recordWait(c)
+	if c.Guarantee == 0 {
+		w.starts++
+	}
 
 	from := max(w.Now(), w.from)
 	until := min(w.Now().Add(c.length), w.until)
@@ -214,6 +226,7 @@ func (w *world) start(c *call, finish func()) {
 func (w *world) recordWait(c *call) {
 	if w.Now() >= w.from {
 		c.result.waits = append(c.result.waits, w.Now().Sub(c.came))
+		c.result.passes = append(c.result.passes, w.starts-c.startsBefore)
 	}
 }
 

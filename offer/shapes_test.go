@@ -215,6 +215,25 @@ func TestFreedRoomRestsOnlyForAClientWithAHint(t *testing.T) {
 	}
 }
 
+// A program waits for both of its tasks before it asks for more. So its first rest is in vain.
+func TestFreedRoomAlwaysRestsBesideLongTasks(t *testing.T) {
+	s := keeping(t)
+	s.agent("A", "cpus:6", "used=S/s/cpus:4", "used=F/f/cpus:2")
+	s.framework("S", "s")
+	s.framework("F", "f")
+	s.hint("F", "f", 1, "cpus:1")
+	s.ok(s.a.Suppress(0, "F"))
+
+	s.release("F", "f", "A", "cpus:1")
+	s.after(time.Second, "A -> S/s: cpus:1")
+	s.accept("S", "A", "", 0)
+
+	s.release("F", "f", "A", "cpus:1")
+	s.after(99 * time.Millisecond)
+	s.ok(s.a.Revive(s.now, "F"))
+	s.expect("A -> F/f: cpus:1")
+}
+
 // A hint may still count a task that was launched. All room of tasks that end then must rest.
 func TestFreedRoomRestsDespiteAnOldHint(t *testing.T) {
 	s := keeping(t)

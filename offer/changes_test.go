@@ -21,7 +21,7 @@ import (
 func TestSharesHoldWhileThingsChange(t *testing.T) {
 	var short []string
 	judged := 0
-	for seed := range uint64(long.OrMore(t, 300, long.Or(t, 20, 1))) {
+	for seed := range uint64(long.OrMore(t, 300, long.Or(t, 30, 1))) {
 		rules := offer.DefaultRules(offer.V2)
 		rules.Interval = 0
 		c := newCampus(t, campusConfig{Config: offer.Config{Seed: seed, Rules: rules}, silent: []int{30, 0, 100}[seed%3]})

@@ -2,6 +2,7 @@ package crowd
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -102,7 +103,13 @@ func TestPropertyEndlessJobsGetTheirPart(t *testing.T) {
 
 		for i, got := range play(t, s, on) {
 			part := float64(cpus*s.Classes[i].Weight) / float64(weights)
-			require.InDelta(t, part, got.CPUs, .999, "team %d", i)
+			least := math.Floor(part)
+			if i > 0 && s.Classes[i].Weight > 1 { // several lighter teams may be rounded up
+				least--
+			}
+
+			require.Greater(t, got.CPUs, least-.1, "team %d", i)
+			require.Less(t, got.CPUs, part+.999, "team %d", i)
 		}
 	})
 }

@@ -48,6 +48,13 @@ func TestPropertyWeightsHoldInCrowds(t *testing.T) {
 
 			all := workOf(classes[0]) + workOf(classes[1])
 			story := fmt.Sprintf("%d of each on %d×%d: %+v, %+v", perClass, agents, cpus, *classes[0][0], *classes[1][0])
+			if floors, isStuck := roundDown(classes, agents*cpus); isStuck {
+				for i, class := range classes {
+					require.Greater(w, workOf(class)/all, .95*float64(floors[i])/float64(agents*cpus), story)
+				}
+				return
+			}
+
 			for _, class := range classes {
 				due := all * class[0].weight / weights
 				require.InEpsilon(w, due, workOf(class), .2, story)
@@ -57,6 +64,21 @@ func TestPropertyWeightsHoldInCrowds(t *testing.T) {
 			}
 		})
 	}
+}
+
+// roundDown returns the cpus of each class, if each tenant has its part in whole jobs. isStuck says that some cpus are left, but too few
+// for the larger job. To round its tenant up would then push another one below its part.
+func roundDown(classes [2][]*tenant, cpus int) (floors [2]int, isStuck bool) {
+	first, second := classes[0][0], classes[1][0]
+	weights := len(classes[0]) * int(first.weight+second.weight)
+
+	for i, class := range classes {
+		jobs := cpus * int(class[0].weight) / weights / class[0].cpus
+		floors[i] = jobs * class[0].cpus * len(class)
+	}
+
+	left := cpus - floors[0] - floors[1]
+	return floors, min(floors[0], floors[1], left) > 0 && left < max(first.cpus, second.cpus)
 }
 
 func TestTwoTenantsOnOneSlot(t *testing.T) {

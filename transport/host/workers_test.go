@@ -211,7 +211,7 @@ func TestStandingFollowsTheFunctionsOfWorkers(t *testing.T) {
 		require.Equal(t, msg.Standing{Workers: 1, AnyFunction: true}, restart(many...))
 
 		resize := []string{"proffer/function/resize"}
-		require.Equal(t, msg.Standing{Workers: 1, Functions: resize}, restart("resize"))
+		require.Equal(t, msg.Standing{Workers: 1, Functions: resize, Lacking: []int{0}}, restart("resize"))
 
 		w.Close()
 		require.Equal(t, msg.Standing{Functions: resize}, f.standing(), "disconnected")

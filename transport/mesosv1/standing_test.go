@@ -110,7 +110,7 @@ func TestClientServesASchedulerOfManyTenants(t *testing.T) {
 				got = nextHeard[msg.Standing](t, c)
 			}
 			atLimit := []msg.RoleAtLimit{{Role: "ann", Limited: "ann", Limit: none.Limits}}
-			require.Equal(t, msg.Standing{Workers: 1, Functions: []string{"proffer/function/f"}, AtLimit: atLimit}, got)
+			require.Equal(t, msg.Standing{Workers: 1, Functions: []string{"proffer/function/f"}, Lacking: []int{0}, AtLimit: atLimit}, got)
 
 			// A program can tell that its framework was removed.
 			require.NoError(t, leader.Operate(ctx, "", msg.TeardownFramework{Framework: info.ID}))

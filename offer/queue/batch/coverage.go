@@ -10,8 +10,8 @@ import (
 
 // coverage knows how many of the workers have each function.
 //
-// The master tells that. But offers of a new worker come sooner, and an earlier release does not count the workers. So offers can refute
-// that all workers have a function. That holds until the master has said so, too.
+// The master tells that. But offers of a new worker come sooner, so they can refute that all workers have a function.
+// That holds until the master has said so, too.
 type coverage struct {
 	byAttribute map[string]extent
 	unlisted    extent // of all other functions
@@ -60,15 +60,12 @@ func (c *coverage) told(st msg.Standing) (changed bool) {
 	}
 
 	for i, name := range st.Functions {
-		lacking := 0
-		if i < len(st.Lacking) {
-			lacking = st.Lacking[i]
-		}
-
 		switch {
-		case lacking >= st.Workers:
+		case i >= len(st.Lacking): // an earlier release does not count
+			c.byAttribute[name] = someWorkers
+		case st.Lacking[i] >= st.Workers:
 			c.byAttribute[name] = noWorker
-		case lacking > 0:
+		case st.Lacking[i] > 0:
 			c.byAttribute[name] = someWorkers
 		case old.byAttribute[name] == refuted:
 			c.byAttribute[name] = refuted

@@ -174,3 +174,58 @@ func TestNewWorkerPassesCallsThatItCannotRun(t *testing.T) {
 		})
 	}
 }
+
+// keepBusy fills a new worker with calls of four minutes, which end two minutes apart. More of them wait.
+func (f *farm) keepBusy(worker string, functions host.Executors) {
+	f.addWorker(worker, functions)
+	there := []offer.ConstraintGroup{{Attributes: []offer.Constraint{{By: offer.ByHostname, Is: offer.Equals, Value: worker}}}}
+
+	for _, takes := range []string{"2m", "4m", "4m", "4m", "4m", "4m", "4m", "4m"} {
+		f.callWith(queue.Job{Role: "ann", Constraints: there}, taskFor("echo", takes))
+	}
+	time.Sleep(30 * time.Second)
+}
+
+// waitForWholeWorker returns how long a call takes that needs both cpus of a worker.
+func (f *farm) waitForWholeWorker(function msg.ExecutorID) time.Duration {
+	began := time.Now()
+	_, err := f.jobs.Do(f.Context(), queue.Job{Role: "bob", Needs: cpus(2)}, taskFor(function, "0s"))
+	require.NoError(f, err)
+	return time.Since(began)
+}
+
+func TestCallKeepsItsRoomWhenAnotherKindOfWorkerJoins(t *testing.T) {
+	onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
+		f.worker.Stop()
+		f.keepBusy("busy", host.Executors{"echo": host.Func(f.echo)})
+
+		// Room is kept by then.
+		time.AfterFunc(5*time.Minute, func() { f.addWorker("mailer", host.Executors{"mail": host.Func(f.echo)}) })
+		require.Less(f, f.waitForWholeWorker("echo"), 6*time.Minute)
+	})
+}
+
+func TestEarlierMasterKeepsRoomOnAWorkerWithTheFunction(t *testing.T) {
+	onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
+		f.worker.Stop()
+		f.keepBusy("a", host.Executors{"echo": host.Func(f.echo)})
+		f.keepBusy("b", host.Executors{"echo": host.Func(f.echo), "mail": host.Func(f.echo)})
+
+		f.jobs, _ = batch.New(batch.Config{})
+		f.run(host.OpenScheduler(f.Context(), f.net, framework.SchedulerConfig{}, uncounted{f.jobs}, noLog))
+		require.Less(f, f.waitForWholeWorker("mail"), 4*time.Minute)
+	})
+}
+
+// Both large calls have one shape at first. The new worker can run only the second.
+func TestLargeCallDoesNotWaitForTheFunctionOfAnother(t *testing.T) {
+	onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
+		f.worker.Stop()
+		f.keepBusy("old", host.Executors{"echo": host.Func(f.echo), "mail": host.Func(f.echo)})
+		go func() { _, _ = f.jobs.Do(f.Context(), queue.Job{Role: "bob", Needs: cpus(2)}, taskFor("mail", "0s")) }()
+		time.Sleep(time.Second)
+
+		time.AfterFunc(time.Second, func() { f.addWorker("new", host.Executors{"echo": host.Func(f.echo)}) })
+		require.Less(f, f.waitForWholeWorker("echo"), 10*time.Second)
+	})
+}

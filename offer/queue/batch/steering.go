@@ -14,7 +14,7 @@ type steering uint8
 const (
 	unsteered steering = iota
 	steered
-	steeredForGood // a new shape loses its kept room, so a job must not follow each worker that comes and goes
+	steeredForGood // each change takes time, so a long backlog must not follow each worker that comes and goes
 )
 
 // setFunction notes the function of a new call, unless its constraints are invalid, or would become too many.
@@ -58,10 +58,31 @@ func (f *function) narrow(groups []offer.ConstraintGroup) []offer.ConstraintGrou
 
 // steerNew sets the steering of a job that is in no line yet.
 func (fs *functions) steerNew(j *job) {
+	if fs.smallest.IsEmpty() || fs.smallest.Contains(j.size) {
+		fs.smallest = j.size
+	}
+
 	if j.function != nil && fs.coverage.of(j.function) != allWorkers {
 		j.steering = steered
 		j.Constraints = j.function.narrow(j.Constraints)
 	}
+}
+
+// A guard protects the room that the master keeps for large unsteered calls. Without it, the master would give that room up as soon as
+// a worker of another kind joins. So their hint has the constraints for one of their functions, while all workers have it.
+type guard struct {
+	function    *function
+	constraints []offer.ConstraintGroup
+}
+
+// guardFor returns the guard for a shape that begins with j, or nil.
+func (fs *functions) guardFor(j *job) *guard {
+	if j.function == nil || j.steering != unsteered || fs.smallest.Contains(j.size) {
+		return nil
+	}
+
+	constraints, _, _ := forMaster(j.function.narrow(j.Constraints))
+	return &guard{j.function, constraints}
 }
 
 // steer updates the steering of a waiting call.

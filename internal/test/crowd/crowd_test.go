@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -101,6 +102,7 @@ func TestPropertyEndlessJobsGetTheirPart(t *testing.T) {
 		late.Arrives = time.Duration(1+r.IntN(10)) * time.Second
 		t.Logf("%+v", s)
 
+		hasWholeSlot := func(team Class) bool { return cpus*team.Weight >= weights }
 		for i, got := range play(t, s, on) {
 			part := float64(cpus*s.Classes[i].Weight) / float64(weights)
 			least := math.Floor(part)
@@ -108,8 +110,13 @@ func TestPropertyEndlessJobsGetTheirPart(t *testing.T) {
 				least--
 			}
 
+			most := part + .999
+			if i == 0 && !slices.ContainsFunc(s.Classes[1:], hasWholeSlot) { // a limit that docs/roles.md states
+				most++
+			}
+
 			require.Greater(t, got.CPUs, least-.1, "team %d", i)
-			require.Less(t, got.CPUs, part+.999, "team %d", i)
+			require.Less(t, got.CPUs, most, "team %d", i)
 		}
 	})
 }

@@ -3,6 +3,7 @@ package pool_test
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -57,4 +58,67 @@ func TestWeightsHoldWithMoreTenantsThanSlots(t *testing.T) {
 			require.InEpsilon(t, 3, float64(used[0].Load())/float64(used[1].Load()), .2, c)
 		})
 	}
+}
+
+// flood keeps so many calls of a tenant open, until the test ends. A job takes from half of mean to one and a half times.
+func flood(t *testing.T, p *pool.Pool, tenant role.Name, calls int, mean time.Duration, seeds *rand.Rand) {
+	job := queue.Job{Role: tenant, Needs: cpus(1)}
+
+	for range calls {
+		random := rand.New(rand.NewPCG(seeds.Uint64(), 0))
+		work := func(ctx context.Context, _ queue.Start) error {
+			select {
+			case <-time.After(mean/2 + time.Duration(random.Int64N(int64(mean)))):
+			case <-ctx.Done():
+			}
+			return nil
+		}
+
+		go func() {
+			for t.Context().Err() == nil {
+				_ = p.Do(t.Context(), job, work)
+			}
+		}()
+		synctest.Wait()
+	}
+}
+
+func TestALateTeamWithLongJobsGetsOnlyItsHalf(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPool(t, queue.Config{}, 4)
+		seeds := rand.New(rand.NewPCG(1, 0))
+
+		flood(t, p, "short", 8, time.Minute, seeds)
+		time.Sleep(10 * time.Minute)
+		flood(t, p, "long", 8, 10*time.Hour, seeds)
+		time.Sleep(time.Hour)
+
+		require.Equal(t, "cpus:2", p.Held("long").String())
+	})
+}
+
+func TestAQuietTenantGetsOneOfTheNextSlots(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const slots, calls = 16, 10
+		p := newPool(t, queue.Config{}, slots)
+		seeds := rand.New(rand.NewPCG(1, 0))
+
+		for i := range 20 {
+			flood(t, p, role.Name(fmt.Sprint("flood-", i)), 4, time.Second, seeds)
+		}
+
+		job := queue.Job{Role: "quiet", Needs: cpus(1)}
+		var waited time.Duration
+		for range calls {
+			time.Sleep(5 * time.Second)
+			came := time.Now()
+			require.NoError(t, p.Do(t.Context(), job, func(context.Context, queue.Start) error {
+				waited += time.Since(came)
+				time.Sleep(time.Second)
+				return nil
+			}))
+		}
+
+		require.Less(t, waited/calls, 3*time.Second/slots)
+	})
 }

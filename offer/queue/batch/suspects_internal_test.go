@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
 )
 
 func jobWith(level suspicion) *job {
@@ -80,4 +81,5 @@ func TestExcusesAreLimited(t *testing.T) {
 		r.countLoss(stay{lasted: time.Hour, hasLikelyCause: true})
 		require.Equal(t, crashes, r.crashes)
 	}
+	require.Contains(t, r.lastStatus(msg.TaskStatus{}).Message, "in 7 of its starts")
 }

@@ -68,6 +68,7 @@ func (f *farm) run(run func(context.Context) error, end func() error) {
 	})
 
 	time.Sleep(4 * time.Second)
+	synctest.Wait() // unlike a sleep, this tells the race detector that stopped nodes have left their stores
 }
 
 func (f *farm) startMaster() {

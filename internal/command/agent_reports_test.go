@@ -129,7 +129,7 @@ func TestGraceAtTheLimitOutlivesTheAgent(t *testing.T) {
 	o, file := c.offer(t), filepath.Join(c.dir, "pid")
 	c.accept(t, o, msg.Launch(msg.TaskInfo{ID: "t", Name: "t", Agent: o.Agent, Resources: resource.MustParse("cpus:1;mem:32"),
 		MaxCompletion: 2 * time.Second, Kill: msg.KillPolicy{Grace: time.Minute}, Labels: []resource.Label{{Key: taskmeta.GraceLabel}},
-		Command: &msg.CommandInfo{Shell: true, Value: "trap 'sleep 3; exit 5' TERM; echo $$ >" + file + "; sleep 100 & wait"}}))
+		Command: &msg.CommandInfo{Shell: true, Value: "trap 'sleep 3; exit 5' TERM; " + sleepAfter("echo $$ >"+file)}}))
 	pidIn(t, file)
 	require.NoError(t, c.agent.Process.Signal(syscall.SIGUSR2))
 	require.NoError(t, c.agent.Wait())

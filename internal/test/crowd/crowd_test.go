@@ -141,6 +141,16 @@ func TestEndlessJobsGetOnlyTheirHalfBesideALineForAGPU(t *testing.T) {
 	require.InDelta(t, 4, play(t, s, OnQueue)[0].CPUs, 1)
 }
 
+// A tenant that runs nothing must not claim a free slot if its group is ahead. Otherwise the group with more tenants would get more.
+func TestTwoGroupsGetHalfEach(t *testing.T) {
+	s := Story{Workers: 2, CPUs: 4, WarmUp: 10 * time.Second, Measured: 40 * time.Second, Classes: []Class{
+		{Name: "few/tenant", Tenants: 3, Takes: time.Second, Calls: 3},
+		{Name: "many/tenant", Tenants: 12, Takes: time.Second, Calls: 3},
+	}}
+	got := play(t, s, OnCluster)
+	require.InDelta(t, got[0].CPUs, got[1].CPUs, .25)
+}
+
 func TestOneCallAtATimeGetsItsShare(t *testing.T) {
 	flooders := long.Or(t, 100, 8)
 	round := time.Duration(flooders) * time.Second / 8

@@ -26,6 +26,9 @@
 //
 // testdata/e7be5a74 was written by that commit, from programs with batch.Do: tapes; a registry with the mark for large jobs; and the
 // checkpoint of a worker with two functions, whose framework has 300 roles.
+//
+// testdata/43c7a708 was written by that commit, from a program with package proffer: tapes; the directory of its server; that of a worker
+// that was killed during a job; and that of a worker that finished a job, and stopped, after the server had stopped.
 package released_test
 
 import (

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	release     = "e7be5a74"
+	release     = "43c7a708"
 	crashStatus = 3 // of testdata/program, after a bad job
 )
 

@@ -65,6 +65,25 @@ type ConstraintGroup struct {
 	NoRevocable  bool                // offer no revocable resources
 }
 
+// Where returns constraints for the agents that have all of these attributes, with these values:
+//
+//	queue.Job{Constraints: offer.Where(map[string]string{"zone": "west", "gpu": "a100"})}
+//
+// The result is one group. An agent must match any one group, so appending two results allows the agents of both. Without attributes
+// the result is nil, which allows all agents by itself, but adds none to another result. For other tests than equality, write a
+// [Constraint].
+func Where(attributes map[string]string) []ConstraintGroup {
+	if len(attributes) == 0 {
+		return nil
+	}
+
+	var all []Constraint
+	for _, name := range slices.Sorted(maps.Keys(attributes)) {
+		all = append(all, Constraint{Name: name, Is: Equals, Value: attributes[name]})
+	}
+	return []ConstraintGroup{{Attributes: all}}
+}
+
 // narrows reports whether g limits the offered resources.
 func (g *ConstraintGroup) narrows() bool {
 	return !g.AtLeast.IsEmpty() || g.ReservedOnly || g.NoRevocable

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	workdir "github.com/proffer-go/proffer/internal/task/sandbox"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
@@ -137,7 +138,7 @@ func agentTasks(o *wire.Object, v *agentView) {
 func (v *agentView) taskReport(t msg.TaskReport) master.TaskReport {
 	i := t.Info
 	row := master.TaskReport{Framework: t.Framework, Agent: v.info.ID, ID: i.ID, Name: i.Name, Resources: i.Resources.Unallocate(),
-		Labels: i.Labels, State: t.State,
+		Labels: taskmeta.WithoutHeaders(i.Labels), State: t.State,
 		Details: &master.TaskDetails{Container: i.Container, Discovery: i.Discovery, HealthCheck: i.HealthCheck, Kill: i.Kill, Limits: i.Limits,
 			Unlimited: i.Unlimited}}
 	if i.Command != nil {

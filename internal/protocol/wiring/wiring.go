@@ -1,0 +1,12 @@
+// Package wiring lets the packages proffer and batch call each other without exported names, which would stay for ever. Each variable is
+// set once, in an init function.
+package wiring
+
+import "errors"
+
+// NewKind returns the proffer.Error with this text. Package proffer sets it. A program without that package cannot name the type.
+var NewKind = errors.New
+
+// LimitInput tells a scheduler its master's Bounds.TaskData, for one session; 0 means unknown. It ignores any scheduler that neither is nor
+// embeds a *batch.Scheduler. Package batch sets it.
+var LimitInput func(scheduler any, bytes int)

@@ -1,0 +1,86 @@
+package offer
+
+import (
+	"slices"
+
+	"github.com/proffer-go/proffer/offer/internal/amount"
+	"github.com/proffer-go/proffer/resource"
+)
+
+// This file finds the rests of agents that are too little for every client. On a busy cluster most agents keep such a rest, so this saves
+// a look for each client (docs/allocator.md §9).
+
+// restUse says which rests below the rules' minimum a client may take.
+type restUse uint8
+
+const (
+	noRest       restUse = iota // the rules' minimum applies to it
+	restWithCPUs                // it has no minimum, but each of its tasks needs cpus
+	anyRest
+)
+
+// restUsers counts the clients of each restUse but noRest.
+type restUsers [anyRest + 1]int
+
+func (a *Allocator) restUseOf(c *client) restUse {
+	switch {
+	case c.minimum == nil:
+		return noRest
+	case len(*c.minimum) > 0:
+		return anyRest
+	case !c.listed():
+		return restWithCPUs // so that the counts do not change whenever it pauses
+	}
+
+	needsNoCPUs := func(s shape) bool { return s.Unit.Get("cpus") == 0 }
+	takesAll := c.hint == nil || c.hint.Uncut || !a.rules.Hints
+	if takesAll || slices.ContainsFunc(c.shapes, needsNoCPUs) {
+		return anyRest
+	}
+	return restWithCPUs
+}
+
+// countRestUse is called after the minimum, the hint or the listing of c has changed.
+func (a *Allocator) countRestUse(c *client) {
+	s, use := &a.sched, a.restUseOf(c)
+	if use == c.restUse {
+		return
+	}
+
+	if c.restUse != noRest {
+		s.restUsers[c.restUse]--
+	}
+	if use != noRest {
+		s.restUsers[use]++
+	}
+	c.restUse = use
+
+	if use == restWithCPUs && s.restUsers[use] == 1 { // spent agents may have cpus
+		clear(s.spent)
+	}
+}
+
+// isTooLittle reports whether no client can use b, which is a part of g.
+func (a *Allocator) isTooLittle(g *agent, b *amount.Bundle) bool {
+	users := &a.sched.restUsers
+	if users[anyRest] > 0 || a.isEnough(g, b) {
+		return false
+	}
+	return users[restWithCPUs] == 0 || b.Res.Quantity("cpus") == 0
+}
+
+// tooLittle is isTooLittle for the free part of g. With the rules of Mesos the orders are read anyway.
+func (a *Allocator) tooLittle(g *agent) bool {
+	return !a.rules.LateWeightLost && a.isTooLittle(g, g.free)
+}
+
+// setMinimum replaces the minimum of c. own means that it replaces the rules' minimum.
+func (a *Allocator) setMinimum(c *client, own bool, minimum []resource.Quantities) {
+	switch {
+	case !own:
+		c.minimum = nil
+	case c.minimum == nil || len(*c.minimum)+len(minimum) > 0:
+		c.minimum = new(slices.Clone(minimum))
+	}
+	a.countRestUse(c)
+}

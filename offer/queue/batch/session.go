@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 )
@@ -28,4 +29,26 @@ func (s *session) warn(text string, args ...any) {
 
 	s.nextWarning[text] = s.now.Add(time.Minute)
 	d.Logger().Warn(text, args...)
+}
+
+// isPool reports whether the program knows this scheduler as proffer.Cluster.Jobs.
+func (s *session) isPool() bool { return s.host != nil && taskmeta.IsPool(s.host.Framework()) }
+
+// setting returns the name by which the program sets a field of Config.
+func (s *session) setting(field string) string {
+	switch {
+	case !s.isPool():
+		return "batch.Config." + field
+	case s.host.Framework().ID == taskmeta.PoolID:
+		return "Config.Jobs." + field
+	}
+	return "batch.Config." + field + " of a scheduler for Cluster.RunScheduler" // proffer.Join has no settings
+}
+
+// masterSetting is like setting, for a field of master.Config.
+func (s *session) masterSetting(field string) string {
+	if s.isPool() {
+		return field + " in Config.Adjust"
+	}
+	return "master.Config." + field
 }

@@ -81,5 +81,5 @@ func TestExcusesAreLimited(t *testing.T) {
 		r.countLoss(stay{lasted: time.Hour, hasLikelyCause: true})
 		require.Equal(t, crashes, r.crashes)
 	}
-	require.Contains(t, r.lastStatus(msg.TaskStatus{}).Message, "in 7 of its starts")
+	require.Contains(t, r.lastStatus(&session{}, msg.TaskStatus{}).Message, "in 7 of its starts")
 }

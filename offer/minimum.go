@@ -33,8 +33,7 @@ func (a *Allocator) restUseOf(c *client) restUse {
 	}
 
 	needsNoCPUs := func(s shape) bool { return s.Unit.Get("cpus") == 0 }
-	takesAll := c.hint == nil || c.hint.Uncut || !a.rules.Hints
-	if takesAll || slices.ContainsFunc(c.shapes, needsNoCPUs) {
+	if !c.isCut() || c.hint.Leftovers || slices.ContainsFunc(c.shapes, needsNoCPUs) {
 		return anyRest
 	}
 	return restWithCPUs

@@ -86,7 +86,7 @@ func size(m msg.Message) int {
 		return len(m.Data)
 	case msg.Heartbeat:
 		if m.Standing != nil {
-			return 100 * (len(m.Standing.AtLimit) + len(m.Standing.Functions) + len(m.Standing.HadTurn))
+			return 100 * (len(m.Standing.AtLimit) + len(m.Standing.Functions) + len(m.Standing.HadTurn) + len(m.Standing.Obstacles))
 		}
 	case msg.Offers:
 		return 1000 * len(m.Offers)

@@ -25,6 +25,14 @@ func standing(o *Object, s *msg.Standing) {
 	Own(o, "lacking", May, len(s.Lacking) > 0, func(b []byte) error { return json.Unmarshal(b, &s.Lacking) },
 		func() ([]byte, error) { return json.Marshal(s.Lacking) })
 	Texts(o, "had_turn", &s.HadTurn)
+	List(o, "obstacles", &s.Obstacles, obstacle)
+}
+
+func obstacle(o *Object, x *msg.Obstacle) {
+	Text(o, "role", &x.Role, Must)
+	Number(o, "shape", &x.Shape, Must)
+	Text(o, "cause", &x.Cause, Must)
+	Text(o, "detail", &x.Detail, May)
 }
 
 func roleAtLimit(o *Object, r *msg.RoleAtLimit) {

@@ -9,6 +9,9 @@ import (
 )
 
 // end asks the command to end. It does so once, because many programs take a second SIGTERM as an order to hurry.
+//
+// A process that is forked during or after the signal gets none, and may run until the grace period ends. Nothing tells it from a program
+// that a handler has started to clean up, not even the end of its parent: a trap may start one in the background, and then exit.
 func (g *guardian) end() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -26,7 +26,7 @@ const patience = 2 * time.Minute
 func TestTheServiceIsShortAndCanBeCopied(t *testing.T) {
 	source, err := os.ReadFile("main.go")
 	require.NoError(t, err)
-	require.Less(t, strings.Count(string(source), "\n"), 150)
+	require.Less(t, strings.Count(string(source), "\n"), 160)
 	require.NotContains(t, string(source), "/internal/")
 }
 
@@ -63,6 +63,9 @@ func TestTheServiceAsProcesses(t *testing.T) {
 
 	worker := start(secret, "-name=worker", "worker")
 	require.Equal(t, "200 MOVED", <-answer)
+
+	t.Log("a known kind of error has its own status")
+	require.Regexp(t, "^400", <-call(""))
 
 	t.Log("the page needs its password")
 	require.Regexp(t, "^401", <-request("GET", "http://"+web+"/admin/"))

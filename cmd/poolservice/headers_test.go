@@ -35,7 +35,7 @@ const (
 	masterReads = `/ /console/history /metrics /metrics/snapshot /state /state-summary /slaves /frameworks /tasks /roles /flags /weights /quota
 		/maintenance/schedule /maintenance/status GET_AGENTS GET_EXECUTORS GET_FLAGS GET_FRAMEWORKS GET_MASTER GET_OPERATIONS GET_QUOTA
 		GET_ROLES GET_STATE GET_TASKS GET_WAITING GET_WEIGHTS`
-	masterStreams = `/console/live SUBSCRIBE`
+	masterStreams = `SUBSCRIBE /console/live /console/live?view=agents /console/live?view=frameworks /console/live?view=tasks`
 	agentReads    = `/state /flags /metrics /metrics/snapshot GET_AGENT GET_EXECUTORS GET_FRAMEWORKS GET_STATE GET_TASKS`
 )
 
@@ -145,6 +145,14 @@ func TestHeadersAreShownNowhere(t *testing.T) {
 
 			v.read(t.Context(), name, page, masterReads)
 			v.read(t.Context(), "agent", mesosv1.AgentAPI{Do: worker.Do}, agentReads)
+
+			var tasks []master.TaskReport
+			require.NoError(t, c.Master().Do(t.Context(), func(m *master.Machine) { tasks = m.Tasks() }))
+			for _, task := range tasks {
+				v.read(watching, name, page, fmt.Sprintf("/console/live?view=task&framework=jobs&agent=%s&task=%s", task.Agent, task.ID))
+			}
+			time.Sleep(5 * time.Second)
+
 			stopWatching()
 			v.reading.Wait()
 
@@ -154,14 +162,14 @@ func TestHeadersAreShownNowhere(t *testing.T) {
 		synctest.Wait()
 
 		for source, want := range map[string]string{
-			"first master GET_STATE":     "job-fails",
-			"errors":                     "has a label of",
-			"first master SUBSCRIBE":     "job-panics",
-			"first master /console/live": "job-runs",
-			"second master /tasks":       "job-runs",
-			"agent GET_TASKS":            "job-runs",
-			"agent /state":               "job-runs",
-			"log":                        "panicked",
+			"first master GET_STATE":                "job-fails",
+			"errors":                                "has a label of",
+			"first master SUBSCRIBE":                "job-panics",
+			"first master /console/live?view=tasks": "job-runs",
+			"second master /tasks":                  "job-runs",
+			"agent GET_TASKS":                       "job-runs",
+			"agent /state":                          "job-runs",
+			"log":                                   "panicked",
 		} {
 			require.Contains(t, v.seen[source], want, source)
 		}

@@ -10,7 +10,7 @@ import (
 // This file serves Hint.Leftovers. Such a client sees all that is free, like one without a hint, but only after every hinted task has had
 // its turn. So it takes nothing that another client waits for.
 
-// offerLeftovers follows the stages and the gangs. It offers the rest of each listed agent to the first client that wants it.
+// offerLeftovers ends a cycle. It offers the rest of each of its agents to the first client that wants it.
 func (cy *cycle) offerLeftovers() {
 	a := cy.a
 	takers := cy.leftoverTakers()
@@ -19,12 +19,12 @@ func (cy *cycle) offerLeftovers() {
 	}
 
 	cy.beginJobs()
+	cy.listChosen()
+	cy.list = slices.DeleteFunc(cy.list, a.isUsedUp)
+	cy.arrange(cy.packs())
+
 	who := next.Who{Cycle: cy.number, Among: takers}
 	for _, g := range cy.list {
-		if a.isUsedUp(g) {
-			continue
-		}
-
 		who.Agent, who.Fresh = g.hash, nil
 		if cy.freshOnly && !a.sched.marked.Has(g.index) {
 			who.Fresh = a.sched.fresh
@@ -43,11 +43,10 @@ func (c *client) wantsLeftovers() bool {
 	return c.isCut() && c.hint.Leftovers && (c.hint.Unlisted > 0 || c.waits() > 0)
 }
 
-// leftoverTakers returns the clients that want leftovers. On a busy cluster there are none to give, so it does not look for them.
+// leftoverTakers returns the clients that want leftovers.
 func (cy *cycle) leftoverTakers() (takers amount.Set) {
 	a := cy.a
-	hasRest := func(g *agent) bool { return !a.isUsedUp(g) }
-	if !a.followsWishes() || !slices.ContainsFunc(cy.list, hasRest) {
+	if !a.followsWishes() || cy.agenda.count == 0 {
 		return nil
 	}
 

@@ -18,6 +18,9 @@ func (o *Order) SetPriority(c int32, priority int) {
 // Priority returns the value of SetPriority, or 0.
 func (o *Order) Priority(c int32) int { return o.clients[c].priority }
 
+// HasPriorities reports whether a client has ever had a priority.
+func (o *Order) HasPriorities() bool { return o.ranked }
+
 // HasHigher reports whether a listed client has a higher priority than client c.
 func (o *Order) HasHigher(c int32) bool { return o.ranked && o.Priority(c) < o.top }
 

@@ -63,7 +63,12 @@ func SecretTLS(secret string, alsoTrusted ...string) (*tls.Config, error) {
 
 // isOfSecret reports whether settings come from SecretTLS. It only chooses the text of an error.
 func isOfSecret(secure *tls.Config) bool {
-	return secure != nil && secure.ServerName == secretPrincipal
+	if secure == nil || len(secure.Certificates) == 0 || len(secure.Certificates[0].Certificate) == 0 {
+		return false
+	}
+
+	own, err := x509.ParseCertificate(secure.Certificates[0].Certificate[0])
+	return err == nil && own.Issuer.CommonName == secretAuthority
 }
 
 // authorityOf derives a certificate authority. Equal secrets give equal keys, in every release.

@@ -111,6 +111,16 @@ func TestWhoIsAdmitted(t *testing.T) {
 	choosesLax := old.Clone()
 	choosesLax.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return lax, nil }
 
+	choosing := func(chosen *tls.Config) *tls.Config {
+		return &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return chosen, nil }}
+	}
+
+	choosesNothing := lax.Clone()
+	choosesNothing.GetConfigForClient = choosing(nil).GetConfigForClient
+
+	ofStranger := ofOwnAuthority(t) // with the ServerName of a secret
+	ofStranger.RootCAs = old.RootCAs
+
 	inYear := func(year int) *tls.Config {
 		secure := old.Clone()
 		secure.Time = func() time.Time { return time.Date(year, time.January, 1, 0, 0, 0, 0, time.UTC) }
@@ -133,6 +143,11 @@ func TestWhoIsAdmitted(t *testing.T) {
 		"no TLS at the port":  {nil, old, "a", "both sides or neither"},
 		"a lax server":        {lax, anonymous, "a", "certificate required"},
 		"a lax choice":        {choosesLax, anonymous, "a", "certificate required"},
+		"only a choice":       {choosing(lax), old, "proffer", "up as proffer"},
+		"only a lax choice":   {choosing(lax), anonymous, "a", "certificate required"},
+		"no choice":           {choosesNothing, old, "proffer", "up as proffer"},
+		"no choice, and lax":  {choosesNothing, anonymous, "a", "certificate required"},
+		"another authority":   {choosing(lax), ofStranger, "a", "against its ClientCAs"},
 		"a common name":       {old, named(t, "ann", "bob"), "ann/1", "up as ann"},
 		"a DNS name":          {old, named(t, "", "bob"), "bob", "up as bob"},
 		"no name":             {old, named(t, ""), "a", "^down"},

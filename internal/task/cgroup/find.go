@@ -26,8 +26,8 @@ func Find(membership, mountinfo string) (Dirs, error) {
 			return nil, fmt.Errorf("/proc/self/cgroup has the line %q, want number:controllers:group", line)
 		}
 		for controller := range strings.SplitSeq(fields[1], ",") {
-			if m, ok := mounts[controller]; ok {
-				dirs[controller] = m.upwards(fields[2])
+			if candidates := mounts[controller]; len(candidates) > 0 {
+				dirs[controller] = mountOf(fields[2], candidates).upwards(fields[2])
 			}
 		}
 	}
@@ -38,9 +38,9 @@ func Find(membership, mountinfo string) (Dirs, error) {
 type mount struct{ point, root string }
 
 // mounts reads the lines "id parent dev root point options … - type source super-options" of mountinfo.
-// If a hierarchy is mounted twice, it uses the first mount.
-func mounts(mountinfo string) map[string]mount {
-	found := map[string]mount{}
+// A hierarchy can be mounted more than once.
+func mounts(mountinfo string) map[string][]mount {
+	found := map[string][]mount{}
 	for line := range strings.Lines(mountinfo) {
 		left, right, ok := strings.Cut(line, " - ")
 		l, r := strings.Fields(left), strings.Fields(right)
@@ -55,12 +55,32 @@ func mounts(mountinfo string) map[string]mount {
 			controllers = strings.Split(r[2], ",")
 		}
 		for _, c := range controllers {
-			if _, taken := found[c]; !taken {
-				found[c] = mount{point: UnescapeMount(l[4]), root: UnescapeMount(l[3])}
-			}
+			found[c] = append(found[c], mount{point: UnescapeMount(l[4]), root: UnescapeMount(l[3])})
 		}
 	}
 	return found
+}
+
+// mountOf returns the first mount that has group, as Go's runtime does. If none has it, it returns the first.
+func mountOf(group string, candidates []mount) mount {
+	for _, m := range candidates {
+		if _, ok := m.pathTo(group); ok {
+			return m
+		}
+	}
+	return candidates[0]
+}
+
+// pathTo returns the path from the mount point to group. It returns "" and false if the group is outside of the mount.
+func (m mount) pathTo(group string) (string, bool) {
+	// Not cleaned: the kernel writes /../x for a group outside of the namespace, and /x is another one.
+	rel, below := strings.CutPrefix(group, strings.TrimSuffix(m.root, "/"))
+	leaves := slices.Contains(strings.Split(rel, "/"), "..")
+	isSibling := rel != "" && rel[0] != '/'
+	if !below || leaves || isSibling {
+		return "", false
+	}
+	return rel, true
 }
 
 // upwards returns the directories of group and its ancestors, up to the mount point, as names for an fs.FS. If the group is outside of the
@@ -70,11 +90,8 @@ func (m mount) upwards(group string) []string {
 	if point == "" {
 		point = "."
 	}
-	// Not cleaned: the kernel writes /../x for a group outside of the namespace, and /x is another one.
-	rel, below := strings.CutPrefix(group, strings.TrimSuffix(m.root, "/"))
-	if !below || slices.Contains(strings.Split(rel, "/"), "..") || (rel != "" && rel[0] != '/') {
-		rel = ""
-	}
+
+	rel, _ := m.pathTo(group)
 	dirs := []string{}
 	for dir := path.Join(point, rel); len(dirs) < maxDepth; dir = path.Dir(dir) {
 		dirs = append(dirs, dir)

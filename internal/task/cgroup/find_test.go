@@ -28,6 +28,18 @@ func TestUpwards(t *testing.T) {
 	}
 }
 
+func TestFindTakesTheFirstMountThatHasTheGroup(t *testing.T) {
+	const mountinfo = "1 0 0:1 /other /first rw - cgroup2 none rw\n" +
+		"2 0 0:1 /pod /second rw - cgroup2 none rw\n" +
+		"3 0 0:1 /pod/app /third rw - cgroup2 none rw\n"
+
+	for group, want := range map[string][]string{"/pod/app": {"second/app", "second"}, "/elsewhere": {"first"}} {
+		dirs, err := Find("0::"+group+"\n", mountinfo)
+		require.NoError(t, err)
+		require.Equal(t, want, dirs[""])
+	}
+}
+
 // Only three octal digits behind a backslash are an escape.
 func TestUnescapeMount(t *testing.T) {
 	require.Equal(t, `two words`, UnescapeMount(`two\040words`))

@@ -96,6 +96,12 @@ func TestNewDirectoriesAreSynced(t *testing.T) {
 		require.Contains(t, *synced, filepath.Join(top, dir))
 	}
 
+	for _, end := range []string{"/", "//", "/."} {
+		parent := t.TempDir()
+		open(t, filepath.Join(parent, "new")+end)
+		require.Contains(t, *synced, parent, end)
+	}
+
 	failed := errors.New("input/output error")
 	filestore.SyncedDirs(t, func(dir string) error {
 		if dir == filepath.Join(top, "x") {

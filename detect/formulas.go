@@ -43,10 +43,14 @@ func memAmount(total uint64) resource.Scalar {
 	return wholeMiB(total / 2)
 }
 
+// maxDisk bounds a detected disk. An elastic file system reports 8 EiB to each agent, but a cluster's total must stay below 2^53
+// thousandths of a MiB. This bound leaves room for 33,000 agents.
+const maxDisk = 256 << 40
+
 // diskAmount subtracts 5 GiB for the system. If there are less than 10 GiB, it returns half of the size.
 func diskAmount(total uint64) resource.Scalar {
 	if total >= 10*gib {
-		return wholeMiB(total - 5*gib)
+		return wholeMiB(min(total-5*gib, maxDisk))
 	}
 	return wholeMiB(total / 2)
 }
@@ -54,8 +58,7 @@ func diskAmount(total uint64) resource.Scalar {
 // wholeMiB rounds down to whole MiB.
 func wholeMiB(bytes uint64) resource.Scalar { return wholeUpToMax(bytes / mib) }
 
-// wholeUpToMax returns n, but at most the largest whole amount of a resource. Some network filesystems report more (4
-// EiB).
+// wholeUpToMax returns n, but at most the largest whole amount of a resource.
 func wholeUpToMax(n uint64) resource.Scalar {
 	return resource.Whole(int64(min(n, uint64(resource.MaxScalar/1000))))
 }

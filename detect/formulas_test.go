@@ -45,14 +45,16 @@ func TestDiskFormula(t *testing.T) {
 		bytes uint64
 		mib   int64
 	}{
-		{500 * gib, 506880},             // 512000 - 5120
-		{10 * gib, 5120},                // 10240 - 5120
-		{10*gib - 1, 5119},              // half of almost 10 GiB
-		{8 * gib, 4096},                 // 8192 / 2
-		{9 * gib, 4608},                 // 9216 / 2
-		{10*gib + mib, 5121},            // 10241 - 5120
-		{0, 0},                          //
-		{math.MaxUint64, 4398046511103}, // more than the largest amount of a resource
+		{500 * gib, 506880},         // 512000 - 5120
+		{10 * gib, 5120},            // 10240 - 5120
+		{10*gib - 1, 5119},          // half of almost 10 GiB
+		{8 * gib, 4096},             // 8192 / 2
+		{9 * gib, 4608},             // 9216 / 2
+		{10*gib + mib, 5121},        // 10241 - 5120
+		{0, 0},                      //
+		{256 << 40, 256<<20 - 5120}, // below the bound
+		{8 << 60, 256 << 20},        // an elastic file system
+		{math.MaxUint64, 256 << 20}, //
 	} {
 		require.Equal(t, resource.Whole(c.mib), diskAmount(c.bytes), "%d bytes", c.bytes)
 	}

@@ -54,6 +54,7 @@ type FactProber interface {
 }
 
 // CgroupLimits has the lowest limits of the process's control groups and all groups above them. 0 means no limit.
+// On Linux, [System] counts the affinity of the process as a limit of CPUs, too.
 type CgroupLimits struct {
 	CPUs        resource.Scalar // thousandths of a processor
 	MemoryBytes uint64

@@ -6,15 +6,19 @@ import (
 	"fmt"
 	"math/bits"
 	"os"
+	"runtime"
 
 	"golang.org/x/sys/unix"
 )
 
 // System returns a Prober for this host. It gets processors, control groups and NVIDIA devices from /proc and /sys, and
 // memory and filesystems from system calls.
-func System() Prober { return linux{procFS{os.DirFS("/")}} }
+func System() Prober { return linux{files: procFS{os.DirFS("/")}, allowedCPUs: runtime.NumCPU()} }
 
-type linux struct{ files procFS }
+type linux struct {
+	files       procFS
+	allowedCPUs int // by the affinity that this process had at its start
+}
 
 var (
 	_ Prober       = linux{}
@@ -54,7 +58,18 @@ func (l linux) DiskBytes(_ context.Context, path string) (uint64, error) {
 
 func (l linux) GPUs(context.Context) (int, error) { return l.files.nvidiaGPUs() }
 
-func (l linux) CgroupLimits(context.Context) (CgroupLimits, error) { return l.files.cgroupLimits() }
+// CgroupLimits also counts the affinity, because taskset, systemd and batch systems bind a process without a control group.
+func (l linux) CgroupLimits(context.Context) (CgroupLimits, error) {
+	limits, err := l.files.cgroupLimits()
+	if err != nil {
+		return CgroupLimits{}, err
+	}
+
+	if online, _ := l.files.onlineCPUs(); l.allowedCPUs < online {
+		limits.cpus(uint64(l.allowedCPUs) * 1000)
+	}
+	return limits, nil
+}
 
 func (l linux) Facts(context.Context) []Fact { return hostFacts(l.files.kernelRelease) }
 

@@ -16,9 +16,10 @@ import (
 type hostShare struct {
 	resources  resource.Resources
 	attributes resource.Attributes
-	gpus       []string     // a device for each gpu in resources
-	gpuEnv     []msg.EnvVar // for all tasks
-	cards      cardList     // of the machine
+	measured   []detect.Measurement // of the whole machine
+	gpus       []string             // a device for each gpu in resources
+	gpuEnv     []msg.EnvVar         // for all tasks
+	cards      cardList             // of the machine
 }
 
 // shareHost detects the resources of this machine and divides them among n agents. Stated resources are not divided: each agent has
@@ -66,6 +67,7 @@ func shareHost(ctx context.Context, p detect.Prober, n int, w Worker, dir string
 	all = make([]hostShare, n)
 	for i := range all {
 		all[i].attributes = found.Attributes
+		all[i].measured = found.Measured
 		var own []resource.Resource
 		for r, count := range found.Resources.All() {
 			if n > 1 && r.Disk != nil && r.Disk.Source != nil {
@@ -128,10 +130,11 @@ func beyondCgroup(ctx context.Context, p detect.Prober, offered resource.Resourc
 	if n, _ := p.CPUs(ctx); limits.CPUs >= resource.Whole(int64(n)) {
 		limits.CPUs = 0 // it only lists the machine's processors
 	}
+	limiter := map[string]string{"cpus": "its affinity or control group", "mem": "its control group"}
 	for _, most := range []resource.Quantity{{Name: "cpus", Amount: limits.CPUs}, {Name: "mem", Amount: resource.Whole(int64(limits.MemoryBytes >> 20))}} {
 		if has := offered.Quantity(most.Name); most.Amount > 0 && has > most.Amount {
-			warnings = append(warnings, fmt.Sprintf("the agent offers %s:%v, but its control group allows only %[1]s:%[3]v; "+
-				"add --detect cgroup, or state less in --resources", most.Name, has, most.Amount))
+			warnings = append(warnings, fmt.Sprintf("the agent offers %s:%v, but %[4]s allows only %[1]s:%[3]v; "+
+				"add --detect cgroup, or state less in --resources", most.Name, has, most.Amount, limiter[most.Name]))
 		}
 	}
 	return warnings

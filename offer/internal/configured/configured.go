@@ -1,0 +1,11 @@
+// Package configured lets a master read what operators have set in its allocator. A method would stay exported for ever, and
+// Allocator.Roles adds up the use of all roles.
+package configured
+
+import (
+	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
+)
+
+// Of returns the weights and the quota of an *offer.Allocator. Package offer sets it once, in an init function.
+var Of func(allocator any) (role.Weights, quota.Tree)

@@ -93,7 +93,7 @@ func TestAgentsAreBounded(t *testing.T) {
 	r.up("b")
 	require.ErrorIs(t, r.try("b", registration("b", "cpus:1;mem:64")), master.ErrBound)
 	require.Len(t, r.m.Agents(), 1)
-	require.Empty(t, r.took("b"))
+	require.Contains(t, last[msg.Error](r, "b").Message, "Bounds.Agents")
 	r.agent("a", "cpus:2;mem:64") // a new process replaces the old one
 	require.Len(t, r.m.Agents(), 1)
 }

@@ -70,6 +70,6 @@ func TestDomainsOfAgents(t *testing.T) {
 		m := registration("a", "cpus:1")
 		m.Info.Domain = c.domain
 		require.ErrorIs(t, r.tryNew("a", m), c.want, name)
-		require.Equal(t, c.want != nil, len(r.took("a")) == 0, "who is refused hears nothing: %s", name)
+		require.Equal(t, c.want == nil, len(all[msg.AgentRegistered](r, "a")) == 1, name)
 	}
 }

@@ -18,11 +18,9 @@ import (
 
 	"github.com/proffer-go/proffer"
 	"github.com/proffer-go/proffer/internal/test/long"
-	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/offer/queue/batch"
 	"github.com/proffer-go/proffer/role"
-	"github.com/proffer-go/proffer/role/quota"
 	"github.com/proffer-go/proffer/transport/console"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
@@ -135,9 +133,7 @@ func TestRecipesOfTheManual(t *testing.T) {
 	require.Equal(t, "HELLO", result)
 
 	must(c.SetWeight(ctx, "ann", 3))
-	limit, err := quota.Parse("bob", "", "cpus:2") // role/quota
-	must(err)
-	must(c.Master().Operate(ctx, "", msg.UpdateQuota{Configs: []quota.Config{limit}, Force: true})) // offer/msg
+	must(c.SetQuota(ctx, "bob", "", "cpus:2")) // no guarantee, and a limit
 
 	var stored string
 	unfinished := []row{{"order-17", "bob", "durable", func(result string, _ error) { stored = result }}}

@@ -105,7 +105,7 @@ func TestExplainNamesThePartOfAHint(t *testing.T) {
 	s.agent("A", "cpus:1")
 	require.Equal(t, `framework "F" says that no task waits in role "r"`, why("A"))
 	hint("cpus:2", 1)
-	require.Equal(t, `framework "F" waits with tasks of cpus:2, which do not fit into what is free on agent "A"`, why("A"))
+	require.Equal(t, `agent "A" has too little free: framework "F" waits with tasks of cpus:2, which do not fit`, why("A"))
 	s.agent("B", "cpus:4")
 	s.expect("B -> F/r: cpus:2")
 	require.Equal(t, `framework "F" is already offered room for the 1 tasks that wait in role "r"`, why("B"))

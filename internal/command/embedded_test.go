@@ -39,7 +39,7 @@ func TestCommandsAtAnEmbeddedMaster(t *testing.T) {
 	pool.Call("gold", 11)
 	await("ps", `(?s)FUNCTION +WAITING\n.* waiting .* 3\n.* running .* resize`)
 	pool.Call("basic", 5)
-	await("why basic", "^status 0\nimages has 5 tasks waiting in role basic: other tasks use the resources.*\n$")
+	await("why basic", "^status 0\nimages has 5 tasks waiting in role basic: all suitable agents are busy, because other tasks use the resources.*\n$")
 	task := regexp.MustCompile(`(?m)^(\S+) .* running`).FindStringSubmatch(run("ps"))[1]
 
 	for line, pattern := range map[string]string{

@@ -134,6 +134,7 @@ func TestASmallTaskIsToldThatRoomIsKept(t *testing.T) {
 		"It is due cpus:1, and holds cpus:2. No room is kept for it: it would then have more than its share", rows[0].Reason)
 	rows = read[master.WaitingResult](r, msg.GetWaiting{Framework: large}).Frameworks
 	require.Contains(t, rows[0].Reason, "only cpus:2 free. It is due cpus:3, and holds nothing. Room is kept for it on a.example")
+	require.Regexp(t, "^all suitable agents are busy, ", rows[0].Reason, "the plain cause comes first")
 }
 
 func TestTheReasonIsAboutAnAgentThatTheTaskCanUse(t *testing.T) {

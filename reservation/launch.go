@@ -9,6 +9,9 @@ import (
 
 // A Claim has the resources and limits that one task or executor requests ([docs/reservations.md §5]).
 //
+// All its resources must be allocated to one role. It cannot mix revocable and non-revocable resources of the same name. Its limits are at
+// least its request. A port belongs to one task, even if it appears in several reservations; Mesos only compares sums.
+//
 // [docs/reservations.md §5]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#5-what-a-task-may-use
 type Claim struct {
 	Tag       string // names the claim in errors; of no other meaning

@@ -22,16 +22,27 @@ var (
 //	reservation.Reserve{Resources: resource.MustParse("cpus(db):2", resource.DynamicBy("ops"))}
 //
 // A static reservation needs no operation. It is a part of the agent's resources: "cpus:4;cpus(db):8" is 12 cpus, 8 of them for db.
+// It can be refined by a dynamic one. It cannot be unreserved or replaced through Source, because the agent would not start again.
+//
+// The reservation's principal must be the caller. Reservations with different principals or labels are not merged. Revocable resources cannot
+// be reserved, because they can disappear. Nor can volumes, because they would lose their files; Mesos allows that.
 //
 // [docs/reservations.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#2-reserve-and-unreserve
 type Reserve struct{ Resources, Source resource.Resources }
 
 // Unreserve removes the last reservation of Resources ([docs/reservations.md §2]). Write them as in [Reserve], with the same principal.
+// A volume must be destroyed before its disk is unreserved, so that no files are lost by accident.
 //
 // [docs/reservations.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#2-reserve-and-unreserve
 type Unreserve struct{ Resources resource.Resources }
 
 // Create makes Volumes, which are persistent volumes, from reserved disk ([docs/reservations.md §3]).
+//
+// The agent's own disk and a PATH disk can be divided into volumes of any size. A MOUNT disk can only become one volume as a whole. BLOCK and
+// RAW disks have no volumes, because agents cannot mount them.
+//
+// The id names the volume's directory. So it must be a valid file name, and unique for the role on the agent. The container path must be
+// relative and stay inside the sandbox, even through symbolic links.
 //
 // [docs/reservations.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#3-volumes
 type Create struct{ Volumes resource.Resources }
@@ -42,6 +53,9 @@ type Create struct{ Volumes resource.Resources }
 type Destroy struct{ Volumes resource.Resources }
 
 // Resize grows a volume by Grow or shrinks it by Shrink; exactly one is set ([docs/reservations.md §3]).
+//
+// It never frees the whole volume. A volume that is shared or in use cannot be resized. You can use a resized volume only in a later offer,
+// because the agent must confirm the change first.
 //
 // [docs/reservations.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#3-volumes
 type Resize struct {

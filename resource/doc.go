@@ -17,5 +17,18 @@
 //
 // A [Scalar] counts thousandths: of a core for cpus, of a MiB for mem and disk, of a device for gpus.
 //
+// # Differences from Mesos
+//
+// Proffer refuses input that Mesos would guess at, drop, or check only when a task starts:
+//
+//   - invalid JSON, a space inside a number, and texts such as [1-2-3], {a,,b} and cpus::1;
+//   - wrong units, amounts above [MaxScalar], and names with invisible characters;
+//   - volumes, revocable resources and dynamic reservations in an agent's configuration;
+//   - unknown or repeated keys in JSON that people write, and contradictions between its old and new fields.
+//
+// [Resources.Sub] fails if resources are missing, where Mesos subtracts as much as possible. [Resources.Contains] counts equal disks, which
+// Mesos does not. The order of entries does not depend on how a value was built. The text of an attribute loses only its leading and trailing
+// spaces, where Mesos removes all spaces.
+//
 // [docs/resources.md]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md
 package resource

@@ -22,6 +22,9 @@ func (r *Resources) unmarshal(b []byte, o options) error {
 }
 
 // DecodeJSON is like UnmarshalJSON, with options. null gives an empty collection.
+//
+// A reserved resource has a list "reservations". The older fields "role" and "reservation" are read too, and written for old clients
+// ([Form]). They cannot express refined reservations, and lose the labels of static ones. Contradictions between old and new fields are errors.
 func DecodeJSON(b []byte, opts ...Option) (Resources, error) { return decodeJSON(b, gather(opts)) }
 
 func decodeJSON(b []byte, o options) (Resources, error) {

@@ -12,6 +12,15 @@ import (
 // Parse reads an operator's resources, as text (docs/resources.md §1) or as a JSON array (§4), by the rules of §1.
 // In text, amounts may have these units: cpus:500m, and Ki, Mi, Gi and Ti for mem and disk. Errors are *ParseError, with
 // the item, the byte offset and the reason. For a flag that may name a file, use ParseSource.
+//
+// Items with the same name are added, and must be of the same kind: cpus:1;cpus:2 is 3 cpus. Spaces are allowed around words, but not inside
+// numbers. A text that begins with a square bracket must be valid JSON.
+//
+// An amount is rounded to three decimals as by [ScalarFromFloat], so that clients of Mesos and the master agree. An amount other than 0 that
+// rounds to 0 is an error. Each value has one representation: ranges merge if they touch, sets have no order, and [5-1] and {a,a} are errors.
+//
+// Names must not contain invisible characters, quotes, = or #, or begin with a bullet: these are usually mistakes of copy and paste.
+// Letters of all languages are allowed.
 func Parse(text string, opts ...Option) (Resources, error) {
 	items, err := parseItems(text, gather(opts))
 	if err != nil {

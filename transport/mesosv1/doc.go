@@ -19,5 +19,62 @@
 //	go n.Run(ctx)
 //	http.Serve(listener, server)
 //
+// # Additions to the API of Mesos
+//
+// Only clients that ask get these. The files in the folder mesos/v1 have all their fields. Calls have these additions:
+//
+//   - SET_HINT lists a scheduler's waiting tasks: unit and count, and up to eight shapes, with 24 further ones in "more". The offers of this
+//     subscription then have keeps_room. Each shape may have a time_limit. An offer with a time_limit is for backfill: a task's
+//     max_completion_time and grace period must fit into it. Send the call only if the answer to SUBSCRIBE has the header Proffer-Hints.
+//   - GET_WAITING says how many tasks wait in each role of a framework, and why.
+//   - Offer constraints can also require amounts.
+//   - With "wait": true beside "type", the master answers a call for a reservation or a volume only when the agent has stored the change.
+//     The status is 200, or 502 if the agent did not confirm it.
+//   - With "extended": true beside "type", the answer also has the additions of offers and constraints, users, commands (not in SUBSCRIBE),
+//     quota, unreachable agents, and agents' problems (trouble) and failed health checks (sick).
+//   - With "only": {…} beside "type", GET_STATE lists only the tasks with this framework_id, agent_id, role, user or name. With
+//     "current": true there, it lists no history. See [msg.TaskFilter].
+//   - With "now": true in "teardown", TEARDOWN kills without a grace period. It also works for a removed framework whose tasks still have
+//     processes.
+//   - The path /files/output of an agent serves stdout or stderr as one stream, across rotations.
+//
+// SUBSCRIBE has these headers:
+//
+//   - Proffer-Attempt has 32 hexadecimal digits that are new at each start, a space, and a growing number. The master ignores an attempt that
+//     arrives after a later one.
+//   - With Proffer-Extended: 1, offers get keeps_room, time_limit, idle and busy_volumes, and errors get a code.
+//   - Proffer-Standing: 1 does the same. Heartbeats also get "standing", with the agents' functions and the roles that limits or recent work
+//     hold back. With Proffer-Keeps-Attributes: 1, too, offers may have same_attributes.
+//   - If you send Proffer-Batches: 1 and the answer repeats it, a call may list more_acknowledgements beside "acknowledge". Several events
+//     may then share one chunk.
+//   - Proffer-Max-Roles in the answer says how many roles a framework may have. Without it, assume 256.
+//
+// # Paths
+//
+// For scripts, a master serves the older paths /state, /state-summary, /frameworks, /slaves, /tasks, /roles, /weights, /quota, /reserve,
+// /unreserve, /create-volumes, /destroy-volumes, /teardown, /maintenance/schedule, /maintenance/status, /machine/down, /machine/up, /flags,
+// /version and /metrics/snapshot. All its paths also work with the prefix /master.
+//
+// An agent serves /state, /flags, /metrics, /files/read, /files/download and /files/browse. Its /state has the ended executors of the last
+// 200 tasks since its start.
+//
+// The command proffer uses /runs, /usage and /api/proffer/ticket of a master, and /proffer/attach of an agent. Their form may change, so let
+// scripts use the commands with --json.
+//
+// # Bounds
+//
+// In both encodings, a call has at most 16 MiB, 1,048,576 fields and items of lists, and 100 levels. A launch grows on its way to the agent,
+// because the command or the executor counts once more for each task. If it then exceeds 16 MiB, its tasks end with TASK_ERROR.
+//
+// If too many calls of a scheduler wait for the master, the next call is answered when there is room again. So a fast scheduler keeps its
+// subscription. An answer shows the state at one moment; a client that stops reading it loses its connection within a minute.
+//
+// # Errors of proxies
+//
+// The commands, and schedulers under host.RunScheduler, repeat a request after the status 408, 429 or 503. The master's own 429 for a user's
+// limit is final. After 500, 502 or 504 they repeat a request if that is safe, and a scheduler subscribes again. They give up after other
+// errors. Before they repeat a request, they wait as long as Retry-After says, but at most five minutes. They may ask a standby sooner while
+// they search for the leader.
+//
 // [docs/http.md]: https://github.com/proffer-go/proffer/blob/main/docs/http.md
 package mesosv1

@@ -15,20 +15,10 @@ var (
 	mapRow = regexp.MustCompile(`(?m)^//\t.*$`)
 )
 
-// The tables of files in docs/queue/inside.md name each file of offer/queue once.
-func TestEveryFileOfTheQueueIsOnItsMap(t *testing.T) {
-	t.Chdir(projectRoot)
-	_, tables, found := strings.Cut(manual(t)["queue/inside.md"], "\n## The files\n")
-	require.True(t, found)
-
-	tables, _, _ = strings.Cut(tables, "\n## ")
-	requireAllFiles(t, "offer/queue", goFile.FindAllString(tables, -1))
-}
-
 // The doc.go of a large package ends with a map. It names each other file once, and says where the rigs of the tests are.
 func TestEveryFileOfALargePackageIsOnItsMap(t *testing.T) {
 	t.Chdir(projectRoot)
-	for _, dir := range []string{"offer", "offer/agent", "offer/master"} {
+	for _, dir := range []string{"offer", "offer/agent", "offer/master", "offer/queue"} {
 		t.Run(dir, func(t *testing.T) {
 			doc, err := os.ReadFile(dir + "/doc.go")
 			require.NoError(t, err)

@@ -18,7 +18,7 @@ var queueOwners = map[string][]string{
 	"lobby":   {"lobby", "keyLine"},
 }
 
-// TestOnlyOwnersWriteTheStateOfTheQueue holds what docs/queue/inside.md says about owners. It sees assignments, ++ and --.
+// TestOnlyOwnersWriteTheStateOfTheQueue holds what offer/queue/doc.go says about owners. It sees assignments, ++ and --.
 func TestOnlyOwnersWriteTheStateOfTheQueue(t *testing.T) {
 	long.Only(t, "needs the types of the standard library")
 	t.Chdir(projectRoot)

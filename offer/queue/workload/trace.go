@@ -86,7 +86,17 @@ const (
 // Read reads a trace in the Standard Workload Format, as CSV, or as Slurm's sacct prints it. It may be compressed with gzip.
 //
 // A job of sacct has one member for each node, and the members share its resources equally. Its account is [Details.Group], and its
-// partition is [Details.Queue]. Steps are ignored, and jobs that never started count in [Trace.Skipped].
+// partition is [Details.Queue]. Steps are ignored, and jobs that never started count in [Trace.Skipped]. A task of an array, a part of
+// a heterogeneous job, and an attempt of a requeued job are jobs of their own. Lines that overlapping exports repeat are left out. The output
+// of sacct --json and --yaml is not read. These columns count:
+//
+//   - AllocTRES has cpus, memory, gpus and nodes. Without it, older columns such as AllocCPUS, ReqMem and AllocGRES are read. GPUs that
+//     cannot be divided equally among the nodes are rounded up.
+//   - Submit, or Eligible in its place, is when the job arrives. Without both, it arrives at its start.
+//   - Elapsed is the run time; for a running job, the time so far.
+//   - Timelimit is the estimate. UNLIMITED and Partition_Limit mean that there is no estimate.
+//   - User, Account and Partition can be the job's role. Group is used only if there is no Account.
+//   - Priority is the order within a role. Slurm's number includes age and fair share, so you usually leave it out.
 //
 // CSV has a header with some of these columns, and at least one of the amounts:
 //

@@ -245,7 +245,7 @@ func TestCallWaitsOnlyForAFunctionThatAWorkerHasHad(t *testing.T) {
 		known := f.callWith(queue.Job{}, taskFor("mail", "1s"))
 		misspelt := f.callWith(queue.Job{ID: "x"}, taskFor("mial", "1s"))
 		time.Sleep(119 * time.Second)
-		require.Equal(f, `waits: no worker has the function "mial"`, f.jobs.Explain("x"))
+		require.Equal(f, `waits: no worker has the function "mial"; correct its name, or start such a worker`, f.jobs.Explain("x"))
 		time.Sleep(2 * time.Second)
 		require.Len(f, misspelt, 1)
 		require.ErrorContains(f, <-misspelt, `"mial"`)

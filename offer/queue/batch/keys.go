@@ -25,6 +25,8 @@ type keys struct {
 	since   offer.Time     // offers could come since then
 	next    offer.Time     // when to look for jobs that are too large
 	seen    seenRoom
+
+	workersSince offer.Time // the number of workers has last changed then
 }
 
 // key has the jobs with one key. It exists while there are some.
@@ -39,10 +41,11 @@ type key struct {
 type keyTurn struct {
 	priority int        // as submitted; Job.Priority may be inherited
 	opened   offer.Time // its turn began then
-	leftOut  bool       // no offers have had room for it, so later jobs of its key may pass it
+	leftOut  bool       // it seems that it can never start, so later jobs of its key may pass it
+	barrier  *obstacle  // why the master has said so, since its latest report; nil: only offers suggest it
 }
 
-// A framework cannot know that a job can never start. It assumes so after keyPatience, until offers prove it wrong.
+// Workers come and go, and a deploy must not change the order of a key. So a job counts as unable to start only after keyPatience.
 const (
 	keyPatience      = time.Minute
 	keyCheckInterval = keyPatience / 4
@@ -71,7 +74,8 @@ func (ks *keys) enter(j *job) {
 // leave records that j no longer waits. Call review when its queue knows that, too.
 func (ks *keys) leave(j *job) {
 	if k := ks.byName[j.Key]; k != nil {
-		k.waiting, k.open, j.leftOut = without(k.waiting, j), without(k.open, j), false
+		k.waiting, k.open = without(k.waiting, j), without(k.open, j)
+		j.leftOut, j.barrier = false, nil
 		if j.isHeld(forKey) {
 			k.dropHeld(j)
 		}
@@ -152,6 +156,10 @@ func (ks *keys) review(changed *job) {
 		return
 	}
 	open := k.turns()
+	for ks.leaveOutBarred(open) {
+		open = k.turns()
+	}
+
 	for _, j := range k.open {
 		if _, stays := slices.BinarySearchFunc(open, j, byNumber); !stays {
 			j.line.hold(j, forKey, true)
@@ -177,6 +185,48 @@ func (ks *keys) review(changed *job) {
 	case k.holdsUp():
 		ks.next = min(ks.next, ks.session.now.Add(keyCheckInterval))
 	}
+}
+
+// leaveOutBarred leaves out the jobs of which the master says that they can never start. It reports whether there was a new one.
+func (ks *keys) leaveOutBarred(open []*job) (found bool) {
+	now := ks.session.now
+	for _, j := range open {
+		o := ks.session.obstacles.of(j)
+		if j.leftOut || !o.isLasting() {
+			continue
+		}
+
+		since := ks.workersSince
+		if !j.isHeld(forKey) {
+			since = min(since, max(j.opened, ks.since))
+		}
+		if o.cause == aboveLimit || now.Sub(since) >= keyPatience {
+			ks.leaveOut(j)
+			j.noteBarrier(now, o)
+			ks.session.warnOf(j, o) // while others use its key, it has no hint, and so no obstacle
+			found = true
+		}
+	}
+	return found
+}
+
+func (ks *keys) leaveOut(j *job) {
+	j.leftOut = true
+	ks.leftOut = append(ks.leftOut, j)
+}
+
+func (t *keyTurn) noteBarrier(now offer.Time, o obstacle) {
+	o.since = now
+	t.barrier = &o
+}
+
+// isBarred reports whether the master has lately said that a job, which is left out, can never start.
+func (ks *keys) isBarred(j *job) bool {
+	now := ks.session.now
+	if o := ks.session.obstacles.of(j); o.isLasting() {
+		j.noteBarrier(now, o)
+	}
+	return j.barrier != nil && now.Sub(j.barrier.since) < keyPatience
 }
 
 // touchMoved asks for another visit of the lines whose turns have changed, which may have happened during their own visit.
@@ -210,7 +260,7 @@ func (k *key) turns() (open []*job) {
 // holdsUp reports whether jobs wait behind one that only lacks offers.
 func (k *key) holdsUp() bool { return len(k.open) > 0 && len(k.waiting) > len(k.open) }
 
-// leaveOutTooLarge lets later jobs pass those for which no offers have had room.
+// leaveOutTooLarge lets later jobs pass those for which no offers have had room. Its reviews also find those that the master bars.
 func (ks *keys) leaveOutTooLarge() {
 	if ks.session.now < ks.next {
 		return
@@ -225,7 +275,7 @@ func (ks *keys) leaveOutTooLarge() {
 		}
 		for _, j := range k.open {
 			if !j.leftOut && !j.isHeld(forSearch) && ks.session.now.Sub(max(j.opened, ks.since)) >= keyPatience && !ks.hasSeenRoom(j, seen) {
-				j.leftOut, ks.leftOut = true, append(ks.leftOut, j)
+				ks.leaveOut(j)
 			}
 		}
 		ks.review(k.open[0])
@@ -239,8 +289,8 @@ func (ks *keys) readmit() {
 	}
 	seen := map[string]bool{}
 	ks.leftOut = slices.DeleteFunc(ks.leftOut, func(j *job) bool {
-		if j.leftOut && ks.hasSeenRoom(j, seen) {
-			j.leftOut = false
+		if j.leftOut && !ks.isBarred(j) && ks.hasSeenRoom(j, seen) {
+			j.leftOut, j.barrier = false, nil
 			ks.review(j)
 		}
 		return !j.leftOut
@@ -260,6 +310,10 @@ func (ks *keys) hasSeenRoom(j *job, seen map[string]bool) bool {
 
 // explain says why a job waits for its key.
 func (ks *keys) explain(j *job) string {
+	if j.barrier != nil {
+		return "waits: " + j.barrier.explain()
+	}
+
 	k := ks.byName[j.Key]
 	if first := slices.IndexFunc(k.waiting, func(w *job) bool { return !w.leftOut }); !ks.isFull(j) && first >= 0 {
 		return fmt.Sprintf("waits for its key %q: job %q comes first", j.Key, k.waiting[first].ID)

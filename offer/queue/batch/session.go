@@ -17,6 +17,8 @@ type session struct {
 	connected bool
 	now       offer.Time // of the current call
 
+	obstacles obstacles // of this connection
+
 	nextWarning map[string]offer.Time // by its text
 }
 

@@ -1,8 +1,6 @@
 package batch
 
 import (
-	"slices"
-
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 )
@@ -17,7 +15,7 @@ const (
 	steeredForGood // each change takes time, so a long backlog must not follow each worker that comes and goes
 )
 
-// setFunction notes the function of a new call, unless its constraints are invalid, or would become too many.
+// setFunction notes the function of a new job, unless its constraints are invalid, or would become too many.
 func (j *job) setFunction() {
 	f := functionOf(j.task)
 	if f == nil {
@@ -37,23 +35,12 @@ func areValid(groups []offer.ConstraintGroup) bool {
 // narrow returns constraints that allow only the workers that meet groups, and that list f or have no list. Each group ends with one
 // more constraint.
 func (f *function) narrow(groups []offer.ConstraintGroup) []offer.ConstraintGroup {
-	if len(groups) == 0 {
-		groups = make([]offer.ConstraintGroup, 1)
-	}
-
-	narrowed := make([]offer.ConstraintGroup, 0, len(groups)*(len(f.attributes)+1))
-	allow := func(way offer.Constraint) {
-		for _, group := range groups {
-			group.Attributes = append(slices.Clip(group.Attributes), way)
-			narrowed = append(narrowed, group)
-		}
-	}
-
+	var ways []offer.Constraint
 	for _, name := range f.attributes {
-		allow(offer.Constraint{Name: name, Is: offer.Exists})
+		ways = append(ways, offer.Constraint{Name: name, Is: offer.Exists})
 	}
-	allow(offer.Constraint{Name: taskmeta.FunctionsAttribute, Is: offer.NotExists})
-	return narrowed
+	ways = append(ways, offer.Constraint{Name: taskmeta.FunctionsAttribute, Is: offer.NotExists})
+	return withOneOf(groups, ways)
 }
 
 // steerNew sets the steering of a job that is in no line yet.

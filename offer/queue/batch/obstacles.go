@@ -1,0 +1,212 @@
+package batch
+
+import (
+	"cmp"
+	"hash/fnv"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/role"
+)
+
+// obstacles has what the master has last said of the hinted shapes. Offers cannot tell a job that is too large from one whose workers are
+// busy, nor which rule withholds a free worker.
+type obstacles struct {
+	byShape map[hintedShape]obstacle
+	next    offer.Time // when to look for those that deserve a warning
+}
+
+type hintedShape struct {
+	role role.Name
+	id   int64
+}
+
+// obstacle is zero if the master names none.
+type obstacle struct {
+	*cause
+	detail string
+	since  offer.Time
+}
+
+// cause is a kind of obstacle.
+type cause struct {
+	reason queue.Reason // with Never, later jobs of its key may pass a job
+	text   string
+	joint  string // between text and the master's detail
+	cure   string // "": the wait ends by itself, so it is not logged
+}
+
+var causes = map[string]*cause{
+	taskmeta.NoWorkers: {
+		reason: queue.Reason{Cause: queue.NoAgents},
+		text:   "no worker has joined", cure: "start one, or look into its log",
+	},
+	taskmeta.Excluded: {
+		reason: queue.Reason{Cause: queue.Excluded, Never: true},
+		text:   "no worker meets its Constraints or Hosts, and has its function and volumes", cure: "correct the job, or start such a worker",
+	},
+	taskmeta.TooLarge: {
+		reason: queue.Reason{Cause: queue.TooSmall, Never: true},
+		text:   "no worker is large enough", joint: ": ", cure: "lower Job.Needs, or start a larger worker that it can use",
+	},
+	taskmeta.TooFewWorkers: {
+		reason: queue.Reason{Cause: queue.TooSmall, Never: true},
+		text:   "there are too few workers for it", joint: ": ", cure: "lower Job.Count, or start more workers",
+	},
+	taskmeta.AboveLimit: aboveLimit,
+	taskmeta.AllReserved: {
+		reason: queue.Reason{Cause: queue.TooSmall, Never: true},
+		text:   "reservations of other roles leave too little for it", cure: "lower Job.Needs, end a reservation, or start another worker",
+	},
+	taskmeta.AllGuaranteed: {
+		reason: queue.Reason{Cause: queue.Guarantee, Never: true},
+		text:   "guarantees of other roles leave too little for it", cure: "lower Job.Needs or a guarantee, or start another worker",
+	},
+	taskmeta.OperatorsOrder: {
+		reason: queue.Reason{Cause: queue.Inactive},
+		text:   "an operator has closed a worker that it needs", joint: ": ", cure: "reactivate that worker, or start another one",
+	},
+	taskmeta.WorkersAway: {
+		reason: queue.Reason{Cause: queue.Inactive},
+		text:   "the workers that it needs are away", joint: ": ", cure: "look into that worker's log, or start another one",
+	},
+	taskmeta.WorkersAwaited: {reason: queue.Reason{Cause: queue.NoAgents}, text: "after a restart or failover, the master waits for missing workers"},
+	taskmeta.AtLimit:        {reason: queue.Reason{Cause: queue.Limit}, text: "its role, or one above it, would exceed its limit"},
+	taskmeta.FreeIsReserved: {reason: queue.Reason{Cause: queue.TooFull}, text: "the free room belongs to reservations of other roles"},
+	taskmeta.FreeIsHeadroom: {reason: queue.Reason{Cause: queue.Guarantee}, text: "the free room is held back for guarantees of other roles"},
+	taskmeta.FreeIsKept:     {reason: queue.Reason{Cause: queue.KeptRoom}, text: "the free room is kept for another job that waits"},
+	taskmeta.FreeIsWithheld: {
+		reason: queue.Reason{Cause: queue.Excluded},
+		text:   "the master does not offer the free room", joint: ": ", cure: "change that setting, or start another worker",
+	},
+}
+
+// aboveLimit is the only cause with Never that no worker can end.
+var aboveLimit = &cause{
+	reason: queue.Reason{Cause: queue.Limit, Never: true},
+	text:   "it exceeds the limit", joint: " of ", cure: "make the job smaller, or raise the limit",
+}
+
+const (
+	warnOfObstacle = 25 * time.Second // a worker that restarts is usually back by then
+	obstacleCheck  = 10 * time.Second
+)
+
+// shapeID returns the offer.Shape.ID of j. It is 0 for a command, whose user asks the master with proffer why.
+func (j *job) shapeID() int64 {
+	if j.task.Executor == nil {
+		return 0
+	}
+
+	const exactInJSON = 53 // bits
+	sum := fnv.New64a()
+	_, _ = io.WriteString(sum, j.shape) // a hash never fails
+	return int64(sum.Sum64()>>(64-exactInJSON)) | 1
+}
+
+func (o obstacle) isLasting() bool { return o.cause != nil && o.reason.Never }
+
+// explain returns the cause, and the cure if there is one.
+func (o obstacle) explain() string {
+	text := o.text
+	if o.detail != "" {
+		text += o.joint + o.detail
+	}
+	if o.cure != "" {
+		text += "; " + o.cure
+	}
+	return text
+}
+
+// told takes the master's list, and reports whether it has a new lasting obstacle. It ignores causes of later releases.
+func (obs *obstacles) told(now offer.Time, list []msg.Obstacle) (anyNew bool) {
+	old := obs.byShape
+	obs.byShape = make(map[hintedShape]obstacle, len(list))
+
+	for _, one := range list {
+		key, o := hintedShape{one.Role, one.Shape}, obstacle{causes[one.Cause], one.Detail, now}
+		if o.cause == nil {
+			continue
+		}
+
+		if old[key].cause == o.cause {
+			o.since = old[key].since
+		} else if o.isLasting() {
+			anyNew = true
+		}
+		obs.byShape[key] = o
+
+		if o.cure != "" && obs.next == 0 {
+			obs.next = now.Add(obstacleCheck)
+		}
+	}
+	return anyNew
+}
+
+// of returns the obstacle of a waiting job.
+func (obs *obstacles) of(j *job) obstacle {
+	if len(obs.byShape) == 0 {
+		return obstacle{}
+	}
+	return obs.byShape[hintedShape{j.Role, j.shapeID()}]
+}
+
+// nextCheck returns when warnOfObstacles must be called again.
+func (obs *obstacles) nextCheck() offer.Time { return cmp.Or(obs.next, never) }
+
+// warnOfObstacles logs the latest job of each cause that has lasted for a while, and that needs a cure.
+func (s *Scheduler) warnOfObstacles() {
+	obs := &s.obstacles
+	if s.now < obs.nextCheck() {
+		return
+	}
+
+	obs.next = 0
+	roles := map[role.Name]bool{}
+	for key, o := range obs.byShape { // any order
+		if o.cure != "" {
+			obs.next = s.now.Add(obstacleCheck)
+			roles[key.role] = true
+		}
+	}
+
+	latest := map[*cause]*job{}
+	for name := range roles { // any order: the numbers decide
+		for _, j := range s.lines.firstJobs(name) {
+			o := obs.of(j)
+			isAlarming := o.cause != nil && o.cure != "" && s.now.Sub(o.since) >= warnOfObstacle
+			if isAlarming && !s.lacksFunction(j) && (latest[o.cause] == nil || j.number > latest[o.cause].number) {
+				latest[o.cause] = j
+			}
+		}
+	}
+
+	for _, j := range slices.SortedFunc(maps.Values(latest), byNumber) {
+		s.session.warnOf(j, obs.of(j))
+	}
+}
+
+// firstJobs returns the first waiting job of each shape of a role, in any order.
+func (ls *lines) firstJobs(name role.Name) (jobs []*job) {
+	l := ls.byRole[name]
+	if l == nil {
+		return nil
+	}
+
+	for _, sh := range l.shapes {
+		first, _ := sh.jobs.Min()
+		jobs = append(jobs, first)
+	}
+	return jobs
+}
+
+// warnOf logs each cause at most once a minute, however many jobs have it.
+func (s *session) warnOf(j *job, o obstacle) {
+	s.warn("a job cannot start: "+o.text, "job", j.ID, "role", j.Role, "cause", o.explain())
+}

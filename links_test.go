@@ -1,7 +1,12 @@
 package proffer_test
 
 import (
+	"crypto/rand"
+	"crypto/tls"
+	"errors"
+	"log/slog"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -11,6 +16,7 @@ import (
 
 	"github.com/proffer-go/proffer"
 	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/transport/host"
 )
 
 // A proxied connection is a worker's end. Once it is lost, the server sees a reset, and the worker only silence.
@@ -95,5 +101,38 @@ func TestAStoppingWorkerGets18SecondsUnlessTheTimeoutIsRaised(t *testing.T) {
 			time.Sleep(6 * time.Second)
 			require.EqualValues(p, 2, p.starts.Load())
 		})
+	}
+}
+
+// causes gets the lines of a log that have a text.
+type causes struct {
+	text  string
+	lines chan string
+}
+
+func (c causes) Write(line []byte) (int, error) {
+	if strings.Contains(string(line), c.text) {
+		select {
+		case c.lines <- string(line):
+		default:
+		}
+	}
+	return len(line), nil
+}
+
+func TestStartLogsThatItCannotLoadItsCertificate(t *testing.T) {
+	good, err := proffer.SecretTLS(rand.Text())
+	require.NoError(t, err)
+	broken := &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return nil, errors.New("no key file") }}
+
+	logged := causes{"no key file", make(chan string, 1)}
+	server := start(t, proffer.Config{Listen: "127.0.0.1:0", TLS: broken}, host.WithLogger(slog.New(slog.NewTextHandler(logged, nil))))
+	_, err = tls.Dial("tcp", server.Addr(), good)
+	require.Error(t, err)
+
+	select {
+	case <-logged.lines:
+	case <-time.After(time.Minute):
+		t.Fatal("the log has no cause")
 	}
 }

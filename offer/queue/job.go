@@ -49,7 +49,8 @@ type Job struct {
 	// Hold keeps the job from starting, until [Queue.Update] releases it. It then holds up no other job.
 	Hold bool
 
-	// Hosts limits the job to these agents, if its Constraints allow them, too. An agent need not be known yet.
+	// Hosts limits the job to these agents, if its Constraints allow them, too. An agent need not be known yet. On a cluster, the master
+	// invents the ids, so package batch also takes the names of workers, up to a few hundred.
 	//
 	// An empty list means all agents, not none. If a filter makes the list, check that it has found an agent before you submit.
 	Hosts []offer.AgentID `json:",omitempty"`

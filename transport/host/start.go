@@ -3,12 +3,17 @@ package host
 import (
 	"context"
 
+	"github.com/proffer-go/proffer/internal/protocol/readonly"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
 // start starts an executor, as soon as the disk has room for it.
 func (n *AgentNode) start(s agent.Start) {
+	if !n.opts.hand { // the program's code gets it, and a local master has the same memory
+		s = readonly.Copy(s)
+	}
+
 	n.exits.runs[s.Container] = 0
 	if !n.sandboxes.needRoom() {
 		n.furnish(s, nil)

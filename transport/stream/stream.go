@@ -2,7 +2,7 @@
 // bytes in order. Give [New] a function that dials, and call [Transport.Serve] in your server's handler ([docs/transport.md]).
 //
 //   - Nodes that are open on the same [Transport], such as an agent and its executors in Go, reach each other without a stream, and
-//     without authentication.
+//     without authentication. Your own executors and schedulers get copies of the messages, as they would in another process.
 //   - A link ends if its peer sends anything but messages, does not greet within 10 s, or is silent for 30 s. Idle links send keep-alives.
 //   - A link is full with 100,000 messages or 64 MiB. More wait in the sender's host. A peer that sends too fast is slowed down.
 //   - A node has at most 100,000 links.

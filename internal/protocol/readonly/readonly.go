@@ -1,5 +1,5 @@
 // Package readonly lets a node promise that it changes no message, neither after sending nor after receiving it. A transport may then pass
-// messages on its links within the program without copying them.
+// messages on its links within the program without copying them. A node that calls the program's code keeps its promise with [Copy].
 package readonly
 
 import "context"

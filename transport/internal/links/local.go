@@ -3,10 +3,12 @@ package links
 import (
 	"errors"
 	"net"
+
+	"github.com/proffer-go/proffer/offer/msg"
 )
 
 // join runs a link to a port of the same Hub, and makes its other end. If the node that dials changes no message, the two
-// ends take the messages from each other's queues. Encoding them would be a large part of an agent's work for a small command.
+// ends take the messages from each other's queues. Encoding them would be about half of the work for a short task.
 func (l *link) join(other *port) error {
 	twin, err := other.newLink(l.port.self, "", false)
 	if err != nil {
@@ -19,6 +21,17 @@ func (l *link) join(other *port) error {
 	}
 	go twin.run(func() error { return twin.takeFrom(l) })
 	return l.takeFrom(twin)
+}
+
+// share prepares a message for a local link. Drivers check what frameworks send. But a launch grows in the master, and its agent may have
+// to store it.
+func share(body msg.Message) (outgoing, error) {
+	if _, isLaunch := body.(msg.RunTasks); isLaunch {
+		if _, err := msg.DefaultCodecBounds().Check(body); err != nil {
+			return outgoing{}, err
+		}
+	}
+	return outgoing{body: body, bytes: BytesOf(body)}, nil
 }
 
 // takeFrom delivers the messages of the other end until the link ends, and says why it did.

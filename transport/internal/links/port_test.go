@@ -34,10 +34,10 @@ func TestWrittenMessagesFreeTheirRoom(t *testing.T) {
 		}
 		synctest.Wait()
 		require.Equal(t, 3, Unsent(p, l))
-		require.InDelta(t, 80_000, p.(*port).links[l].bytes, 200, "two wait, in base64")
+		require.InDelta(t, 80_000, p.(*port).links[l].queue.bytes, 200, "two wait, in base64")
 		go io.Copy(io.Discard, there)
 		synctest.Wait()
 		require.Zero(t, Unsent(p, l))
-		require.Zero(t, p.(*port).links[l].bytes)
+		require.Zero(t, p.(*port).links[l].queue.bytes)
 	})
 }

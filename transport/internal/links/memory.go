@@ -1,4 +1,4 @@
-package host
+package links
 
 import (
 	"reflect"
@@ -11,8 +11,8 @@ const (
 	hiddenBytes     = 256 // a guess for a value with private fields, such as resources
 )
 
-// bytesOf estimates the memory of a message in a queue. Parts that it shares with other messages count in full.
-func bytesOf(m msg.Message) int { return queueEntryBytes + valueBytes(reflect.ValueOf(m)) }
+// BytesOf estimates the memory of a message in a queue. Parts that it shares with other messages count in full.
+func BytesOf(m msg.Message) int { return queueEntryBytes + messageBytes(m) }
 
 func valueBytes(v reflect.Value) int {
 	if !v.IsValid() {

@@ -3,8 +3,10 @@ package offer
 import (
 	"slices"
 
+	"github.com/proffer-go/proffer/offer/internal/agentid"
 	"github.com/proffer-go/proffer/offer/internal/amount"
 	"github.com/proffer-go/proffer/offer/internal/next"
+	"github.com/proffer-go/proffer/resource"
 )
 
 // This file gives hinted tasks the agents that they prefer. A preference decides where a client gets room, and never how much.
@@ -53,10 +55,26 @@ type preference struct {
 
 // tierOf returns the index of the first group that g matches, or the number of groups.
 func (p *preference) tierOf(g *agent) int {
-	if i := slices.IndexFunc(p.match.groups, func(gr *group) bool { return gr.holds(g) }); i >= 0 {
+	if i := slices.IndexFunc(p.match.groups, func(gr *group) bool { return gr.prefers(g) }); i >= 0 {
 		return i
 	}
 	return len(p.match.groups)
+}
+
+// prefers is like holds, but g also has its id as an attribute.
+func (gr *group) prefers(g *agent) bool {
+	for i := range gr.tests {
+		t, subject := &gr.tests[i], g
+		if t.Name == agentid.Name {
+			subject = &agent{}
+			subject.attrs, _ = resource.NewAttributes(agentid.Attribute(string(g.id))) // after an error it has none, as in package batch
+		}
+
+		if !t.holds(subject) {
+			return false
+		}
+	}
+	return true
 }
 
 func (s *shape) hasPreference() bool { return len(s.Prefer) > 0 }

@@ -6,21 +6,22 @@ import (
 
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/internal/agentid"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/resource"
 )
 
-// agentAttribute tells agents apart in a queue, because host names need not be unique. A master does not know it.
-const agentAttribute = "proffer/agent"
+// agentAttribute tells agents apart in a queue, because host names need not be unique. A master knows it only in preferences.
+const agentAttribute = agentid.Name
 
 // OnAgent returns a constraint that only this agent meets, for the jobs of a [Scheduler].
 func OnAgent(id offer.AgentID) offer.Constraint {
-	return offer.Constraint{By: offer.ByAttribute, Name: agentAttribute, Is: offer.Equals, Value: "id-" + string(id)}
+	return offer.Constraint{By: offer.ByAttribute, Name: agentAttribute, Is: offer.Equals, Value: agentid.Attribute(string(id)).Text}
 }
 
 func withAgentAttribute(o msg.Offer) resource.Attributes {
-	own := resource.Attribute{Name: agentAttribute, Kind: resource.KindText, Text: OnAgent(o.Agent).Value}
+	own := agentid.Attribute(string(o.Agent))
 	if all, err := resource.NewAttributes(slices.AppendSeq([]resource.Attribute{own}, o.Attributes.All())...); err == nil {
 		return all
 	}

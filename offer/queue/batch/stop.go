@@ -1,16 +1,30 @@
 package batch
 
 import (
+	"slices"
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
 )
 
 // The queue may stop jobs for one with a higher priority. But it does not see free room that is not offered just now. So
-// its first wish only makes the line ask for all offers and keep them. The jobs that it still names after that are killed.
+// its first wish only makes the line ask for the leftovers again, and keep them while the wish lasts. The jobs that it still names after
+// that are killed.
 
 // stopDelay is the time in which a master offers all that is free.
 const stopDelay = 2 * time.Second
+
+// mayStopFor reports whether a job of these shapes may have a higher priority than a running one.
+func (l *line) mayStopFor(shapes []*shape) bool {
+	if l.all.cfg.Reclaim == 0 || len(l.ranAs) == 0 {
+		return false
+	}
+
+	return slices.ContainsFunc(shapes, func(sh *shape) bool {
+		first, _ := sh.jobs.Min()
+		return first.Priority > l.lowest
+	})
+}
 
 // watchStops makes the line fresh when the queue must be asked for stops, although no offer has come.
 func (l *line) watchStops() {
@@ -45,9 +59,9 @@ func (s *Scheduler) stop(l *line) {
 		}
 	}
 	switch {
-	case confirmed:
+	case confirmed, len(l.out.Stop) == 0:
 		l.stopAt = 0
-	case len(l.out.Stop) > 0 && l.stopAt == 0:
+	case l.stopAt == 0:
 		l.stopAt = s.now.Add(stopDelay)
 		l.wakeAt(l.stopAt)
 		l.asked.reviveWithin(0)

@@ -145,7 +145,7 @@ func portsCell(ports []int) string {
 // portFlag declares --port. Call add after the other needs are read.
 func portFlag(f *cli.Flags, spec *runner.Spec) (add func() error) {
 	var texts []string
-	f.Func("port", "exactly this `PORT` for the command, beside those of --ports. It finds it in $PORT0",
+	f.Func("port", "exactly this `PORT` for the command, before those of --ports. It finds it in $PORT0",
 		func(text string) error { texts = append(texts, text); return nil })
 	return func() error {
 		if len(texts) == 0 {

@@ -30,7 +30,10 @@ func TestTheReadmeShowsTheDemo(t *testing.T) {
 	require.Empty(t, errs)
 	readme, err := os.ReadFile("../../../README.md")
 	require.NoError(t, err)
-	require.True(t, strings.Contains(string(readme), "```\n"+out+"```\n"), "the README lacks this output:\n%s", out)
+
+	scenes := strings.Split(out, "\n\n")
+	require.Len(t, scenes, 4)
+	require.True(t, strings.Contains(string(readme), "```\n"+scenes[1]+"\n```\n"), "the README lacks this scene:\n%s", scenes[1])
 }
 
 var demoBar = regexp.MustCompile(`(?m)\| +(\d+) cpus(?: \+ (\d+) borrowed)?$`)

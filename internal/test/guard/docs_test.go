@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -131,12 +132,24 @@ func TestLinks(t *testing.T) {
 	}
 }
 
+// The cluster's pages have their own index. Other pages are in the library's index, or in CONTRIBUTING.md.
 func TestIndexListsEveryPage(t *testing.T) {
 	t.Chdir(projectRoot)
+	contributing, err := os.ReadFile("CONTRIBUTING.md")
+	require.NoError(t, err)
+
 	pages := manual(t)
 	for name := range pages {
-		if name != "README.md" && !strings.Contains(pages["README.md"], "]("+name+")") {
-			t.Errorf("docs/README.md has no link to %s", name)
+		index := "README.md"
+		if folder := path.Dir(name); folder != "." && path.Base(name) != index {
+			index = path.Join(folder, index)
+		}
+
+		target := strings.TrimPrefix(name, path.Dir(index)+"/")
+		isListed := strings.Contains(pages[index], "]("+target+")")
+		isForContributors := strings.Contains(string(contributing), "](docs/"+name+")")
+		if name != index && !isListed && !isForContributors {
+			t.Errorf("docs/%s has no link to %s", index, target)
 		}
 	}
 }

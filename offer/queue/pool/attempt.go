@@ -78,6 +78,9 @@ func (p *Pool) occupy(j *job, s *queue.Start) {
 	for _, id := range s.On {
 		p.agents[id].jobs[j] = struct{}{}
 	}
+
+	j.expendable = false
+	p.recount(j)
 }
 
 // clone returns a copy of s that shares no memory with it. It appends the agents to on.
@@ -108,6 +111,7 @@ func (p *Pool) requeue(now offer.Time, j *job) {
 		return
 	}
 	p.endAttempt(now, j)
+	p.recount(j)
 }
 
 // endAttempt is called when j no longer runs in the queue.

@@ -7,15 +7,23 @@ import (
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/offer/queue/internal/giveway"
+	"github.com/proffer-go/proffer/role"
 )
 
-// job is a job that has not ended. Only the queue has its description, so that no copy is outdated by Update.
+// job is a job that has not ended. The queue has its description.
 type job struct {
 	id         queue.JobID
 	submission uint64 // see queue.Start.Submission. 0 for an attempt that was restored without it: any start counts
 	byDo       bool   // only its function ends an attempt
 	waiters    []*waiter
 	attempt
+
+	// For MaxJobs:
+	role       role.Name
+	priority   int
+	expendable bool // it is a call of Do without its own id, and has never started
+	entry      giveway.Entry[*job]
 }
 
 // maxSubmission keeps a wrong status from letting the numbers wrap around.
@@ -38,6 +46,7 @@ func (p *Pool) Submit(j queue.Job) error {
 }
 
 func (p *Pool) submit(now offer.Time, j *job, spec *queue.Job) error {
+	j.expendable = j.byDo && spec.ID == ""
 	for spec.ID == "" {
 		p.named++
 		var text [21]byte
@@ -45,17 +54,39 @@ func (p *Pool) submit(now offer.Time, j *job, spec *queue.Job) error {
 			spec.ID = id
 		}
 	}
-	err := p.queue.Submit(now, *spec)
-	if err == nil {
-		j.id, j.submission, p.jobs[spec.ID] = spec.ID, p.nextSubmission(), j
+
+	var displaced *job
+	if p.isFullFor(spec) {
+		var found bool
+		if displaced, found = p.overflow.Choose(spec.Role); !found {
+			return fmt.Errorf("submit job %q: %w", spec.ID, p.errFull())
+		}
 	}
-	return err
+
+	if err := p.queue.Submit(now, *spec); err != nil {
+		return err
+	}
+	if displaced != nil { // only now, because an invalid job must displace nothing
+		p.displace(now, displaced)
+	}
+
+	j.id = spec.ID
+	j.submission = p.nextSubmission()
+	p.jobs[j.id] = j
+	p.describe(j, spec)
+	return nil
 }
 
 // Update replaces a job that has not ended; see [queue.Queue.Update]. Use it to release a job from [queue.Job.Hold], or
 // to change its priority. The change also counts if the job runs again.
 func (p *Pool) Update(j queue.Job) error {
-	return p.change(func(now offer.Time) error { return p.queue.Update(now, j) })
+	return p.change(func(now offer.Time) error {
+		err := p.queue.Update(now, j)
+		if err == nil {
+			p.describe(p.jobs[j.ID], &j)
+		}
+		return err
+	})
 }
 
 // Cancel removes a job. Calls of [Pool.Wait] and [Pool.Do] that wait for it return an error that wraps context.Canceled.
@@ -82,6 +113,7 @@ func (p *Pool) Cancel(id queue.JobID) error {
 func (p *Pool) remove(now offer.Time, j *job) {
 	_ = p.queue.Cancel(now, j.id)
 	delete(p.jobs, j.id)
+	p.overflow.Remove(&j.entry)
 	p.endAttempt(now, j)
 	j.failWaiters(nil)
 }
@@ -125,12 +157,16 @@ func (p *Pool) restore(now offer.Time, st queue.Status) error {
 			return fmt.Errorf("restore job %q: %w", st.Job.ID, err)
 		}
 	}
+	if p.isFullFor(&st.Job) {
+		return fmt.Errorf("restore job %q: %w", st.Job.ID, p.errFull())
+	}
 	if err := p.queue.RestoreStatus(now, st); err != nil {
 		return err
 	}
 	p.submissions = max(p.submissions, min(st.Submission, maxSubmission))
 	j := &job{id: st.Job.ID, submission: st.Submission}
 	p.jobs[j.id] = j
+	p.describe(j, &st.Job)
 	if st.State == queue.Waiting {
 		j.submission = cmp.Or(j.submission, p.nextSubmission())
 		return nil

@@ -1,0 +1,48 @@
+package pool
+
+import (
+	"fmt"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/offer/queue/internal/giveway"
+)
+
+// This file applies queue.Config.MaxJobs. Package giveway chooses who gives way.
+
+const defaultMaxJobs = 10_000_000
+
+// isFullFor reports whether there is no place for a new job. If its id or its role is wrong, the queue has the better error.
+func (p *Pool) isFullFor(spec *queue.Job) bool {
+	return len(p.jobs) >= p.maxJobs && p.jobs[spec.ID] == nil && spec.Role != ""
+}
+
+func (p *Pool) errFull() error {
+	return fmt.Errorf("the queue already has %d jobs, and Config.MaxJobs allows no more: %w", len(p.jobs), queue.ErrTooMany)
+}
+
+// displace ends a call that gives way. It has never started, so its first waiter is the call of Do.
+func (p *Pool) displace(now offer.Time, j *job) {
+	j.waiters[0].fail(fmt.Errorf("job %q: %w", j.id, giveway.Err))
+	j.waiters = j.waiters[1:]
+	p.remove(now, j)
+}
+
+// describe is called when the queue has accepted a description of j.
+func (p *Pool) describe(j *job, spec *queue.Job) {
+	j.role = spec.Role
+	j.priority = spec.Priority
+	p.recount(j)
+}
+
+// recount records whether j waits or runs.
+func (p *Pool) recount(j *job) {
+	state := giveway.Waiting
+	if j.runs() {
+		state = giveway.Running
+	} else if j.expendable {
+		state = giveway.Expendable
+	}
+
+	p.overflow.Set(&j.entry, j.role, giveway.Job[*job]{Owner: j, State: state, Priority: j.priority, Number: j.submission})
+}

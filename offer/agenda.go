@@ -78,7 +78,7 @@ func (cy *cycle) mayLineUp() bool {
 	}
 
 	hasOtherOrder := a.hasFixedOrder() || a.lender.lentAgents > 0 || a.putsScarceLast()
-	return !hasOtherOrder && !a.anyListed(a.order.ListedClients(), (*client).hasPreferences) // these take room on agents that no list has reached
+	return !hasOtherOrder && !a.anyListed(a.wishing, (*client).hasPreferences) // these take room on agents that no list has reached
 }
 
 // anyListed reports whether a listed client of a set passes a test.

@@ -50,12 +50,20 @@ func (cy *cycle) leftoverTakers() (takers amount.Set) {
 		return nil
 	}
 
-	for i := range a.order.ListedClients().All() {
-		if a.clients.list[i].wantsLeftovers() {
+	for i := range a.wishing.All() {
+		if a.order.IsListed(i) && a.clients.list[i].wantsLeftovers() {
 			takers.Add(i)
 		}
 	}
 	return takers
+}
+
+// countWishes is called after the hint of c has changed.
+func (a *Allocator) countWishes(c *client) {
+	a.wishing.Drop(c.index)
+	if c.hint != nil && (c.hint.Leftovers || c.hasPreferences()) {
+		a.wishing.Add(c.index)
+	}
 }
 
 // offerLeftover offers the rest of g to c if all gates pass, and reports whether it did. It is an offer of its own, because one for a gang

@@ -26,6 +26,7 @@
 //   - SET_HINT lists a scheduler's waiting tasks: unit and count, and up to eight shapes, with 24 further ones in "more". The offers of this
 //     subscription then have keeps_room. Each shape may have a time_limit. An offer with a time_limit is for backfill: a task's
 //     max_completion_time and grace period must fit into it. Send the call only if the answer to SUBSCRIBE has the header Proffer-Hints.
+//     The fields prefer, scarce_last and leftovers choose among agents.
 //   - GET_WAITING says how many tasks wait in each role of a framework, and why.
 //   - Offer constraints can also require amounts.
 //   - With "wait": true beside "type", the master answers a call for a reservation or a volume only when the agent has stored the change.

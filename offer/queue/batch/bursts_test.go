@@ -160,6 +160,21 @@ func TestBurstsAreSharedByWeight(t *testing.T) {
 	}
 }
 
+func TestDeclinedLeftoversCostNoShare(t *testing.T) {
+	c := newSite(t, withV2, offertest.WithAgents(1, "cpus:8;mem:4096"))
+	a, b := c.tenant("a", batch.Config{}), c.tenant("b", batch.Config{})
+	c.Advance(settled)
+
+	habits["volume"].before(a)
+	a.submit(queue.Job{ID: "too large"}, "cpus:64", 0)
+	c.Advance(300 * time.Millisecond) // a scheduler ends its refusals at most five times a second
+
+	a.burst(habit{}, 8)
+	b.burst(habit{}, 8)
+	c.Advance(500 * time.Millisecond)
+	require.Equal(t, []int{4, 4}, []int{c.runningOf("a"), c.runningOf("b")})
+}
+
 // Each job of a burst prefers a random agent, or none. All agents have room for all jobs.
 func TestJobsGetThePreferredAgents(t *testing.T) {
 	for seed := range uint64(long.Or(t, 40, 6)) {
@@ -310,7 +325,7 @@ func TestGangsAndJobsGetTheirPortsUnderALimit(t *testing.T) {
 }
 
 func TestNoJobIsStoppedBesideFreeRoom(t *testing.T) {
-	c := newSite(t, withV2, offertest.WithAgents(1, "cpus:5;mem:1024"))
+	c := newSite(t, withV2, offertest.WithAgents(1, "cpus:4;mem:1024"), offertest.WithAgents(1, one))
 	b, other := c.tenant("b", reclaiming), c.plainTeam("other")
 	b.submit(queue.Job{ID: "long"}, two, 0)
 	b.submit(queue.Job{ID: "short"}, two, time.Second)

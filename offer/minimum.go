@@ -16,18 +16,21 @@ type restUse uint8
 const (
 	noRest       restUse = iota // the rules' minimum applies to it
 	restWithCPUs                // it has no minimum, but each of its tasks needs cpus
-	anyRest
+	anyRest                     // it has no minimum, and may need no cpus
+	ownMinimum                  // it has one of its own, which any rest may pass
 )
 
 // restUsers counts the clients of each restUse but noRest.
-type restUsers [anyRest + 1]int
+type restUsers [ownMinimum + 1]int
+
+func (users *restUsers) takeAnyRest() bool { return users[anyRest]+users[ownMinimum] > 0 }
 
 func (a *Allocator) restUseOf(c *client) restUse {
 	switch {
 	case c.minimum == nil:
 		return noRest
 	case len(*c.minimum) > 0:
-		return anyRest
+		return ownMinimum
 	case !c.listed():
 		return restWithCPUs // so that the counts do not change whenever it pauses
 	}
@@ -62,7 +65,7 @@ func (a *Allocator) countRestUse(c *client) {
 // isTooLittle reports whether no client can use b, which is a part of g.
 func (a *Allocator) isTooLittle(g *agent, b *amount.Bundle) bool {
 	users := &a.sched.restUsers
-	if users[anyRest] > 0 || a.isEnough(g, b) {
+	if users.takeAnyRest() || a.isEnough(g, b) {
 		return false
 	}
 	return users[restWithCPUs] == 0 || b.Res.Quantity("cpus") == 0
@@ -71,6 +74,44 @@ func (a *Allocator) isTooLittle(g *agent, b *amount.Bundle) bool {
 // tooLittle is isTooLittle for the free part of g. With the rules of Mesos the orders are read anyway.
 func (a *Allocator) tooLittle(g *agent) bool {
 	return !a.rules.LateWeightLost && a.isTooLittle(g, g.free)
+}
+
+// noteRoom records whether free, the free part of g, is more than a rest.
+func (a *Allocator) noteRoom(g *agent, free *amount.Bundle) {
+	cluster := &a.cluster
+	cluster.roomy.Drop(g.index)
+	cluster.roomyOrCPUs.Drop(g.index)
+
+	isRoomy := !free.Res.IsEmpty() && a.isEnough(g, free)
+	if isRoomy {
+		cluster.roomy.Add(g.index)
+	}
+	if isRoomy || a.sizes.In(&free.All, "cpus") > 0 {
+		cluster.roomyOrCPUs.Add(g.index)
+	}
+}
+
+// hasUnboundClients reports whether some client has no minimum at all.
+func (a *Allocator) hasUnboundClients() bool {
+	users := &a.sched.restUsers
+	return users[restWithCPUs]+users[anyRest] > 0
+}
+
+// worthKeeping returns the agents whose free room counts as idle for the keeper. A rest without cpus does not, or a full agent would seem
+// idle because of its disk. The result is read-only.
+func (a *Allocator) worthKeeping() amount.Set {
+	if a.hasUnboundClients() {
+		return a.cluster.roomyOrCPUs
+	}
+	return a.cluster.roomy
+}
+
+// withUsableRoom returns the agents on which a gang may find room. It is read-only.
+func (a *Allocator) withUsableRoom() amount.Set {
+	if a.hasUnboundClients() {
+		return a.cluster.open
+	}
+	return a.cluster.roomy
 }
 
 // setMinimum replaces the minimum of c. own means that it replaces the rules' minimum.

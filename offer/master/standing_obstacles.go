@@ -33,10 +33,14 @@ func newStandingReview(m *Machine) *standingReview {
 	return &standingReview{m: m, limits: newLimitReview(m)}
 }
 
+// mostHeld limits offer.Hint.Held.
+const mostHeld = 4 * offer.MaxShapes
+
+func isNamed(s offer.Shape) bool { return s.ID != 0 && s.Count > 0 }
+
 // hasNamedShapes reports whether a hint, which may be nil, asks for obstacles.
 func hasNamedShapes(h *offer.Hint) bool {
-	isNamed := func(s offer.Shape) bool { return s.ID != 0 && s.Count > 0 }
-	return h != nil && (slices.ContainsFunc(h.Shapes, isNamed) || slices.ContainsFunc(h.More, isNamed))
+	return h != nil && (slices.ContainsFunc(h.Shapes, isNamed) || slices.ContainsFunc(h.More, isNamed) || len(h.Held) > 0)
 }
 
 // obstaclesOf returns msg.Standing.Obstacles for f.
@@ -52,14 +56,14 @@ func (o *standingReview) obstaclesOf(f *framework) (list []msg.Obstacle) {
 
 	lastingLeft, passingLeft := standingBytes, passingBytes
 	for _, r := range o.waitingRoles(f) {
-		hint := f.hints[r]
-		for i, shape := range slices.Concat(hint.Shapes, hint.More) {
-			if shape.ID == 0 || shape.Count == 0 {
+		asking := o.askingShapes(f, r)
+		for i, shape := range slices.Concat(asking, f.hints[r].Held) {
+			if !isNamed(shape) {
 				continue
 			}
 
 			found, left := o.inspect().Lasting(f.info.ID, r, shape, mayRead), &lastingLeft
-			if found.Cause == "" && passingLeft > 0 {
+			if found.Cause == "" && i < len(asking) && passingLeft > 0 {
 				found, left = o.passing(f, r, shape, i == 0), &passingLeft
 			}
 
@@ -73,20 +77,30 @@ func (o *standingReview) obstaclesOf(f *framework) (list []msg.Obstacle) {
 	return list
 }
 
-// waitingRoles returns the roles of f that ask for offers for named shapes, sorted.
+// waitingRoles returns the roles of f in which named shapes wait, sorted.
 func (o *standingReview) waitingRoles(f *framework) (roles []role.Name) {
 	o.hints += len(f.hints)
 	for r, hint := range f.hints { // any order: the list is sorted
-		if !hasNamedShapes(hint) {
-			continue
-		}
-		if client, _ := o.m.alloc.ClientMetrics(f.info.ID, r); client.Listed {
+		if hasNamedShapes(hint) && (len(hint.Held) > 0 || o.asksForOffers(f, r)) {
 			roles = append(roles, r)
 		}
 	}
 
 	slices.Sort(roles)
 	return roles
+}
+
+func (o *standingReview) asksForOffers(f *framework, r role.Name) bool {
+	client, _ := o.m.alloc.ClientMetrics(f.info.ID, r)
+	return client.Listed
+}
+
+// askingShapes returns the shapes that want offers. Those of a suppressed role are out of date.
+func (o *standingReview) askingShapes(f *framework, r role.Name) []offer.Shape {
+	if !o.asksForOffers(f, r) {
+		return nil
+	}
+	return slices.Concat(f.hints[r].Shapes, f.hints[r].More)
 }
 
 // passing is like Inspector.Passing, but a limit comes first. For a role's first shape, msg.Standing.AtLimit names it already.
@@ -98,7 +112,7 @@ func (o *standingReview) passing(f *framework, r role.Name, shape offer.Shape, i
 
 	switch {
 	case at.Limited == "":
-		return o.inspect().Passing(f.info.ID, r, shape)
+		return o.inspect().Passing(f.info.ID, r, shape, isFirst)
 	case isFirst:
 		return msg.Obstacle{}
 	case at.AwaitsAgents:

@@ -26,7 +26,7 @@ type keys struct {
 	next    offer.Time     // when to look for jobs that are too large
 	seen    seenRoom
 
-	workersSince offer.Time // the number of workers has last changed then
+	workersSince offer.Time // the number of workers has last changed then, or the scheduler has first heard it
 }
 
 // key has the jobs with one key. It exists while there are some.
@@ -42,7 +42,6 @@ type keyTurn struct {
 	priority int        // as submitted; Job.Priority may be inherited
 	opened   offer.Time // its turn began then
 	leftOut  bool       // it seems that it can never start, so later jobs of its key may pass it
-	barrier  *obstacle  // why the master has said so, since its latest report; nil: only offers suggest it
 }
 
 // Workers come and go, and a deploy must not change the order of a key. So a job counts as unable to start only after keyPatience.
@@ -75,7 +74,7 @@ func (ks *keys) enter(j *job) {
 func (ks *keys) leave(j *job) {
 	if k := ks.byName[j.Key]; k != nil {
 		k.waiting, k.open = without(k.waiting, j), without(k.open, j)
-		j.leftOut, j.barrier = false, nil
+		j.leftOut = false
 		if j.isHeld(forKey) {
 			k.dropHeld(j)
 		}
@@ -200,12 +199,13 @@ func (ks *keys) leaveOutBarred(open []*job) (found bool) {
 		if !j.isHeld(forKey) {
 			since = min(since, max(j.opened, ks.since))
 		}
-		if o.cause == aboveLimit || now.Sub(since) >= keyPatience {
-			ks.leaveOut(j)
-			j.noteBarrier(now, o)
-			ks.session.warnOf(j, o) // while others use its key, it has no hint, and so no obstacle
-			found = true
+		if due := since.Add(keyPatience); o.cause != aboveLimit && now < due {
+			ks.next = min(ks.next, due)
+			continue
 		}
+
+		ks.leaveOut(j)
+		found = true
 	}
 	return found
 }
@@ -213,20 +213,6 @@ func (ks *keys) leaveOutBarred(open []*job) (found bool) {
 func (ks *keys) leaveOut(j *job) {
 	j.leftOut = true
 	ks.leftOut = append(ks.leftOut, j)
-}
-
-func (t *keyTurn) noteBarrier(now offer.Time, o obstacle) {
-	o.since = now
-	t.barrier = &o
-}
-
-// isBarred reports whether the master has lately said that a job, which is left out, can never start.
-func (ks *keys) isBarred(j *job) bool {
-	now := ks.session.now
-	if o := ks.session.obstacles.of(j); o.isLasting() {
-		j.noteBarrier(now, o)
-	}
-	return j.barrier != nil && now.Sub(j.barrier.since) < keyPatience
 }
 
 // touchMoved asks for another visit of the lines whose turns have changed, which may have happened during their own visit.
@@ -289,8 +275,8 @@ func (ks *keys) readmit() {
 	}
 	seen := map[string]bool{}
 	ks.leftOut = slices.DeleteFunc(ks.leftOut, func(j *job) bool {
-		if j.leftOut && !ks.isBarred(j) && ks.hasSeenRoom(j, seen) {
-			j.leftOut, j.barrier = false, nil
+		if j.leftOut && !ks.session.obstacles.of(j).isLasting() && ks.hasSeenRoom(j, seen) {
+			j.leftOut = false
 			ks.review(j)
 		}
 		return !j.leftOut
@@ -310,10 +296,6 @@ func (ks *keys) hasSeenRoom(j *job, seen map[string]bool) bool {
 
 // explain says why a job waits for its key.
 func (ks *keys) explain(j *job) string {
-	if j.barrier != nil {
-		return "waits: " + j.barrier.explain()
-	}
-
 	k := ks.byName[j.Key]
 	if first := slices.IndexFunc(k.waiting, func(w *job) bool { return !w.leftOut }); !ks.isFull(j) && first >= 0 {
 		return fmt.Sprintf("waits for its key %q: job %q comes first", j.Key, k.waiting[first].ID)

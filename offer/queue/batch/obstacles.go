@@ -168,45 +168,40 @@ func (s *Scheduler) warnOfObstacles() {
 	}
 
 	obs.next = 0
-	roles := map[role.Name]bool{}
-	for key, o := range obs.byShape { // any order
-		if o.cure != "" {
-			obs.next = s.now.Add(obstacleCheck)
-			roles[key.role] = true
-		}
-	}
-
 	latest := map[*cause]*job{}
-	for name := range roles { // any order: the numbers decide
-		for _, j := range s.lines.firstJobs(name) {
-			o := obs.of(j)
-			isAlarming := o.cause != nil && o.cure != "" && s.now.Sub(o.since) >= warnOfObstacle
-			if isAlarming && !s.lacksFunction(j) && (latest[o.cause] == nil || j.number > latest[o.cause].number) {
-				latest[o.cause] = j
-			}
+	for key, o := range obs.byShape { // any order: the numbers decide
+		if o.cure == "" {
+			continue
+		}
+
+		obs.next = s.now.Add(obstacleCheck)
+		if s.now.Sub(o.since) < warnOfObstacle {
+			continue
+		}
+
+		j := s.lines.firstJob(key)
+		if j != nil && !s.lacksFunction(j) && (latest[o.cause] == nil || j.number > latest[o.cause].number) {
+			latest[o.cause] = j
 		}
 	}
 
 	for _, j := range slices.SortedFunc(maps.Values(latest), byNumber) {
-		s.session.warnOf(j, obs.of(j))
+		o := obs.of(j)
+		s.warn("a job cannot start: "+o.text, "job", j.ID, "role", j.Role, "cause", o.explain()) // each text at most once a minute
 	}
 }
 
-// firstJobs returns the first waiting job of each shape of a role, in any order.
-func (ls *lines) firstJobs(name role.Name) (jobs []*job) {
-	l := ls.byRole[name]
+// firstJob returns the first waiting job of a shape, or nil.
+func (ls *lines) firstJob(key hintedShape) *job {
+	l := ls.byRole[key.role]
 	if l == nil {
 		return nil
 	}
 
-	for _, sh := range l.shapes {
-		first, _ := sh.jobs.Min()
-		jobs = append(jobs, first)
+	for _, sh := range slices.Concat(l.listing.first, l.listing.samples) {
+		if first, waits := sh.jobs.Min(); waits && sh.hinted.ID == key.id {
+			return first
+		}
 	}
-	return jobs
-}
-
-// warnOf logs each cause at most once a minute, however many jobs have it.
-func (s *session) warnOf(j *job, o obstacle) {
-	s.warn("a job cannot start: "+o.text, "job", j.ID, "role", j.Role, "cause", o.explain())
+	return l.held.firstJob(key.id)
 }

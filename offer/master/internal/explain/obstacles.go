@@ -240,15 +240,19 @@ func (in *Inspector) guaranteesExclude(r role.Name, s offer.Shape) bool {
 }
 
 // Passing returns why a shape without a lasting obstacle does not get free room. It returns the zero value if there is no such room, or
-// if nothing withholds it.
-func (in *Inspector) Passing(f offer.FrameworkID, r role.Name, s offer.Shape) msg.Obstacle {
+// if nothing withholds it. The shape alone would exceed no limit. isFirst says that no other shape of its hint comes before it.
+func (in *Inspector) Passing(f offer.FrameworkID, r role.Name, s offer.Shape, isFirst bool) msg.Obstacle {
 	found := in.survey(f, r, s)
 	members := max(s.Members, 1)
 	switch {
 	case found == nil:
 		return msg.Obstacle{}
 	case found.free >= members:
-		return in.withheld(f, r, found)
+		why := in.withheld(f, r, found)
+		if why.Cause == taskmeta.AtLimit && !isFirst { // the allocator speaks of an earlier shape, for which the rest of the limit is kept
+			why.Cause = taskmeta.FreeIsKept
+		}
+		return why
 	case found.freeForOthers >= members:
 		return msg.Obstacle{Cause: taskmeta.FreeIsReserved}
 	case found.closed != nil && found.closed.Ordered && found.closed.free.Contains(s.Unit):

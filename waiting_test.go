@@ -1,0 +1,404 @@
+package proffer_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/offer/queue/batch"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/transport/host"
+	"github.com/proffer-go/proffer/transport/stream"
+)
+
+// This file tests that a job starts on an idle worker, or says why it waits.
+
+// A yard has a server, its workers, and one scheduler.
+type yard struct {
+	*testing.T
+	server  *proffer.Cluster
+	jobs    *batch.Scheduler
+	submits bool // instead of calling Do
+
+	mu     sync.Mutex
+	starts map[queue.JobID][]string // the worker of each
+	log    strings.Builder
+}
+
+type chore struct {
+	Job queue.JobID
+	For time.Duration
+}
+
+const sweep proffer.Func[chore, bool] = "sweep"
+
+// yardDelay is the time of each write on the link after Join. It is longer than the master waits before it decides.
+const yardDelay = 4 * time.Millisecond
+
+// inYards runs a test with Do under Start, and with Submit after Join.
+func inYards(t *testing.T, cfg proffer.Config, test func(*yard)) {
+	t.Run("Do", func(t *testing.T) { inYard(t, cfg, test) })
+	t.Run("Submit", func(t *testing.T) {
+		inYard(t, cfg, func(y *yard) {
+			y.join()
+			y.submits = true
+			test(y)
+		})
+	})
+}
+
+func inYard(t *testing.T, cfg proffer.Config, test func(*yard)) {
+	synctest.Test(t, func(t *testing.T) {
+		y := &yard{T: t, starts: map[queue.JobID][]string{}}
+		y.server = start(t, cfg, y.logger())
+		y.jobs = y.server.Jobs()
+		test(y)
+	})
+}
+
+type slowConn struct{ net.Conn }
+
+func (c slowConn) Write(data []byte) (int, error) {
+	time.Sleep(yardDelay)
+	return c.Conn.Write(data)
+}
+
+func (y *yard) join() {
+	c, err := proffer.Join("127.0.0.1:1", nil, y.logger()) // it is never dialed
+	require.NoError(y, err)
+	y.Cleanup(func() { c.Close() })
+
+	c.SetTransport(stream.New(func(context.Context, msg.Node) (stream.Stream, error) {
+		here, there := net.Pipe()
+		go y.server.Transport().Serve(stream.Framed(slowConn{there}), "")
+		return stream.Framed(slowConn{here}), nil
+	}))
+	y.jobs = c.Jobs()
+	time.Sleep(2 * time.Second)
+}
+
+func (y *yard) logger() host.Option { return host.WithLogger(slog.New(slog.NewTextHandler(y, nil))) }
+
+func (y *yard) Write(line []byte) (int, error) {
+	y.mu.Lock()
+	defer y.mu.Unlock()
+	return y.log.Write(line)
+}
+
+func (y *yard) logged() string {
+	y.mu.Lock()
+	defer y.mu.Unlock()
+	return y.log.String()
+}
+
+func (y *yard) worker(name, resources string) { y.workerWith(sweep, name, resources) }
+
+func (y *yard) workerWith(f proffer.Func[chore, bool], name, resources string) {
+	run := func(ctx context.Context, c chore) (bool, error) {
+		y.mu.Lock()
+		y.starts[c.Job] = append(y.starts[c.Job], name)
+		y.mu.Unlock()
+
+		select {
+		case <-ctx.Done():
+		case <-time.After(c.For):
+		}
+		return true, nil
+	}
+
+	_, err := y.server.AddAgent(proffer.Agent{Name: name, Resources: resources}, f.Executor(run))
+	require.NoError(y, err)
+	time.Sleep(100 * time.Millisecond)
+}
+
+func (y *yard) quota(name role.Name, guarantees, limits string) {
+	require.NoError(y, y.server.SetQuota(y.Context(), name, guarantees, limits))
+}
+
+// begin returns at once.
+func (y *yard) begin(j queue.Job, needs string, d time.Duration) {
+	j.Needs = resource.MustParse(needs)
+	if !y.submits && j.Count <= 1 {
+		go sweep.Do(y.Context(), y.jobs, j, chore{j.ID, d})
+		return
+	}
+
+	data, err := json.Marshal(chore{j.ID, d})
+	require.NoError(y, err)
+	require.NoError(y, y.jobs.Submit(j, msg.TaskInfo{Executor: &msg.ExecutorInfo{ID: msg.ExecutorID(sweep)}, Data: data}))
+}
+
+// run is like begin, but gives the job time to start.
+func (y *yard) run(j queue.Job, needs string, d time.Duration) {
+	y.begin(j, needs, d)
+	time.Sleep(300 * time.Millisecond)
+}
+
+func (y *yard) on(id queue.JobID) []string {
+	y.mu.Lock()
+	defer y.mu.Unlock()
+	return y.starts[id]
+}
+
+func TestJobStartsOnWhateverIsFree(t *testing.T) {
+	for name, c := range map[string]struct{ worker, held, needs string }{
+		"beside a gpu":        {"cpus:2;mem:64;gpus:1", "cpus:1", "cpus:1"},
+		"without free memory": {"cpus:2;mem:64", "cpus:1;mem:64", "cpus:1"},
+		"without free cpus":   {"cpus:1;mem:64;lines:2", "cpus:1", "lines:1"},
+		"on a tiny worker":    {"cpus:2;mem:8", "cpus:1", "cpus:1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inYards(t, proffer.Config{}, func(y *yard) {
+				y.worker("w", c.worker)
+				y.run(queue.Job{ID: "first", Role: "ann"}, c.held, time.Hour)
+				y.run(queue.Job{ID: "too-large", Role: "cat"}, "cpus:9", 0) // its tenant looks at the rest in vain
+				y.run(queue.Job{ID: "second", Role: "bob"}, c.needs, time.Hour)
+				require.Len(y, y.on("second"), 1, y.jobs.Explain("second"))
+			})
+		})
+	}
+}
+
+func TestJobGoesOnlyToItsHostsAndItsFunction(t *testing.T) {
+	inYards(t, proffer.Config{}, func(y *yard) {
+		y.workerWith("mop", "a", "cpus:8")
+		y.worker("b", "cpus:8")
+		y.worker("c", "cpus:8")
+
+		var idOfC offer.AgentID
+		require.NoError(y, y.server.Master().Do(y.Context(), func(m *master.Machine) { idOfC = m.Agents()[2].Info.ID }))
+
+		for i, c := range []struct {
+			hosts []offer.AgentID
+			want  string
+		}{
+			{[]offer.AgentID{"b"}, "b"},
+			{[]offer.AgentID{"c"}, "c"},
+			{[]offer.AgentID{"a", "unknown", "b"}, "b"},
+			{[]offer.AgentID{idOfC}, "c"},
+			{[]offer.AgentID{"a", idOfC}, "c"},
+		} {
+			id := queue.JobID(fmt.Sprint(i))
+			y.run(queue.Job{ID: id, Role: "ann", Hosts: c.hosts}, "cpus:1", 0)
+			require.Equal(y, []string{c.want}, y.on(id), "%v: %s", c.hosts, y.jobs.Explain(id))
+		}
+	})
+}
+
+func TestBurstOfNewTenantsIsSharedByWeight(t *testing.T) {
+	inYards(t, proffer.Config{}, func(y *yard) {
+		y.worker("w", "cpus:8;gpus:1")
+		require.NoError(y, y.server.SetWeight(y.Context(), "bob", 3))
+
+		for _, burst := range []string{"new", "returning"} {
+			idOf := func(tenant role.Name, i int) queue.JobID { return queue.JobID(fmt.Sprint(burst, tenant, i)) }
+			for _, tenant := range []role.Name{"ann", "bob"} {
+				for i := range 8 {
+					y.begin(queue.Job{ID: idOf(tenant, i), Role: tenant}, "cpus:1", 2*time.Second)
+					time.Sleep(50 * time.Microsecond)
+				}
+			}
+			time.Sleep(time.Second)
+
+			running := map[role.Name]int{}
+			for i := range 8 {
+				running["ann"] += len(y.on(idOf("ann", i)))
+				running["bob"] += len(y.on(idOf("bob", i)))
+			}
+			require.Equal(y, map[role.Name]int{"ann": 2, "bob": 6}, running, burst)
+			time.Sleep(2 * time.Minute)
+		}
+	})
+}
+
+func TestJobThatCanNeverStartSaysSoAndBlocksNobody(t *testing.T) {
+	addLarge := func(y *yard) { y.worker("large", "cpus:16") }
+	for says, c := range map[string]struct {
+		job         queue.Job
+		needs       string
+		cause, cure func(*yard)
+	}{
+		"no worker is large enough: it needs cpus:5, and w has only cpus:4": {needs: "cpus:5", cure: addLarge},
+		"no worker meets its Constraints or Hosts":                          {job: queue.Job{Hosts: []offer.AgentID{"large"}}, needs: "cpus:1", cure: addLarge},
+		"there are too few workers for it: they can hold 1 of its 2":        {job: queue.Job{Count: 2, Apart: true}, needs: "cpus:1", cure: addLarge},
+		"it exceeds the limit of role ann, which is cpus:2": {
+			needs: "cpus:3",
+			cause: func(y *yard) { y.quota("ann", "", "cpus:2") },
+			cure:  func(y *yard) { y.quota("ann", "", "") },
+		},
+		"guarantees of other roles leave too little": {
+			needs: "cpus:3",
+			cause: func(y *yard) { y.quota("cat", "cpus:2", "") },
+			cure:  func(y *yard) { y.quota("cat", "cpus:1", "") },
+		},
+		"reservations of other roles leave too little": {
+			needs: "cpus:5",
+			cause: func(y *yard) { y.worker("owned", "cpus:1;cpus(cat):8") },
+			cure:  addLarge,
+		},
+	} {
+		t.Run(says[:24], func(t *testing.T) {
+			inYards(t, proffer.Config{}, func(y *yard) {
+				y.worker("w", "cpus:4")
+				y.run(queue.Job{ID: "whole", Role: "bob"}, "cpus:4", 0) // so offers have had room
+				if c.cause != nil {
+					c.cause(y)
+				}
+
+				stuck := c.job
+				stuck.ID, stuck.Role, stuck.Key = "stuck", "ann", "key"
+				y.run(stuck, c.needs, 0)
+				require.Contains(y, y.jobs.Explain("stuck"), "waits: "+says)
+				require.True(y, y.jobs.Why("stuck").Never)
+
+				y.run(queue.Job{ID: "keyed", Role: "bob", Key: "key"}, "cpus:1", 0)
+				y.run(queue.Job{ID: "own", Role: "ann"}, "cpus:1", 0)
+				require.Len(y, y.on("own"), 1, y.jobs.Explain("own"))
+
+				time.Sleep(50 * time.Second)
+				require.Contains(y, y.logged(), says)
+
+				time.Sleep(30 * time.Second)
+				require.Len(y, y.on("keyed"), 1, y.jobs.Explain("keyed"))
+				require.LessOrEqual(y, strings.Count(y.logged(), "a job cannot start"), 2)
+
+				c.cure(y)
+				time.Sleep(time.Second)
+				require.NotEmpty(y, y.on("stuck"), y.jobs.Explain("stuck"))
+			})
+		})
+	}
+}
+
+func TestJobWithoutAnyWorkerSaysSo(t *testing.T) {
+	inYards(t, proffer.Config{}, func(y *yard) {
+		y.run(queue.Job{ID: "x", Role: "ann"}, "cpus:1", 0)
+		require.Contains(y, y.jobs.Explain("x"), "waits: no worker has joined")
+
+		time.Sleep(50 * time.Second)
+		require.Contains(y, y.logged(), "a job cannot start: no worker has joined")
+	})
+}
+
+func TestExplainNamesTheRuleThatHoldsAJobBack(t *testing.T) {
+	hold := func(y *yard, name role.Name, needs string) {
+		y.run(queue.Job{ID: "holder", Role: name, Key: "key"}, needs, time.Hour)
+	}
+
+	for says, cause := range map[string]func(*yard){
+		"all workers are busy": func(y *yard) { hold(y, "bob", "cpus:4") },
+		"role ann would exceed its limit": func(y *yard) {
+			y.quota("ann", "", "cpus:2")
+			hold(y, "ann", "cpus:2")
+		},
+		"the free room is held back for guarantees": func(y *yard) {
+			y.quota("cat", "cpus:2", "")
+			hold(y, "bob", "cpus:2")
+		},
+		"the free room belongs to reservations": func(y *yard) {
+			hold(y, "bob", "cpus:4")
+			y.worker("owned", "cpus(cat):8")
+		},
+		"the free room is kept for another job": func(y *yard) {
+			hold(y, "ann", "cpus:3")
+			y.run(queue.Job{ID: "large", Role: "bob"}, "cpus:4", 0)
+		},
+		"an operator has closed a worker that it needs: w was deactivated": func(y *yard) {
+			require.NoError(y, y.server.Master().Operate(y.Context(), "", msg.DeactivateAgent{Agent: y.firstAgent()}))
+		},
+	} {
+		t.Run(says[:20], func(t *testing.T) {
+			inYards(t, proffer.Config{}, func(y *yard) {
+				y.worker("w", "cpus:4")
+				cause(y)
+
+				y.run(queue.Job{ID: "x", Role: "ann"}, "cpus:1", 0)
+				require.Contains(y, y.jobs.Explain("x"), "waits: "+says)
+				require.False(y, y.jobs.Why("x").Never)
+			})
+		})
+	}
+}
+
+func (y *yard) firstAgent() (id offer.AgentID) {
+	require.NoError(y, y.server.Master().Do(y.Context(), func(m *master.Machine) { id = m.Agents()[0].Info.ID }))
+	return id
+}
+
+func TestJobThatOnlyWaitsKeepsItsTurnForAKey(t *testing.T) {
+	inYard(t, proffer.Config{}, func(y *yard) {
+		y.worker("w", "cpus:4")
+		y.quota("cat", "cpus:1", "")
+		y.run(queue.Job{ID: "long", Role: "bob"}, "cpus:2", 3*time.Minute)
+		y.run(queue.Job{ID: "first", Role: "ann", Key: "key"}, "cpus:2", 0)
+		y.run(queue.Job{ID: "second", Role: "cat", Key: "key"}, "cpus:1", 0)
+
+		time.Sleep(2 * time.Minute)
+		require.Empty(y, y.on("second"))
+		require.NotContains(y, y.logged(), "cannot start")
+	})
+}
+
+func TestSubmittedJobWaitsWhileItsRoleIsRefused(t *testing.T) {
+	var hasPaid atomic.Bool
+	authorize := func(r master.Request) error {
+		if r.Role == "ann" && !hasPaid.Load() {
+			return errors.New("it has not paid")
+		}
+		return nil
+	}
+
+	inYard(t, proffer.Config{Adjust: func(c *master.Config) { c.Authorize = authorize }}, func(y *yard) {
+		y.submits = true
+		y.worker("w", "cpus:4")
+		y.begin(queue.Job{ID: "refused", Role: "ann"}, "cpus:1", 0)
+		y.run(queue.Job{ID: "other", Role: "bob"}, "cpus:1", 0)
+
+		require.Len(y, y.on("other"), 1)
+		require.Regexp(y, "refuses the role.*it has not paid", y.jobs.Explain("refused"))
+		require.Regexp(y, "refuses the role.*it has not paid", y.logged())
+
+		hasPaid.Store(true)
+		time.Sleep(time.Minute)
+		require.Len(y, y.on("refused"), 1)
+	})
+}
+
+func TestSubmittedJobEndsAfterAwaitFunction(t *testing.T) {
+	for _, patience := range []time.Duration{10 * time.Second, -1} {
+		var last atomic.Pointer[msg.TaskStatus]
+		cfg := batch.Config{AwaitFunction: patience, Ended: func(_ queue.JobID, s msg.TaskStatus) { last.Store(&s) }}
+
+		inYard(t, proffer.Config{Jobs: cfg}, func(y *yard) {
+			y.submits = true
+			y.workerWith("mop", "w", "cpus:4")
+			y.run(queue.Job{ID: "x", Role: "ann"}, "cpus:1", 0)
+			require.Contains(y, y.jobs.Explain("x"), `waits: no worker has the function "sweep"`)
+
+			time.Sleep(3 * time.Minute)
+			require.Contains(y, y.logged(), "function that no worker has")
+			if patience < 0 {
+				require.Nil(y, last.Load())
+			} else {
+				require.Contains(y, last.Load().Message, "raise Config.Jobs.AwaitFunction")
+			}
+		})
+	}
+}

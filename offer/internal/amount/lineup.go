@@ -49,27 +49,39 @@ func (l *Lineup) Reset(free []int64, hashes []uint64, seed uint64) {
 
 // Next returns the next agents of a set that are not passed: at most n, and all equally full. The list is valid until the next call.
 func (l *Lineup) Next(n int, of Set) []Place {
-	list := l.found[:0]
+	l.found = l.found[:0]
+	latest := uint64(math.MaxUint64) // no later lot is among the first n
 
 	for agent := range l.fullest(of).All() {
-		p := l.placeOf(agent)
-		isTooLate := len(list) == n && !p.before(list[n-1])
-		if isTooLate || !l.passed.before(p) {
+		if l.lotOf(agent) > latest {
 			continue
 		}
 
-		if len(list) < n {
-			list = append(list, p)
+		l.insert(l.placeOf(agent), n)
+		if len(l.found) < n {
+			continue
 		}
-		at := len(list) - 1
-		for ; at > 0 && p.before(list[at-1]); at-- {
-			list[at] = list[at-1]
+		if l.hashes == nil { // all later agents have higher numbers
+			break
 		}
-		list[at] = p
+		latest = l.found[n-1].lot
+	}
+	return l.found
+}
+
+// insert adds p to the agents found, unless it is passed. Only the first n stay.
+func (l *Lineup) insert(p Place, n int) {
+	if !l.passed.before(p) {
+		return
 	}
 
-	l.found = list
-	return list
+	at := len(l.found)
+	l.found = append(l.found, p)
+	for ; at > 0 && p.before(l.found[at-1]); at-- {
+		l.found[at] = l.found[at-1]
+	}
+	l.found[at] = p
+	l.found = l.found[:min(len(l.found), n)]
 }
 
 // fullest returns the fullest agents of a set that are not passed.
@@ -114,14 +126,18 @@ func (l *Lineup) Pass(p Place) { l.passed = p }
 func (l *Lineup) IsPassed(agent int32) bool { return !l.passed.before(l.placeOf(agent)) }
 
 func (l *Lineup) placeOf(agent int32) Place {
-	p := Place{Agent: agent}
+	p := Place{Agent: agent, lot: l.lotOf(agent)}
 	if l.free != nil {
 		p.free = l.free[agent]
 	}
-	if l.hashes != nil {
-		p.lot = Mix(l.seed ^ l.hashes[agent])
-	}
 	return p
+}
+
+func (l *Lineup) lotOf(agent int32) uint64 {
+	if l.hashes == nil {
+		return 0
+	}
+	return Mix(l.seed ^ l.hashes[agent])
 }
 
 // Mix spreads every bit of x over the result.

@@ -28,13 +28,19 @@ func TestLineupFollowsASort(t *testing.T) {
 			}
 		}
 
+		lots := hashes
+		if seed%3 == 0 {
+			clear(hashes)
+			lots = nil
+		}
+
 		want := slices.Collect(agents.All())
 		slices.SortStableFunc(want, func(x, y int32) int {
 			return cmp.Or(cmp.Compare(free[x], free[y]), cmp.Compare(amount.Mix(seed^hashes[x]), amount.Mix(seed^hashes[y])))
 		})
 
 		var got []int32
-		lineup.Reset(free, hashes, seed)
+		lineup.Reset(free, lots, seed)
 		for list := lineup.Next(4, agents); len(list) > 0; list = lineup.Next(1+random.IntN(20), agents) {
 			list = list[:1+random.IntN(len(list))]
 			for _, p := range list {

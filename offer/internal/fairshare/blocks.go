@@ -11,6 +11,13 @@ import (
 // blockSize is the number of agents in one word of an amount.Set.
 const blockSize = 64
 
+// inBlocks reports whether the blocks sum up the room for w. They ignore the rare tasks without cpus. Otherwise one such task would keep
+// all full agents open, because these mostly have a rest of memory.
+func (w *Wish) inBlocks() bool {
+	const cpus = 0 // the number of that name
+	return w.Unit.Get(cpus) > 0
+}
+
 // block sums up the room of blockSize agents. Room only shrinks, so an outdated block hides none.
 type block struct {
 	unreserved summary
@@ -100,7 +107,9 @@ func (c *Cluster) beginSearches(clients []*Node) {
 	for _, client := range clients {
 		for _, w := range client.Wishes {
 			w.firstFree, w.firstPooled = 0, 0
-			c.smallest = amount.Lowest(&c.smallest, &w.Unit)
+			if w.inBlocks() {
+				c.smallest = amount.Lowest(&c.smallest, &w.Unit)
+			}
 		}
 	}
 
@@ -145,6 +154,9 @@ const (
 // nextPlace returns the first place, from this one on, that has room for a task of s. It returns len(c.Agents) if there is none.
 func (c *Cluster) nextPlace(s *search, from int, in scope) int {
 	w := s.wish
+	if !w.inBlocks() {
+		return c.nextPlaceWithoutBlocks(s, from, in)
+	}
 
 	for i := from / blockSize; i < len(c.blocks); i++ {
 		among := ^lowBits(from - i*blockSize)
@@ -167,6 +179,19 @@ func (c *Cluster) nextPlace(s *search, from int, in scope) int {
 		}
 		if b.outdated {
 			c.sumUp(i, b.unreserved.open|b.withPools.open)
+		}
+	}
+	return len(c.Agents)
+}
+
+// nextPlaceWithoutBlocks is like nextPlace, but tries each agent.
+func (c *Cluster) nextPlaceWithoutBlocks(s *search, from int, in scope) int {
+	for place := from; place < len(c.Agents); place++ {
+		isAllowed := s.wish.Only == nil || s.wish.places.Has(int32(place))
+		isInScope := in == allAgents || s.client.pooled.Has(int32(place))
+
+		if isAllowed && isInScope && c.Agents[place].hasRoom(s.client, &s.wish.Unit) {
+			return place
 		}
 	}
 	return len(c.Agents)

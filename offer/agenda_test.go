@@ -13,7 +13,7 @@ import (
 // Short lists of agents, and the agents that cycles remember, change no offer. The clusters are large enough to use both. In half of them
 // limits leave most agents free. The others are full, and large tasks keep agents idle.
 func TestSkipsChangeNoOfferInLargeClusters(t *testing.T) {
-	for seed := range uint64(long.OrMore(t, 300, long.Or(t, 24, 2))) {
+	for seed := range uint64(long.OrMore(t, 300, long.Or(t, 10, 3))) {
 		play := func(noSkips bool) *campus {
 			cfg := offer.Config{Seed: seed, Rules: offer.DefaultRules(offer.V2)}
 			c := newCampus(t, campusConfig{Config: cfg, silent: 10 * int(seed%3), varied: true, choosy: seed%5 == 4, noSkips: noSkips})
@@ -30,11 +30,14 @@ func TestSkipsChangeNoOfferInLargeClusters(t *testing.T) {
 				c.addHost()
 			}
 
-			for range long.Or(t, 8, 3) {
+			for range long.Or(t, 6, 3) {
 				for range 4 {
 					c.addUser()
 				}
-				c.run(time.Duration(long.Or(t, 10, 4)) * time.Second)
+				for range 20 {
+					c.run(250 * time.Millisecond)
+					c.ok(c.a.Check()) // it compares what is remembered with the agents and shapes
+				}
 				c.change()
 			}
 			return c

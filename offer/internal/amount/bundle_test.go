@@ -1,6 +1,7 @@
 package amount_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -33,8 +34,14 @@ func TestRememberedBundlesAreRight(t *testing.T) {
 func TestBundlesKeepTheDetailsOfDisks(t *testing.T) {
 	s := amount.NewSizes(nil, amount.Cutting{})
 
-	for _, text := range []string{"disk(a)[id:here]:10", "disk(a)[id:there]:10"} {
-		r := resource.MustParse(text)
-		require.Equal(t, r.String(), s.Common(r).Res.String())
+	for _, path := range []string{"here", "there"} {
+		disk := &resource.Disk{Persistence: &resource.Persistence{ID: "id"}, Volume: &resource.Volume{ContainerPath: path, Mode: resource.ReadWrite}}
+		volume := slices.Collect(resource.MustParse("disk(a):10").All())[0]
+		volume.Disk = disk
+		r, err := resource.New(volume)
+		require.NoError(t, err)
+
+		got := slices.Collect(s.Common(r).Res.All())[0]
+		require.Equal(t, path, got.Disk.Volume.ContainerPath)
 	}
 }

@@ -19,7 +19,8 @@ type choice struct {
 
 // begin makes x a choice of these agents.
 func (x *choice) begin(k *Keeper, agents amount.Set) {
-	x.k, x.list, x.lists = k, x.list[:0], 0
+	x.k, x.lists = k, 0
+	x.list = x.list[:0]
 	x.unlisted = append(x.unlisted[:0], agents...)
 
 	var free []int64
@@ -31,7 +32,8 @@ func (x *choice) begin(k *Keeper, agents amount.Set) {
 
 // only makes x a choice of just one agent.
 func (x *choice) only(g *agent) *choice {
-	x.list, x.unlisted = append(x.list[:0], g), x.unlisted[:0]
+	x.list = append(x.list[:0], g)
+	x.unlisted = x.unlisted[:0]
 	return x
 }
 

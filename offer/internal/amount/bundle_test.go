@@ -1,7 +1,6 @@
 package amount_test
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -36,12 +35,19 @@ func TestBundlesKeepTheDetailsOfDisks(t *testing.T) {
 
 	for _, path := range []string{"here", "there"} {
 		disk := &resource.Disk{Persistence: &resource.Persistence{ID: "id"}, Volume: &resource.Volume{ContainerPath: path, Mode: resource.ReadWrite}}
-		volume := slices.Collect(resource.MustParse("disk(a):10").All())[0]
+		volume := firstOf(resource.MustParse("disk(a):10"))
 		volume.Disk = disk
 		r, err := resource.New(volume)
 		require.NoError(t, err)
 
-		got := slices.Collect(s.Common(r).Res.All())[0]
+		got := firstOf(s.Common(r).Res)
 		require.Equal(t, path, got.Disk.Volume.ContainerPath)
 	}
+}
+
+func firstOf(r resource.Resources) resource.Resource {
+	for e := range r.All() {
+		return e
+	}
+	return resource.Resource{}
 }

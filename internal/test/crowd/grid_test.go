@@ -2,6 +2,7 @@ package crowd
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -106,20 +107,33 @@ func meanCPUs(requests []request, from, until time.Duration) map[role.Name]float
 	return held
 }
 
+// isCritical reports whether rounding decides the most: there is about one slot for each tenant, and the heavy one is due less than two.
+func (c cell) isCritical() bool {
+	hasOneSlotEach := gridSlots-1 <= c.tenants && c.tenants <= gridSlots+1
+	return hasOneSlotEach && c.weight == 2
+}
+
 // docs/roles.md: weights hold over time, within about a fifth.
 func TestWeightsHoldAtEveryNumberOfTenants(t *testing.T) {
+	critical := slices.DeleteFunc(allCells(), func(c cell) bool { return !c.isCritical() })
+
+	// On a cluster the whole grid takes minutes, so it needs PROFFER_TESTS=long-and-more.
 	for _, test := range []struct {
 		name  string
 		front frontEnd
-		plain cell // the only one outside the long tests
+		plain cell
+		long  []cell
 	}{
-		{"queue", inQueue, cell{gridSlots - 1, 1, 10, true}},
-		{"pool", inPool, cell{gridSlots, 1, 2, true}},
-		{"Do", withDo, cell{gridSlots, 1, 2, false}},
-		{"frameworks", inFrameworks, cell{gridSlots, 1, 3, false}},
+		{"queue", inQueue, cell{gridSlots - 1, 1, 10, true}, allCells()},
+		{"pool", inPool, cell{gridSlots, 1, 2, true}, allCells()},
+		{"Do", withDo, cell{gridSlots + 1, 1, 2, false}, critical},
+		{"frameworks", inFrameworks, cell{gridSlots + 1, 1, 2, false}, critical},
 	} {
 		cells := []cell{test.plain}
-		if playsAll := long.Or(t, 1, 0) == 1; playsAll {
+		if isLong := long.Or(t, 1, 0) == 1; isLong {
+			cells = test.long
+		}
+		if isLongest := long.OrMore(t, 1, 0) == 1; isLongest {
 			cells = allCells()
 		}
 

@@ -50,6 +50,11 @@ func joinMembers(rows []taskRow) (joined []taskRow) {
 			launches[key] = append(launches[key], t)
 		}
 	}
+	if len(launches) == 0 {
+		return rows
+	}
+
+	joined = make([]taskRow, 0, len(rows))
 	for _, t := range rows {
 		key := t.launch()
 		if members := launches[key]; members != nil {

@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 	"unicode"
 	"unicode/utf16"
+	"unicode/utf8"
 
 	"github.com/proffer-go/proffer/resource"
 )
@@ -45,18 +45,48 @@ func printRows[R tableRow](o *operator, header string, rows []R) error {
 	return err
 }
 
+// columnGap is the least number of spaces between two cells.
+const columnGap = 2
+
+// writeTable needs no tabwriter, which is slow for the tasks of a large cluster.
 func writeTable[R tableRow](to io.Writer, header string, rows []R) error {
-	out := bufio.NewWriterSize(to, 64<<10) // a tabwriter writes each cell by itself
-	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, strings.ReplaceAll(header, " ", "\t"))
+	lines := make([][]string, 0, 1+len(rows))
+	lines = append(lines, strings.Split(header, " "))
 	for _, r := range rows {
 		cells := r.cells()
 		for i, c := range cells {
 			cells[i] = cmp.Or(printable(c), "-")
 		}
-		fmt.Fprintln(w, strings.Join(cells, "\t"))
+		lines = append(lines, cells)
 	}
-	return cmp.Or(w.Flush(), out.Flush())
+
+	widths := columnWidths(lines)
+	spaces := strings.Repeat(" ", slices.Max(widths)+columnGap)
+	out := bufio.NewWriterSize(to, 64<<10) // Flush returns its first error
+
+	for _, cells := range lines {
+		for i, c := range cells {
+			out.WriteString(c)
+			if i < len(cells)-1 {
+				out.WriteString(spaces[:widths[i]+columnGap-utf8.RuneCountInString(c)])
+			}
+		}
+		out.WriteByte('\n')
+	}
+	return out.Flush()
+}
+
+// columnWidths returns the characters of the widest cell in each column.
+func columnWidths(lines [][]string) (widths []int) {
+	for _, cells := range lines {
+		for i, c := range cells {
+			if i == len(widths) {
+				widths = append(widths, 0)
+			}
+			widths[i] = max(widths[i], utf8.RuneCountInString(c))
+		}
+	}
+	return widths
 }
 
 // printable writes control characters and invisible ones as Go does, so that a name cannot steer a terminal or forge a line.

@@ -309,8 +309,28 @@ func taskRows(state master.StateResult, waiting master.WaitingResult) (rows []ta
 			rows = append(rows, row)
 		}
 	}
-	slices.SortStableFunc(rows, func(a, b taskRow) int { return a.Since.Compare(b.Since) })
+	sortBySince(rows)
 	return rows
+}
+
+// sortBySince is a stable sort. It needs at most one swap for each row, because rows are large.
+func sortBySince(rows []taskRow) {
+	from := make([]int, len(rows)) // the index of the row that belongs here
+	for i := range from {
+		from[i] = i
+	}
+	slices.SortFunc(from, func(a, b int) int { return cmp.Or(rows[a].Since.Compare(rows[b].Since), a-b) })
+
+	for start := range rows { // follow each cycle of the permutation
+		at := start
+		for from[at] != start && from[at] != at {
+			next := from[at]
+			rows[at], rows[next] = rows[next], rows[at]
+			from[at] = at
+			at = next
+		}
+		from[at] = at
+	}
 }
 
 // frameworkRows returns what the rows of each framework have in common.

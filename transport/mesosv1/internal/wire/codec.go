@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 )
 
 // The content types of the two encodings.
@@ -43,6 +44,10 @@ type codec struct {
 	// Shared buffers for all objects that are being read.
 	openFields  []wireField
 	openMembers []member
+
+	// Only while a large text in JSON is read:
+	outline   outline
+	resources map[string]resource.Resources // by their text; most tasks and agents have the same few
 
 	objects []*Object // one for each level of nesting, for reuse
 	depth   int       // number of objects in use
@@ -115,14 +120,25 @@ func DecodeAs(content, name string, b []byte, f func(*Object)) error {
 		c.inner(TypeNamed(name), b, f)
 		return cmp.Or(c.err, c.unfit)
 	}
+	return c.readJSON(b, maxKept, f)
+}
+
+// readJSON reads a message in JSON. If it has more than large bytes, it gets an outline and a cache of resources.
+func (c *codec) readJSON(b []byte, large int, f func(*Object)) error {
 	if !utf8.Valid(b) {
 		return fmt.Errorf("%w: it is not UTF-8", ErrMalformed)
 	}
-	if !json.Valid(b) {
+
+	if len(b) > large {
+		c.outline = outlineOf(b)
+		c.resources = map[string]resource.Resources{}
+	}
+	if c.outline == nil && !json.Valid(b) {
 		var x json.RawMessage
 		return fmt.Errorf("%w: it is not JSON: %w", ErrMalformed, json.Unmarshal(b, &x))
 	}
-	value, _ := cut(b)
+
+	value, _ := c.outline.cut(b)
 	c.inner(nil, value, f)
 	return cmp.Or(c.err, c.unfit)
 }
@@ -205,7 +221,7 @@ func (o *Object) split(b []byte) {
 		return
 	}
 	start := len(o.openMembers)
-	members(b, func(name, value []byte) bool {
+	o.outline.members(b, func(name, value []byte) bool {
 		o.openMembers = append(o.openMembers, member{unquoted(name), value})
 		o.members = o.openMembers[start:]
 		return len(o.members) <= maxMembers

@@ -217,7 +217,7 @@ func each(b []byte, f func(i int, b []byte), c *codec) error {
 		return fmt.Errorf("a list is expected, not %.40s", b)
 	}
 	i := 0
-	items(b, func(b []byte) bool {
+	c.outline.items(b, func(b []byte) bool {
 		if string(b) != "null" {
 			f(i, b)
 		}

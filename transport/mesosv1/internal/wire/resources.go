@@ -14,9 +14,25 @@ import (
 // Resources is a list of resources. It is read in any format of docs/http.md §5, and written in the one that the framework understands.
 func Resources(o *Object, name string, v *resource.Resources) {
 	Own(o, name, May, !v.IsEmpty(), func(b []byte) (err error) {
-		*v, err = resource.DecodeJSON(asList(b))
+		*v, err = o.decodeResources(b)
 		return o.sense(name, err)
 	}, func() ([]byte, error) { return v.AppendJSON(nil, o.Form.resources()) })
+}
+
+// maxCachedResources limits codec.resources.
+const maxCachedResources = 1024
+
+func (c *codec) decodeResources(b []byte) (resource.Resources, error) {
+	if r, known := c.resources[string(b)]; known {
+		return r, nil
+	}
+
+	r, err := resource.DecodeJSON(asList(b))
+	hasRoom := c.resources != nil && len(c.resources) < maxCachedResources
+	if err == nil && hasRoom {
+		c.resources[string(b)] = r
+	}
+	return r, err
 }
 
 // sense stores an error about resources with a valid format but invalid content. See codec.unfit.

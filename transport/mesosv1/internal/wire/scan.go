@@ -64,11 +64,13 @@ func bracketEnd(b []byte) int {
 }
 
 // members calls each for the members of an object until it returns false.
-func members(b []byte, each func(name, value []byte) bool) {
+func members(b []byte, each func(name, value []byte) bool) { outline(nil).members(b, each) }
+
+func (x outline) members(b []byte, each func(name, value []byte) bool) {
 	for b = skipSpace(b[1:]); b[0] != '}'; {
 		var name, value []byte
 		name, b = cut(b)
-		value, b = cut(b[1:]) // after the colon
+		value, b = x.cut(b[1:]) // after the colon
 		if !each(name, value) {
 			return
 		}
@@ -79,10 +81,12 @@ func members(b []byte, each func(name, value []byte) bool) {
 }
 
 // items calls each for the values of a list until it returns false.
-func items(b []byte, each func(value []byte) bool) {
+func items(b []byte, each func(value []byte) bool) { outline(nil).items(b, each) }
+
+func (x outline) items(b []byte, each func(value []byte) bool) {
 	for b = skipSpace(b[1:]); b[0] != ']'; {
 		var value []byte
-		value, b = cut(b)
+		value, b = x.cut(b)
 		if !each(value) {
 			return
 		}

@@ -1,0 +1,59 @@
+package wire
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
+)
+
+func randomTasks(random *rand.Rand, count int) (r master.TasksResult) {
+	for i := range count {
+		id := msg.TaskID(fmt.Sprint("task-", i))
+		task := master.TaskReport{ID: id, Framework: "f", Agent: "a", Name: `a"]}\`[random.IntN(5):], State: msg.TaskRunning}
+		task.Resources = resource.MustParse(fmt.Sprintf("cpus:%d;mem:64;disk:5;ports:[80-%d]", 1+random.IntN(3), 80+random.IntN(3)))
+		task.Forwarded = msg.TaskStatus{Task: id, State: msg.TaskRunning, Data: make([]byte, random.IntN(300))}
+		r.Tasks = append(r.Tasks, task)
+	}
+	return r
+}
+
+// A large text has an outline and a cache of resources. They change no result and no error.
+func TestLargeTextsAreReadLikeSmallOnes(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 0))
+	read := func(text []byte, large int) (r master.TasksResult, fault string) {
+		c := &codec{reading: true}
+		err := c.readJSON(text, large, func(o *Object) { tasksResult(o, &r) })
+		return r, fmt.Sprint(err)
+	}
+
+	for round := range long.Or(t, 2000, 100) {
+		tasks := randomTasks(random, 6)
+		text, err := Encode(nil, Form{Master: &Address{}, Operator: true}, func(o *Object) { tasksResult(o, &tasks) })
+		require.NoError(t, err)
+
+		if random.IntN(2) == 0 {
+			var spaced bytes.Buffer
+			require.NoError(t, json.Indent(&spaced, text, " ", " "))
+			text = spaced.Bytes()
+		}
+		require.NotEmpty(t, outlineOf(text))
+
+		for range round % 3 {
+			text[random.IntN(len(text))] = text[random.IntN(len(text))]
+		}
+
+		want, wantFault := read(text, len(text)+1)
+		got, gotFault := read(text, 0)
+		require.Equal(t, wantFault, gotFault, "%s", text)
+		require.Equal(t, want, got, "%s", text)
+	}
+}

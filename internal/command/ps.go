@@ -13,6 +13,7 @@ import (
 	"github.com/proffer-go/proffer/internal/command/cli"
 	"github.com/proffer-go/proffer/internal/jobs/runner"
 	"github.com/proffer-go/proffer/internal/jobs/runs"
+	"github.com/proffer-go/proffer/internal/protocol/httpclient"
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
@@ -45,6 +46,8 @@ With names or ids it lists only these runs, also if they have ended. --json has 
 			if len(o.Args) > 0 {
 				return o.printNamed(hidden)
 			}
+
+			o.Ctx = httpclient.Brief(o.Ctx)
 			rows, err := o.tasks(only)
 			if err != nil {
 				return err

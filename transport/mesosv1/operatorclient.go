@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/protocol/httpclient"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
@@ -25,6 +26,10 @@ func (c *Client) Ask(ctx context.Context, call msg.OperatorCall) (master.Result,
 	if err != nil {
 		return nil, err
 	}
+
+	_, readsState := call.(msg.GetState)
+	q.Brief = readsState && httpclient.IsBrief(ctx)
+
 	answer, err := c.ask(ctx, q)
 	if err != nil {
 		return nil, err

@@ -80,6 +80,7 @@ type Form struct {
 	Operator   bool     // resources have the form for operators
 	Extended   bool     // offers and answers to operators have the fields that only Proffer knows
 	Shapes     bool     // the subscription has had a hint with shapes, so offers have the fields about kept room
+	Brief      bool     // tasks have no status that only repeats their state
 	NoCommands bool     // tasks have no command line, even with Extended
 	Master     *Address // address of the master for clients; nil: a client writes the message
 }

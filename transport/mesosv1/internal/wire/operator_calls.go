@@ -121,6 +121,7 @@ type OperatorCall struct {
 	Kind     string
 	Call     msg.OperatorCall // nil: one of unservedCalls
 	Extended bool             // the answer is to have the fields that only Proffer knows
+	Brief    bool             // see Form.Brief; only in JSON
 }
 
 // CallOf returns the request for a call. If the API has no such call, the error wraps ErrMalformed.
@@ -129,12 +130,12 @@ func CallOf(call msg.OperatorCall) (OperatorCall, error) {
 	if c, ok := call.(msg.ChangeAgent); ok {
 		of = reflect.TypeOf(c.Op)
 		if r, ok := c.Op.(reservation.Resize); ok && r.Grow.IsEmpty() {
-			return OperatorCall{operatorCalls["SHRINK_VOLUME"], "SHRINK_VOLUME", call, false}, nil
+			return OperatorCall{operatorKind: operatorCalls["SHRINK_VOLUME"], Kind: "SHRINK_VOLUME", Call: call, Extended: false}, nil
 		}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(operatorCalls)) { // GROW_VOLUME comes before SHRINK_VOLUME
 		if k := operatorCalls[kind]; k.of != nil && k.of == of {
-			return OperatorCall{k, kind, call, k.Answer != nil}, nil
+			return OperatorCall{operatorKind: k, Kind: kind, Call: call, Extended: k.Answer != nil}, nil
 		}
 	}
 	return OperatorCall{}, fmt.Errorf("%w: the API has no call for %T", ErrMalformed, call)
@@ -150,6 +151,7 @@ func DecodeOperatorCall(content string, b []byte) (c OperatorCall, err error) {
 		if c.operatorKind, known = operatorCalls[c.Kind]; known {
 			c.Call = c.operatorKind.call(o, strings.ToLower(c.Kind), nil)
 			Flag(o, "extended", &c.Extended)
+			Flag(o, "brief", &c.Brief)
 		} else if !slices.Contains(unservedCalls, c.Kind) {
 			o.fail("the type %.40q is not one of %s", c.Kind, strings.Join(slices.Sorted(maps.Keys(operatorCalls)), ", "))
 		}
@@ -170,12 +172,16 @@ func (c *OperatorCall) Encode(content string) ([]byte, error) {
 		if c.Extended {
 			Flag(o, "extended", &c.Extended)
 		}
+		if c.Brief && content == JSON {
+			Flag(o, "brief", &c.Brief)
+		}
 	})
 }
 
 // EncodeAnswer writes the answer to c.
 func (c *OperatorCall) EncodeAnswer(how Form, r master.Result) ([]byte, error) {
 	how.Extended = c.Extended
+	how.Brief = c.Brief
 	return EncodeAs("master.Response", nil, how, func(o *Object) {
 		Text(o, "type", &c.Kind, Must)
 		c.Answer(o, strings.ToLower(c.Kind), r)
@@ -303,4 +309,4 @@ func drainAgent(o *Object, c *msg.DrainAgent) {
 }
 
 // SubscribeCall subscribes an operator to the master's events.
-var SubscribeCall = OperatorCall{operatorCalls["SUBSCRIBE"], "SUBSCRIBE", msg.SubscribeEvents{}, true}
+var SubscribeCall = OperatorCall{operatorKind: operatorCalls["SUBSCRIBE"], Kind: "SUBSCRIBE", Call: msg.SubscribeEvents{}, Extended: true}

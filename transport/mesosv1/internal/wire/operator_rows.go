@@ -170,7 +170,11 @@ func TaskRow(o *Object, t *master.TaskReport) {
 	ID(o, "agent_id", &t.Agent, Must)
 	State(o, "state", &t.State, TaskStates, Must)
 	Resources(o, "resources", &t.Resources)
-	statuses := StatusesOf(t)
+
+	var statuses []msg.TaskStatus
+	if !o.Form.Brief || saysMoreThanState(&t.Forwarded) {
+		statuses = StatusesOf(t)
+	}
 	List(o, "statuses", &statuses, taskStatus)
 	if len(statuses) > 0 {
 		latest := statuses[len(statuses)-1]
@@ -202,6 +206,13 @@ func TaskRow(o *Object, t *master.TaskReport) {
 		}
 		TimeInfo(o, "launched_time", &t.Launched, May)
 	}
+}
+
+// saysMoreThanState reports whether a list of tasks may show something of s.
+func saysMoreThanState(s *msg.TaskStatus) bool {
+	hasTexts := s.Message != "" || s.Reason != ""
+	hasDetails := len(s.Labels) > 0 || len(s.Data) > 0
+	return hasTexts || hasDetails || s.State.Terminal()
 }
 
 // StatusesOf returns a list with the latest status of a task. A master does not keep older ones.

@@ -57,3 +57,42 @@ func TestLargeTextsAreReadLikeSmallOnes(t *testing.T) {
 		require.Equal(t, want, got, "%s", text)
 	}
 }
+
+func TestBriefAnswerLacksOnlyStatusesThatSayNothing(t *testing.T) {
+	statuses := []msg.TaskStatus{
+		{State: msg.TaskRunning},
+		{State: msg.TaskRunning, Message: "slow"},
+		{State: msg.TaskRunning, Reason: msg.ReasonReconciliation},
+		{State: msg.TaskRunning, Data: []byte("x")},
+		{State: msg.TaskRunning, Labels: []resource.Label{{Key: "k"}}},
+		{State: msg.TaskFinished},
+	}
+
+	var state master.StateResult
+	for _, status := range statuses {
+		status.Task = "t"
+		state.Tasks.Tasks = append(state.Tasks.Tasks, master.TaskReport{ID: "t", State: status.State, Forwarded: status})
+	}
+
+	ask := func(brief bool) []master.TaskReport {
+		asked, err := CallOf(msg.GetState{})
+		require.NoError(t, err)
+		asked.Brief = brief
+		text, err := asked.Encode(JSON)
+		require.NoError(t, err)
+
+		got, err := DecodeOperatorCall(JSON, text)
+		require.NoError(t, err)
+		text, err = got.EncodeAnswer(Form{Master: &Address{}}, state)
+		require.NoError(t, err)
+
+		answer, err := asked.DecodeAnswer(JSON, text)
+		require.NoError(t, err)
+		return answer.(master.StateResult).Tasks.Tasks
+	}
+
+	want := ask(false)
+	require.NotZero(t, want[0].Forwarded)
+	want[0].Forwarded = msg.TaskStatus{}
+	require.Equal(t, want, ask(true))
+}

@@ -1,6 +1,8 @@
 package offer_test
 
 import (
+	"fmt"
+	"hash/fnv"
 	"testing"
 	"time"
 
@@ -8,6 +10,8 @@ import (
 
 	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
 )
 
 // Short lists of agents, and the agents that cycles remember, change no offer. The clusters are large enough to use both. In half of them
@@ -46,6 +50,49 @@ func TestSkipsChangeNoOfferInLargeClusters(t *testing.T) {
 		plain := play(true)
 		require.Equal(t, plain.offers, play(false).offers, plain)
 	}
+}
+
+// The same holds while tasks end all the time, so that agents are kept idle and freed again, and refusals end.
+func TestSkipsChangeNoOfferInBusyClusters(t *testing.T) {
+	defer func(was bool) { *noSkips = was }(*noSkips)
+
+	for seed := range uint64(long.OrMore(t, 300, long.Or(t, 8, 2))) {
+		*noSkips = true
+		plain := playBusy(t, seed)
+
+		*noSkips = false
+		require.Equal(t, plain, playBusy(t, seed), "seed %d", seed)
+	}
+}
+
+// playBusy returns the digest of the offers. With an odd seed, limits leave most agents free.
+func playBusy(t *testing.T, seed uint64) uint64 {
+	w := newWorld(t, offer.Config{Seed: seed, Rules: offer.DefaultRules(offer.V2)})
+	p := &pinned{world: w, digest: fnv.New64a(), hints: true, users: map[offer.FrameworkID]*pinnedUser{}}
+	p.latency = 50 * time.Millisecond
+	for range 24 {
+		p.agent("cpus:4;mem:8192")
+	}
+
+	teams := []role.Name{"a", "b", "c"}
+	for i := 0; seed%2 == 1 && i < len(teams); i++ {
+		limit, err := quota.Parse(string(teams[i]), "", fmt.Sprint("cpus:", 8+p.random.IntN(12)))
+		p.ok(err)
+		p.ok(p.a.SetQuota(0, []quota.Config{limit}, true))
+	}
+
+	for i := range 12 {
+		u := p.newUser(offer.FrameworkID(fmt.Sprint("f", i)), teams[i%len(teams)])
+		u.lasts = p.between(time.Second, 5*time.Second)
+		p.after(time.Duration(i)*200*time.Millisecond, func() { p.join(u) })
+	}
+
+	length := time.Duration(long.Or(t, 10, 4)) * time.Second
+	for at := time.Duration(0); at < length; at += 200 * time.Millisecond {
+		p.after(at, func() { p.ok(p.a.Check()) })
+	}
+	p.play(offer.Time(length))
+	return p.digest.Sum64()
 }
 
 // Under the rules of Mesos, a look that was saved can also save a cycle, and so change the order of agents in all later ones.

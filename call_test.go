@@ -131,6 +131,18 @@ func TestATaskThatTheProgramRenamesKeepsItsJob(t *testing.T) {
 	})
 }
 
+// Such a task has no quiet start, whose label usually carries the facts.
+func TestAJobThatRunsAtMostOnceKnowsItsCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := start(t, proffer.Config{Jobs: batch.Config{AtMostOnce: true}})
+		addAgent(t, c, "a", describer)
+
+		got, err := describe.Do(t.Context(), c.Jobs(), queue.Job{ID: "j", Role: "ann"}, 0)
+		require.NoError(t, err)
+		require.Equal(t, proffer.Call{Job: "j", Role: "ann", Worker: "a", Attempt: 1, Waited: got.Waited}, got)
+	})
+}
+
 // A plain task is what a released caller sends, and a plain host.Func is what a released worker runs.
 func TestPeersWithoutCallOnlyLackTheNewFacts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 // This file has what a function learns about its call.
 
 const (
-	// StartLabel asks package batch for a Start. It becomes the label's value at each launch, such as "2 1500000000 shop/ann".
+	// StartLabel asks package batch for a Start. The function finds it in the label's value, such as "2 1500000000 shop/ann".
 	StartLabel = "proffer/start"
 	// HeaderPrefix begins the key of a label that is only for the task's function. Reports leave it out, like the task's Data.
 	HeaderPrefix = "proffer/header/"
@@ -37,10 +37,13 @@ type Start struct {
 	Waited  time.Duration
 }
 
-func isStart(l resource.Label) bool  { return l.Key == StartLabel }
-func isHeader(l resource.Label) bool { return strings.HasPrefix(l.Key, HeaderPrefix) }
+func isStart(l resource.Label) bool      { return l.Key == StartLabel }
+func isQuietStart(l resource.Label) bool { return l.Key == QuietStartLabel }
+func isHeader(l resource.Label) bool     { return strings.HasPrefix(l.Key, HeaderPrefix) }
 
 // SetStart writes s into the labels of a task, if it has a StartLabel. It replaces the slice, which other attempts share.
+//
+// If the task has a QuietStartLabel, s travels as its value instead. One more label would make an empty call about 4 % dearer.
 func SetStart(task *msg.TaskInfo, s Start) {
 	at := slices.IndexFunc(task.Labels, isStart)
 	if at < 0 {
@@ -48,6 +51,10 @@ func SetStart(task *msg.TaskInfo, s Start) {
 	}
 
 	task.Labels = slices.Clone(task.Labels)
+	if HasLabel(task.Labels, QuietStartLabel) {
+		task.Labels = slices.Delete(task.Labels, at, at+1)
+		at = slices.IndexFunc(task.Labels, isQuietStart)
+	}
 	task.Labels[at].Value = new(s.text())
 
 	if task.Name != s.Job && len(s.Job) <= longestFact {
@@ -69,7 +76,22 @@ func (s Start) text() string {
 	return string(text)
 }
 
-// StartOf returns what SetStart has written. For any other task only Job is set.
+// ForFunction returns a copy of the labels of a task, as its function gets them. A QuietStartLabel is only meant for the executor, but
+// a Start in it becomes a StartLabel.
+func ForFunction(labels []resource.Label) []resource.Label {
+	var seen []resource.Label
+	for _, l := range labels {
+		switch {
+		case !isQuietStart(l):
+			seen = append(seen, l)
+		case l.Value != nil && *l.Value != markValue:
+			seen = append(seen, resource.Label{Key: StartLabel, Value: l.Value})
+		}
+	}
+	return seen
+}
+
+// StartOf returns what SetStart has written, after ForFunction. For any other task only Job is set.
 func StartOf(task *msg.TaskInfo) Start {
 	s := Start{Job: task.Name}
 	for _, l := range task.Labels {

@@ -79,3 +79,11 @@ func (cy *cycle) offerLeftover(c *client, g *agent) bool {
 	cy.give(c, g, &v, p)
 	return true
 }
+
+// collectsOwnRoom reports whether g is kept for c, which holds an earlier offer of it. The task may fit into both parts together, but the
+// keeper counts only the free one.
+func (cy *cycle) collectsOwnRoom(c *client, g *agent) bool {
+	owner, isIdle := cy.a.keeper.IdleFor(g.index)
+	isHeld := func(o *offer) bool { return o.client == c && o.cycle != cy.number }
+	return isIdle && owner == c.index && slices.ContainsFunc(g.offers, isHeld)
+}

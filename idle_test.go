@@ -68,10 +68,11 @@ func playPool(t *testing.T, story *poolStory) {
 		p.addDueWorkers()
 		p.submitDueJobs()
 
-		elapsed := time.Since(p.began)
-		time.Sleep(elapsed.Truncate(time.Second) + time.Second - elapsed)
+		next := p.began.Add(time.Since(p.began).Truncate(time.Second) + time.Second)
+		time.Sleep(time.Until(next) - time.Second/4) // timers of whole seconds have had their effect
 		synctest.Wait()
 		p.judge()
+		time.Sleep(time.Until(next))
 	}
 
 	p.mu.Lock()

@@ -287,6 +287,36 @@ func TestJobThatCanNeverStartSaysSoAndBlocksNobody(t *testing.T) {
 	}
 }
 
+// The tenant has had room on both workers, so its queue believes that the gang will fit.
+func TestGangAboveItsLimitBlocksNoJobOfItsTenant(t *testing.T) {
+	inYards(t, proffer.Config{}, func(y *yard) {
+		y.worker("a", "cpus:1")
+		y.worker("b", "cpus:1")
+		y.quota("ann", "", "cpus:1")
+		y.run(queue.Job{ID: "gang", Role: "ann", Count: 2}, "cpus:1", 0)
+
+		for i, host := range []offer.AgentID{"a", "b", "a"} {
+			id := queue.JobID(fmt.Sprint(i))
+			y.run(queue.Job{ID: id, Role: "ann", Hosts: []offer.AgentID{host}}, "cpus:1", 0)
+			require.Len(y, y.on(id), 1, y.jobs.Explain(id))
+		}
+	})
+}
+
+func TestUrgentJobTakesRoomThatBecomesFreeInParts(t *testing.T) {
+	cfg := batch.Config{Queue: queue.Config{Reclaim: queue.ForPriority}}
+	inYard(t, proffer.Config{Jobs: cfg}, func(y *yard) {
+		y.worker("w", "cpus:4")
+		y.run(queue.Job{ID: "long"}, "cpus:2", time.Hour)
+		y.run(queue.Job{ID: "short"}, "cpus:1", 700*time.Millisecond)
+		y.run(queue.Job{ID: "urgent", Priority: 1}, "cpus:2", time.Hour)
+
+		time.Sleep(time.Second)
+		require.Len(y, y.on("urgent"), 1)
+		require.Equal(y, queue.Runs, y.jobs.Why("long").Cause)
+	})
+}
+
 func TestJobWithoutAnyWorkerSaysSo(t *testing.T) {
 	inYards(t, proffer.Config{}, func(y *yard) {
 		y.run(queue.Job{ID: "x", Role: "ann"}, "cpus:1", 0)

@@ -62,9 +62,11 @@ func (o *standingReview) obstaclesOf(f *framework) (list []msg.Obstacle) {
 				continue
 			}
 
-			found, left := o.inspect().Lasting(f.info.ID, r, shape, mayRead), &lastingLeft
+			found := o.inspect().Lasting(f.info.ID, r, shape, mayRead)
+			left := &lastingLeft
 			if found.Cause == "" && i < len(asking) && passingLeft > 0 {
-				found, left = o.passing(f, r, shape, i == 0), &passingLeft
+				found = o.passing(f, r, shape, asking[:i])
+				left = &passingLeft
 			}
 
 			if found.Cause != "" && *left > 0 {
@@ -104,7 +106,7 @@ func (o *standingReview) askingShapes(f *framework, r role.Name) []offer.Shape {
 }
 
 // passing is like Inspector.Passing, but a limit comes first. For a role's first shape, msg.Standing.AtLimit names it already.
-func (o *standingReview) passing(f *framework, r role.Name, shape offer.Shape, isFirst bool) msg.Obstacle {
+func (o *standingReview) passing(f *framework, r role.Name, shape offer.Shape, earlier []offer.Shape) msg.Obstacle {
 	var at msg.RoleAtLimit
 	if len(o.m.standings.limits) > 0 {
 		at = o.limits.barrier(f, r, shape)
@@ -112,8 +114,8 @@ func (o *standingReview) passing(f *framework, r role.Name, shape offer.Shape, i
 
 	switch {
 	case at.Limited == "":
-		return o.inspect().Passing(f.info.ID, r, shape, isFirst)
-	case isFirst:
+		return o.inspect().Passing(f.info.ID, r, shape, earlier)
+	case len(earlier) == 0:
 		return msg.Obstacle{}
 	case at.AwaitsAgents:
 		return msg.Obstacle{Cause: taskmeta.WorkersAwaited}

@@ -124,8 +124,8 @@ func (o obstacle) explain() string {
 	return text
 }
 
-// told takes the master's list, and reports whether it has a new lasting obstacle. It ignores causes of later releases.
-func (obs *obstacles) told(now offer.Time, list []msg.Obstacle) (anyNew bool) {
+// told takes the master's list, and returns the roles with a new lasting obstacle. It ignores causes of later releases.
+func (obs *obstacles) told(now offer.Time, list []msg.Obstacle) (roles []role.Name) {
 	old := obs.byShape
 	obs.byShape = make(map[hintedShape]obstacle, len(list))
 
@@ -138,7 +138,7 @@ func (obs *obstacles) told(now offer.Time, list []msg.Obstacle) (anyNew bool) {
 		if old[key].cause == o.cause {
 			o.since = old[key].since
 		} else if o.isLasting() {
-			anyNew = true
+			roles = append(roles, one.Role)
 		}
 		obs.byShape[key] = o
 
@@ -146,7 +146,7 @@ func (obs *obstacles) told(now offer.Time, list []msg.Obstacle) (anyNew bool) {
 			obs.next = now.Add(obstacleCheck)
 		}
 	}
-	return anyNew
+	return roles
 }
 
 // of returns the obstacle of a waiting job.

@@ -227,8 +227,9 @@ func (in *Inspector) guaranteesExclude(r role.Name, s offer.Shape) bool {
 		left := in.unreserved.Get(name) - in.unmetBelow[r].Get(name)
 		var own resource.Scalar // it counts even if the guarantees exceed the cluster
 		for above := r; above != ""; above = parentOf(above) {
-			unmet, ofSiblings := in.unmet(above).Get(name), in.unmetBelow[parentOf(above)].Get(name)
-			left -= ofSiblings - unmet
+			unmet := in.unmet(above).Get(name)
+			ofSiblings := in.unmetBelow[parentOf(above)].Get(name) - unmet
+			left -= ofSiblings
 			own = max(own, unmet-in.unmetBelow[above].Get(name))
 		}
 
@@ -240,25 +241,34 @@ func (in *Inspector) guaranteesExclude(r role.Name, s offer.Shape) bool {
 }
 
 // Passing returns why a shape without a lasting obstacle does not get free room. It returns the zero value if there is no such room, or
-// if nothing withholds it. The shape alone would exceed no limit. isFirst says that no other shape of its hint comes before it.
-func (in *Inspector) Passing(f offer.FrameworkID, r role.Name, s offer.Shape, isFirst bool) msg.Obstacle {
+// if nothing withholds it. The shape alone would exceed no limit. earlier has the shapes before it in its hint.
+func (in *Inspector) Passing(f offer.FrameworkID, r role.Name, s offer.Shape, earlier []offer.Shape) msg.Obstacle {
 	found := in.survey(f, r, s)
 	members := max(s.Members, 1)
 	switch {
 	case found == nil:
 		return msg.Obstacle{}
 	case found.free >= members:
-		why := in.withheld(f, r, found)
-		if why.Cause == taskmeta.AtLimit && !isFirst { // the allocator speaks of an earlier shape, for which the rest of the limit is kept
-			why.Cause = taskmeta.FreeIsKept
-		}
-		return why
+		return behind(earlier, in.withheld(f, r, found))
 	case found.freeForOthers >= members:
 		return msg.Obstacle{Cause: taskmeta.FreeIsReserved}
 	case found.closed != nil && found.closed.Ordered && found.closed.free.Contains(s.Unit):
 		return found.closed.obstacle()
 	}
 	return msg.Obstacle{}
+}
+
+// behind corrects the allocator's answer for a later shape, because it speaks of the first one that fits. The rest of a limit is kept for
+// that shape, and so is the room for a part of a gang.
+func behind(earlier []offer.Shape, why msg.Obstacle) msg.Obstacle {
+	isGang := func(s offer.Shape) bool { return s.Members > 1 }
+	behindLimit := why.Cause == taskmeta.AtLimit && len(earlier) > 0
+	behindGang := why.Cause == "" && slices.ContainsFunc(earlier, isGang)
+
+	if behindLimit || behindGang {
+		return msg.Obstacle{Cause: taskmeta.FreeIsKept}
+	}
+	return why
 }
 
 // withheld asks the allocator about the free room. In a crowd, later roles get the answer of an earlier one, unless it was about a limit.
@@ -333,7 +343,9 @@ func filterOf(s offer.Shape) func(offer.AgentSpec) bool {
 		_, isHost := slices.BinarySearch(hosts, agent.ID)
 		lacksVolume := func(id string) bool { return !hasVolume(agent.Total, id) }
 
-		return (isHost || len(hosts) == 0) && (len(s.Constraints) == 0 || match.Allows(agent)) && !slices.ContainsFunc(s.Volumes, lacksVolume)
+		isNamed := isHost || len(hosts) == 0
+		isMatched := len(s.Constraints) == 0 || match.Allows(agent)
+		return isNamed && isMatched && !slices.ContainsFunc(s.Volumes, lacksVolume)
 	}
 }
 

@@ -89,7 +89,7 @@ func copyOperation(op msg.Operation) msg.Operation {
 // CopyTask is like [Copy], but faster.
 func CopyTask(t msg.TaskInfo) msg.TaskInfo {
 	t.Data = bytes.Clone(t.Data)
-	t.Labels = copyEach(t.Labels, copyLabel)
+	t.Labels = copyLabels(t.Labels)
 	t.Unlimited = slices.Clone(t.Unlimited)
 	t.Command = copyRare(t.Command)
 	t.Check = copyRare(t.Check)
@@ -98,7 +98,7 @@ func CopyTask(t msg.TaskInfo) msg.TaskInfo {
 	if t.Executor != nil {
 		e := *t.Executor
 		e.Data = bytes.Clone(e.Data)
-		e.Labels = copyEach(e.Labels, copyLabel)
+		e.Labels = copyLabels(e.Labels)
 		e.Command = copyRare(e.Command)
 		t.Executor = &e
 	}
@@ -108,18 +108,23 @@ func CopyTask(t msg.TaskInfo) msg.TaskInfo {
 // CopyStatus is like [Copy], but faster.
 func CopyStatus(s msg.TaskStatus) msg.TaskStatus {
 	s.Data = bytes.Clone(s.Data)
-	s.Labels = copyEach(s.Labels, copyLabel)
+	s.Labels = copyLabels(s.Labels)
 	s.Networks = copyEach(s.Networks, Copy)
 	s.Healthy = copyRare(s.Healthy)
 	s.Check = copyRare(s.Check)
 	return s
 }
 
-func copyLabel(l resource.Label) resource.Label {
-	if l.Value != nil {
-		l.Value = new(*l.Value)
+func copyLabels(labels []resource.Label) []resource.Label {
+	labels = slices.Clone(labels)
+	values := make([]string, len(labels))
+	for i, l := range labels {
+		if l.Value != nil {
+			values[i] = *l.Value
+			labels[i].Value = &values[i]
+		}
 	}
-	return l
+	return labels
 }
 
 // copyRare copies a field that is mostly nil.

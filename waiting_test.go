@@ -289,17 +289,22 @@ func TestJobThatCanNeverStartSaysSoAndBlocksNobody(t *testing.T) {
 
 // The tenant has had room on both workers, so its queue believes that the gang will fit.
 func TestGangAboveItsLimitBlocksNoJobOfItsTenant(t *testing.T) {
-	inYards(t, proffer.Config{}, func(y *yard) {
+	cfg := batch.Config{Queue: queue.Config{Reclaim: queue.ForPriority}}
+	inYard(t, proffer.Config{Jobs: cfg}, func(y *yard) {
 		y.worker("a", "cpus:1")
-		y.worker("b", "cpus:1")
+		y.worker("b", "cpus:8;gpus:1")
 		y.quota("ann", "", "cpus:1")
 		y.run(queue.Job{ID: "gang", Role: "ann", Count: 2}, "cpus:1", 0)
+		y.run(queue.Job{ID: "on-a", Role: "ann"}, "cpus:1", 0)
+		time.Sleep(5 * time.Second)
+		y.run(queue.Job{ID: "on-b", Role: "ann", Hosts: []offer.AgentID{"b"}}, "cpus:0.5", 0)
 
-		for i, host := range []offer.AgentID{"a", "b", "a"} {
-			id := queue.JobID(fmt.Sprint(i))
-			y.run(queue.Job{ID: id, Role: "ann", Hosts: []offer.AgentID{host}}, "cpus:1", 0)
-			require.Len(y, y.on(id), 1, y.jobs.Explain(id))
-		}
+		y.submits = true // so that both come at once
+		y.begin(queue.Job{ID: "plain", Role: "ann"}, "cpus:1", 0)
+		y.run(queue.Job{ID: "gpu", Role: "ann"}, "cpus:1;gpus:1", 0)
+		time.Sleep(time.Second)
+		require.Len(y, y.on("plain"), 1, y.jobs.Explain("plain"))
+		require.Len(y, y.on("gpu"), 1, y.jobs.Explain("gpu"))
 	})
 }
 

@@ -76,7 +76,7 @@ type survey struct {
 
 	nearest, closed *inspected      // the worker that lacks least; one that would do, but is not offered
 	withRoom        []offer.AgentID // the first few that count in free
-	withheld        msg.Obstacle    // the latest answer of the allocator about these
+	commonGate      offer.Gate      // it withholds these from most roles; 0: none is known
 }
 
 // NewInspector returns an Inspector. awaits says that the master still waits for other workers.
@@ -249,7 +249,7 @@ func (in *Inspector) Passing(f offer.FrameworkID, r role.Name, s offer.Shape, ea
 	case found == nil:
 		return msg.Obstacle{}
 	case found.free >= members:
-		return behind(earlier, in.withheld(f, r, found))
+		return causeFor(s, earlier, in.ask(f, r, found))
 	case found.freeForOthers >= members:
 		return msg.Obstacle{Cause: taskmeta.FreeIsReserved}
 	case found.closed != nil && found.closed.Ordered && found.closed.free.Contains(s.Unit):
@@ -258,37 +258,38 @@ func (in *Inspector) Passing(f offer.FrameworkID, r role.Name, s offer.Shape, ea
 	return msg.Obstacle{}
 }
 
-// behind corrects the allocator's answer for a later shape, because it speaks of the first one that fits. The rest of a limit is kept for
-// that shape, and so is the room for a part of a gang.
-func behind(earlier []offer.Shape, why msg.Obstacle) msg.Obstacle {
+// causeFor interprets the allocator's verdict, which speaks of the first shape that fits into one agent. For a later shape, the rest of a
+// limit is kept for that one. And if a gang has room in all, but not by its hint, then a part of that room is kept.
+func causeFor(s offer.Shape, earlier []offer.Shape, v offer.Verdict) msg.Obstacle {
 	isGang := func(s offer.Shape) bool { return s.Members > 1 }
-	behindLimit := why.Cause == taskmeta.AtLimit && len(earlier) > 0
-	behindGang := why.Cause == "" && slices.ContainsFunc(earlier, isGang)
+	behindLimit := v.Gate == offer.GateLimit && len(earlier) > 0
+	aboutGang := v.Gate == offer.GateHint && (isGang(s) || slices.ContainsFunc(earlier, isGang))
 
-	if behindLimit || behindGang {
+	if behindLimit || aboutGang {
 		return msg.Obstacle{Cause: taskmeta.FreeIsKept}
 	}
-	return why
+	return obstacleAt(v)
 }
 
-// withheld asks the allocator about the free room. In a crowd, later roles get the answer of an earlier one, unless it was about a limit.
-func (in *Inspector) withheld(f offer.FrameworkID, r role.Name, found *survey) msg.Obstacle {
+// ask returns the allocator's most telling verdict on the free room. In a crowd, later roles get that of an earlier one, unless it was
+// about that role.
+func (in *Inspector) ask(f offer.FrameworkID, r role.Name, found *survey) offer.Verdict {
 	if in.gateLooks >= maxGateLooks {
-		return found.withheld
+		return offer.Verdict{Gate: found.commonGate}
 	}
 
-	var first msg.Obstacle
+	var v offer.Verdict
 	for _, id := range found.withRoom {
 		in.gateLooks++
-		if first = obstacleAt(in.alloc.Explain(f, r, id)); first.Cause != "" {
+		if v = in.alloc.Explain(f, r, id); obstacleAt(v).Cause != "" {
 			break
 		}
 	}
 
-	if first.Cause != taskmeta.AtLimit && first.Cause != taskmeta.FreeIsWithheld {
-		found.withheld = first
+	if v.Gate == offer.GateHeadroom || v.Gate == offer.GateKept || v.Gate == offer.GateHeld {
+		found.commonGate = v.Gate
 	}
-	return first
+	return v
 }
 
 // obstacleAt leaves out the allocator's sentences that may name another framework.

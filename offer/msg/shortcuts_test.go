@@ -111,7 +111,12 @@ func FuzzCodec(f *testing.F) {
 	require.NoError(f, err)
 	f.Add(launch)
 
-	deep := `"resources":[{"later":` + strings.Repeat("[", 60) + strings.Repeat("]", 60) + `,`
+	for _, number := range []string{"05", "0", "5.0", "-5", "9223372036854775808"} {
+		f.Add([]byte(`{"v":1,"type":"Decline","filters":{"refuse":` + number + `}}`))
+	}
+
+	const levels = 124 // too deep only together with the message around them
+	deep := `"resources":[{"later":` + strings.Repeat("[", levels) + strings.Repeat("]", levels) + `,`
 	f.Add(bytes.ReplaceAll(launch, []byte(`"resources":[{`), []byte(deep)))
 
 	f.Fuzz(func(t *testing.T, text []byte) { requireSameReading(t, new(msg.Codec), text) })

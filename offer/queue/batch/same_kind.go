@@ -14,8 +14,9 @@ func sameKind(x, y offer.Shape) bool {
 	sameAgents := slices.Equal(x.Hosts, y.Hosts) && slices.Equal(x.Avoid, y.Avoid)
 	sameFixtures := slices.Equal(x.Volumes, y.Volumes) && slices.Equal(x.Ports, y.Ports)
 	sameConstraints := sameGroups(x.Constraints, y.Constraints) && sameGroups(x.Prefer, y.Prefer)
+	samePlaces := sameAgents && sameFixtures && sameConstraints
 
-	return x.ID == y.ID && sameSize && sameTime && sameAgents && sameFixtures && sameConstraints
+	return x.ID == y.ID && sameSize && sameTime && samePlaces
 }
 
 func sameGroups(x, y []offer.ConstraintGroup) bool {

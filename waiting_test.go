@@ -391,6 +391,28 @@ func TestJobThatOnlyWaitsKeepsItsTurnForAKey(t *testing.T) {
 	})
 }
 
+// The offers of a new worker come sooner than the master's word that the jobs can start now.
+func TestKeyKeepsItsOrderWhenItsWorkerComes(t *testing.T) {
+	for _, smallJobs := range []int{0, 1} {
+		inYards(t, proffer.Config{}, func(y *yard) {
+			y.worker("w", "cpus:4")
+			y.run(queue.Job{ID: "first", Role: "bob", Key: "key"}, "cpus:8", time.Minute)
+			y.run(queue.Job{ID: "second", Role: "ann", Key: "key"}, "cpus:8", time.Minute)
+			for range smallJobs {
+				y.run(queue.Job{ID: "small", Role: "cat", Key: "key"}, "cpus:1", 0)
+			}
+
+			time.Sleep(100 * time.Second)
+			require.Len(y, y.on("small"), smallJobs)
+
+			y.worker("large", "cpus:16")
+			time.Sleep(time.Second)
+			require.Len(y, y.on("first"), 1, y.jobs.Explain("first"))
+			require.Empty(y, y.on("second"))
+		})
+	}
+}
+
 func TestSubmittedJobWaitsWhileItsRoleIsRefused(t *testing.T) {
 	var hasPaid atomic.Bool
 	authorize := func(r master.Request) error {

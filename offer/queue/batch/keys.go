@@ -35,6 +35,8 @@ type key struct {
 	waiting []*job          // in the order of submission
 	open    []*job          // those of them that are not on hold
 	held    map[*line][]int // the priorities of the others, by role, in rising order
+
+	lastAble uint64 // the number of the last waiting job that the master does not bar; 0: none
 }
 
 // keyTurn is what keys knows of a job.
@@ -67,6 +69,9 @@ func (ks *keys) enter(j *job) {
 	at, _ := slices.BinarySearchFunc(k.waiting, j, byNumber)
 	k.waiting = slices.Insert(k.waiting, at, j)
 	k.addHeld(j)
+	if !ks.isBarred(j) {
+		k.lastAble = max(k.lastAble, j.number)
+	}
 	ks.review(j)
 }
 
@@ -78,7 +83,29 @@ func (ks *keys) leave(j *job) {
 		if j.isHeld(forKey) {
 			k.dropHeld(j)
 		}
+		if j.number == k.lastAble {
+			ks.findLastAble(k)
+		}
 	}
+}
+
+// isBarred reports whether the master says that j can never start.
+func (ks *keys) isBarred(j *job) bool { return ks.session.obstacles.of(j).isLasting() }
+
+func (ks *keys) findLastAble(k *key) {
+	k.lastAble = 0
+	for _, j := range slices.Backward(k.waiting) {
+		if !ks.isBarred(j) {
+			k.lastAble = j.number
+			return
+		}
+	}
+}
+
+// blocksInVain reports whether j is barred, and a later job of its key is not. Barred jobs must not pass each other: their obstacle may
+// be gone, because offers come sooner than the master's word.
+func (ks *keys) blocksInVain(j *job) bool {
+	return j.number < ks.byName[j.Key].lastAble && ks.isBarred(j)
 }
 
 func (k *key) addHeld(j *job) {
@@ -186,12 +213,11 @@ func (ks *keys) review(changed *job) {
 	}
 }
 
-// leaveOutBarred leaves out the jobs of which the master says that they can never start. It reports whether there was a new one.
+// leaveOutBarred leaves out the jobs that block their key in vain. It reports whether there was a new one.
 func (ks *keys) leaveOutBarred(open []*job) (found bool) {
 	now := ks.session.now
 	for _, j := range open {
-		o := ks.session.obstacles.of(j)
-		if j.leftOut || !o.isLasting() {
+		if j.leftOut || !ks.blocksInVain(j) {
 			continue
 		}
 
@@ -199,7 +225,9 @@ func (ks *keys) leaveOutBarred(open []*job) (found bool) {
 		if !j.isHeld(forKey) {
 			since = min(since, max(j.opened, ks.since))
 		}
-		if due := since.Add(keyPatience); o.cause != aboveLimit && now < due {
+
+		isAboveLimit := ks.session.obstacles.of(j).cause == aboveLimit
+		if due := since.Add(keyPatience); !isAboveLimit && now < due {
 			ks.next = min(ks.next, due)
 			continue
 		}
@@ -252,7 +280,11 @@ func (ks *keys) leaveOutTooLarge() {
 		return
 	}
 	ks.next = never
+	for _, k := range ks.byName { // any order
+		ks.findLastAble(k)
+	}
 	ks.readmit()
+
 	seen := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(ks.byName)) {
 		k := ks.byName[name]
@@ -273,14 +305,19 @@ func (ks *keys) readmit() {
 	if len(ks.leftOut) == 0 {
 		return
 	}
+
+	jobs := ks.leftOut
+	ks.leftOut = nil // a review may leave out others
+
 	seen := map[string]bool{}
-	ks.leftOut = slices.DeleteFunc(ks.leftOut, func(j *job) bool {
-		if j.leftOut && !ks.session.obstacles.of(j).isLasting() && ks.hasSeenRoom(j, seen) {
+	jobs = slices.DeleteFunc(jobs, func(j *job) bool {
+		if j.leftOut && !ks.blocksInVain(j) && ks.hasSeenRoom(j, seen) {
 			j.leftOut = false
 			ks.review(j)
 		}
 		return !j.leftOut
 	})
+	ks.leftOut = append(jobs, ks.leftOut...)
 }
 
 // hasSeenRoom reports whether offers have had room for j. seen caches the results by shape.

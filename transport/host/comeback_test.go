@@ -27,6 +27,13 @@ func (f *farm) requireServes(story string) {
 	require.Equal(f.t, msg.TaskRunning, f.status("next").State, story)
 }
 
+// requireEnded also orders the last write of w before the next run reads the same store.
+func requireEnded(t *testing.T, w *host.AgentNode) {
+	ended, err := w.Ended()
+	require.True(t, ended)
+	require.NoError(t, err)
+}
+
 func TestNoOrderBindsTheRunAfterAnOrderlyStop(t *testing.T) {
 	deactivate := func(id offer.AgentID) msg.OperatorCall { return msg.DeactivateAgent{Agent: id} }
 	drain := func(id offer.AgentID) msg.OperatorCall { return msg.DrainAgent{Agent: id, MarkGone: true} }
@@ -70,6 +77,7 @@ func TestNoOrderBindsTheRunAfterAnOrderlyStop(t *testing.T) {
 				f.startMaster()
 			}
 			time.Sleep(time.Second + c.away)
+			requireEnded(t, w)
 			operate(c.after)
 
 			f.worker("w", shortAndLong, store).Close() // a run that reaches no master changes nothing
@@ -101,6 +109,9 @@ func TestAWorkerThatIsMarkedGoneAfterItsReturnEnds(t *testing.T) {
 		w.Stop()
 
 		f.startMaster()
+		time.Sleep(time.Second)
+		requireEnded(t, w)
+
 		w = f.worker("w", shortAndLong, store)
 		require.NoError(t, f.master.Operate(t.Context(), "", msg.MarkAgentGone{Agent: f.agents().Agents[0].Info.ID}))
 		time.Sleep(time.Second)

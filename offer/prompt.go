@@ -40,7 +40,7 @@ const (
 
 // newPrompt leaves every other Coalesce alone, because its user has chosen it.
 func newPrompt(cfg *Config) prompt {
-	return prompt{on: live.Is(cfg) && cfg.Rules.Coalesce == DefaultRules(V2).Coalesce}
+	return prompt{on: live.Is(&cfg.liveMark) && cfg.Rules.Coalesce == DefaultRules(V2).Coalesce}
 }
 
 // noteAsking is called after the hint or the listing of c has changed.

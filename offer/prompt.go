@@ -2,6 +2,7 @@ package offer
 
 import (
 	"slices"
+	"time"
 
 	"github.com/proffer-go/proffer/internal/base/live"
 	"github.com/proffer-go/proffer/offer/internal/amount"
@@ -16,6 +17,7 @@ type liveMark = live.Mark
 const (
 	promptCycles = 16            // at most so many in the time of Coalesce; without a bound, virtual time could stand still
 	nearlyFull   = 15./16 + 1e-9 // of the cluster
+	reportTime   = time.Second   // in which an agent that is back reports its ended tasks
 )
 
 // prompt has what decides whether a cycle must wait.
@@ -27,6 +29,8 @@ type prompt struct {
 	asking amount.Set // clients that may want an offer
 	began  Time       // a client last began to ask then
 	ranOut Time       // a task last ended then whose client did not ask; it may be about to ask for its next one
+
+	waitsUntil Time // no cycle hurries earlier; see noteReturn
 }
 
 // fullness says how the last cycle has left the cluster.
@@ -74,6 +78,10 @@ func (p *prompt) noteEnd(c *client, now Time) {
 	}
 }
 
+// noteReturn is called when an agent with tasks can be offered again. After a crash, their ends come one by one. A scheduler must have
+// all of them before it refills the agent, because it may need that agent empty to find the cause.
+func (p *prompt) noteReturn(now Time) { p.waitsUntil = now.Add(reportTime) }
+
 // noteCycle is called at the end of each cycle.
 func (a *Allocator) noteCycle() {
 	p := &a.sched.prompt
@@ -94,7 +102,10 @@ func (a *Allocator) isNearlyFull() bool {
 func (a *Allocator) dueAt() Time {
 	s := &a.sched
 	mayHurry := s.prompt.on && s.wanted && !s.paused && !a.servesBorrowers() // regular work may want the same room
-	if !mayHurry || !a.isFirstTaskAlone() && !a.onlyRefills() {
+	if !mayHurry || a.now < s.prompt.waitsUntil {
+		return s.due
+	}
+	if !a.isFirstTaskAlone() && !a.onlyRefills() {
 		return s.due
 	}
 

@@ -134,3 +134,19 @@ func TestCallerWithoutABacklogKeepsItsSlot(t *testing.T) {
 		require.Len(t, other.started, slots-1, "%d slots", slots)
 	}
 }
+
+// After a crash, the tasks of an agent end one by one. Its scheduler must hear of all before it fills the agent again.
+func TestAnAgentThatIsBackIsNotRefilledAtOnce(t *testing.T) {
+	const lasts = 100 * time.Millisecond
+	w := newLiveWorld(t, 1, 1, nil)
+	f := w.caller("a", lasts)
+	w.call(f, 100)
+	w.run(lasts / 2)
+
+	w.ok(w.a.SetAgentActive(w.now, "agent0", false))
+	w.ok(w.a.SetAgentActive(w.now, "agent0", true))
+	w.run(20 * lasts)
+
+	require.Equal(t, lasts+usualWait, f.started[1].Sub(f.started[0]))
+	require.Equal(t, lasts, f.started[16].Sub(f.started[15]))
+}

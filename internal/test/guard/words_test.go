@@ -20,6 +20,7 @@ func TestTheManualStaysShort(t *testing.T) {
 		{"the README", []string{"README.md"}, 1200},
 		{"the library's manual", []string{"docs/*.md", "docs/queue/*.md"}, 20_000},
 		{"the cluster's manual", []string{"docs/cluster/*.md"}, 12_000},
+		{"the benchmarks", []string{"BENCHMARKS.md"}, 3300},
 	} {
 		words := 0
 		for _, pattern := range part.patterns {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/agent/process"
 	"github.com/proffer-go/proffer/offer/master"
@@ -41,7 +42,9 @@ type programs struct {
 func newPrograms(t *testing.T, access mesosv1.Access, timeouts agent.Timeouts, change ...func(*msg.FrameworkInfo)) *programs {
 	ctx, cancel := context.WithCancel(context.Background())
 	network := inproc.NewLive(inproc.Config{})
-	masterAPI, node, err := wrapped(ctx, network, master.Config{Version: "1.12.0"}, mesosv1.Options{Body: maxBody})
+	settings := master.Config{Version: "1.12.0", Allocator: offer.Config{Rules: offer.DefaultRules(offer.V1)}}
+	settings.Allocator.Rules.OfferLifetime = 0 // the first offer must outlast a slow test
+	masterAPI, node, err := wrapped(ctx, network, settings, mesosv1.Options{Body: maxBody})
 	require.NoError(t, err)
 	masters, agents := httptest.NewServer(mesosv1.Access{}.Protect(masterAPI)), httptest.NewUnstartedServer(nil)
 	address := agents.Listener.Addr().String()

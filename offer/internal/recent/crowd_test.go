@@ -28,7 +28,8 @@ func TestPropertyWeightsHoldInCrowds(t *testing.T) {
 			agents, cpus, perClass := 1+r.IntN(3), pick(r, 1, 2, 4), pick(r, 1, 2, 3, long.Or(t, 12, 3))
 			like := tenant{role: pick[role.Name](r, "", "team/"), callers: 14, hosts: w.addAgents(agents, cpus)}
 
-			if r.IntN(2) == 0 { // a rich tenant elsewhere, and one that can never start
+			hasOutsiders := r.IntN(2) == 0
+			if hasOutsiders { // a rich tenant elsewhere, and one that can never start
 				w.add(1, tenant{role: like.role, cpus: 50, takes: 10 * time.Minute, callers: 3, hosts: w.addAgents(1, 100)})
 				w.add(1, tenant{role: like.role, callers: 1, hosts: []offer.AgentID{"gone"}})
 			}
@@ -55,9 +56,11 @@ func TestPropertyWeightsHoldInCrowds(t *testing.T) {
 				return
 			}
 
-			// docs/roles.md: large jobs can miss the fifth. With one cpu for each tenant, the queue gives jobs of two cpus 27 % too much.
+			// docs/roles.md: large jobs with few suitable agents can miss the fifth. The queue does, if each tenant has just one cpu.
+			_, isQueue := w.engine.(*onQueue)
+			isTight := 2*perClass == agents*cpus && classes[0][0].cpus != classes[1][0].cpus
 			tolerance := .2
-			if 2*perClass == agents*cpus && classes[0][0].cpus != classes[1][0].cpus {
+			if isQueue && hasOutsiders && isTight {
 				tolerance = .3
 			}
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/proffer-go/proffer"
 	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/offer/queue/batch"
@@ -144,6 +145,19 @@ func TestAJobThatRunsAtMostOnceKnowsItsCall(t *testing.T) {
 }
 
 // A plain task is what a released caller sends, and a plain host.Func is what a released worker runs.
+func TestCallsRunUnderALowBoundForLabels(t *testing.T) {
+	cfg := proffer.Config{Adjust: func(m *master.Config) { m.Bounds.LabelBytes = 32 }}
+	inYard(t, cfg, func(y *yard) {
+		_, err := y.server.AddAgent(proffer.Agent{Name: "w", Resources: "cpus:1"}, describer)
+		require.NoError(y, err)
+
+		tenant := role.Name(strings.Repeat("a", 100))
+		call, err := describe.Do(y.Context(), y.jobs, queue.Job{Role: tenant}, 0)
+		require.NoError(y, err)
+		require.Equal(y, tenant, call.Role)
+	})
+}
+
 func TestPeersWithoutCallOnlyLackTheNewFacts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := start(t, proffer.Config{})

@@ -29,7 +29,7 @@ const (
 // WorkerKey is the key of the agent's host name in the context of a host.Func.
 type WorkerKey struct{}
 
-// A Start is what only the scheduler knows about a task. Even its role does not reach an executor in another way.
+// A Start has the facts about a task that only its scheduler knows. Even its role does not reach an executor in another way.
 type Start struct {
 	Job     string
 	Role    role.Name
@@ -40,6 +40,13 @@ type Start struct {
 func isStart(l resource.Label) bool      { return l.Key == StartLabel }
 func isQuietStart(l resource.Label) bool { return l.Key == QuietStartLabel }
 func isHeader(l resource.Label) bool     { return strings.HasPrefix(l.Key, HeaderPrefix) }
+
+// IsPartOfStart reports whether SetStart has written l. A master that has lowered its Bounds.LabelBytes must still accept it.
+func IsPartOfStart(l resource.Label) bool {
+	const numbers = 64 // bytes, before the role
+	isOwn := isStart(l) || isQuietStart(l) || l.Key == jobLabel
+	return isOwn && l.Value != nil && len(*l.Value) <= longestFact+numbers
+}
 
 // SetStart writes s into the labels of a task, if it has a StartLabel. It replaces the slice, which other attempts share.
 //

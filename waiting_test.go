@@ -194,12 +194,45 @@ func TestJobGoesOnlyToItsHostsAndItsFunction(t *testing.T) {
 			{[]offer.AgentID{"a", "unknown", "b"}, "b"},
 			{[]offer.AgentID{idOfC}, "c"},
 			{[]offer.AgentID{"a", idOfC}, "c"},
+			{[]offer.AgentID{"b", idOfC + "9"}, "b"},
 		} {
 			id := queue.JobID(fmt.Sprint(i))
 			y.run(queue.Job{ID: id, Role: "ann", Hosts: c.hosts}, "cpus:1", 0)
 			require.Equal(y, []string{c.want}, y.on(id), "%v: %s", c.hosts, y.jobs.Explain(id))
 		}
 	})
+}
+
+// The master must keep room on that worker, and on no other.
+func TestLargeJobGetsItsBusyHost(t *testing.T) {
+	for name, hostsOf := range map[string]func(id offer.AgentID) []offer.AgentID{
+		"id":             func(id offer.AgentID) []offer.AgentID { return []offer.AgentID{id} },
+		"name":           func(offer.AgentID) []offer.AgentID { return []offer.AgentID{"w0"} },
+		"id beside name": func(id offer.AgentID) []offer.AgentID { return []offer.AgentID{id, "gone"} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inYard(t, proffer.Config{}, func(y *yard) {
+				y.worker("w0", "cpus:4")
+				hosts := hostsOf(y.firstAgent())
+
+				// One of its cpus becomes free every 10 s. All other workers would be empty sooner.
+				for i := range 4 {
+					y.run(queue.Job{ID: queue.JobID(fmt.Sprint("long", i)), Role: "ann"}, "cpus:1", time.Duration(10+10*i)*time.Second)
+				}
+				for i := range 3 {
+					y.worker(fmt.Sprint("other", i), "cpus:4")
+				}
+				for i := range 150 {
+					y.begin(queue.Job{ID: queue.JobID(fmt.Sprint(i)), Role: "ann"}, "cpus:1", time.Duration(5+i%7)*time.Second)
+				}
+				time.Sleep(time.Second)
+
+				y.begin(queue.Job{ID: "large", Role: "bob", Hosts: hosts}, "cpus:4", 0)
+				time.Sleep(45 * time.Second)
+				require.Equal(y, []string{"w0"}, y.on("large"), y.jobs.Explain("large"))
+			})
+		})
+	}
 }
 
 func TestBurstOfNewTenantsIsSharedByWeight(t *testing.T) {
@@ -393,24 +426,48 @@ func TestJobThatOnlyWaitsKeepsItsTurnForAKey(t *testing.T) {
 
 // The offers of a new worker come sooner than the master's word that the jobs can start now.
 func TestKeyKeepsItsOrderWhenItsWorkerComes(t *testing.T) {
-	for _, smallJobs := range []int{0, 1} {
-		inYards(t, proffer.Config{}, func(y *yard) {
-			y.worker("w", "cpus:4")
-			y.run(queue.Job{ID: "first", Role: "bob", Key: "key"}, "cpus:8", time.Minute)
-			y.run(queue.Job{ID: "second", Role: "ann", Key: "key"}, "cpus:8", time.Minute)
-			for range smallJobs {
-				y.run(queue.Job{ID: "small", Role: "cat", Key: "key"}, "cpus:1", 0)
-			}
+	for name, c := range map[string]struct {
+		small       string // the needs of a third job with the key
+		smallStarts int    // before the worker comes
+	}{
+		"no later job":        {},
+		"a later job has run": {small: "cpus:1", smallStarts: 1},
+		"a later job waits":   {small: "cpus:4"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inYards(t, proffer.Config{}, func(y *yard) {
+				y.worker("w", "cpus:4")
+				y.run(queue.Job{ID: "long", Role: "dan"}, "cpus:1", time.Hour)
+				y.run(queue.Job{ID: "first", Role: "bob", Key: "key"}, "cpus:8", time.Minute)
+				y.run(queue.Job{ID: "second", Role: "ann", Key: "key"}, "cpus:8", time.Minute)
+				if c.small != "" {
+					y.run(queue.Job{ID: "small", Role: "cat", Key: "key"}, c.small, 0)
+				}
 
-			time.Sleep(100 * time.Second)
-			require.Len(y, y.on("small"), smallJobs)
+				time.Sleep(100 * time.Second)
+				require.Len(y, y.on("small"), c.smallStarts)
 
-			y.worker("large", "cpus:16")
-			time.Sleep(time.Second)
-			require.Len(y, y.on("first"), 1, y.jobs.Explain("first"))
-			require.Empty(y, y.on("second"))
+				y.worker("large", "cpus:16")
+				time.Sleep(time.Second)
+				require.Len(y, y.on("first"), 1, y.jobs.Explain("first"))
+				require.Empty(y, y.on("second"))
+			})
 		})
 	}
+}
+
+// Only the second job can run on the new worker.
+func TestKeyIsFreeAsSoonAsALaterJobCanStart(t *testing.T) {
+	inYards(t, proffer.Config{}, func(y *yard) {
+		y.worker("w", "cpus:4")
+		y.run(queue.Job{ID: "first", Role: "bob", Key: "key"}, "cpus:32", 0)
+		y.run(queue.Job{ID: "second", Role: "ann", Key: "key"}, "cpus:8", 0)
+		time.Sleep(100 * time.Second)
+
+		y.worker("large", "cpus:16")
+		time.Sleep(time.Second)
+		require.Len(y, y.on("second"), 1, y.jobs.Explain("second"))
+	})
 }
 
 func TestSubmittedJobWaitsWhileItsRoleIsRefused(t *testing.T) {

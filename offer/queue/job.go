@@ -50,7 +50,8 @@ type Job struct {
 	Hold bool
 
 	// Hosts limits the job to these agents, if its Constraints allow them, too. An agent need not be known yet. On a cluster, the master
-	// invents the ids, so package batch also takes the names of workers, up to a few hundred.
+	// invents the ids, so package batch also takes the names of workers, up to a few hundred. List either ids or names: beside an id, a
+	// name gets only room that no other tenant waits for.
 	//
 	// An empty list means all agents, not none. If a filter makes the list, check that it has found an agent before you submit.
 	Hosts []offer.AgentID `json:",omitempty"`

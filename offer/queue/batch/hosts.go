@@ -3,6 +3,7 @@ package batch
 import (
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/proffer-go/proffer/offer"
 )
@@ -21,19 +22,44 @@ func (j *job) resolveHosts() {
 
 	var ways []offer.Constraint
 	for _, host := range slices.Compact(slices.Sorted(slices.Values(j.Hosts))) {
-		way := OnAgent(host)
+		ways = append(ways, OnAgent(host)) // also for a name: a program's own Driver may have ids of any form
 		if isName(host) {
-			way = offer.Constraint{By: offer.ByHostname, Is: offer.Equals, Value: string(host)}
+			ways = append(ways, offer.Constraint{By: offer.ByHostname, Is: offer.Equals, Value: string(host)})
 		}
-		ways = append(ways, way)
 	}
 
 	if groups := withOneOf(j.Constraints, ways); areValid(groups) {
+		j.hostIDs = slices.DeleteFunc(slices.Clone(j.Hosts), isName)
 		j.Constraints, j.Hosts = groups, nil
 	}
 }
 
-// withOneOf returns constraints that allow the workers that meet groups, and one of ways. It repeats the groups for each way.
+// hasMixedHosts reports whether Job.Hosts had both ids and names. No hint can say that. So it has the ids, and asks for leftovers to find
+// the others.
+func (j *job) hasMixedHosts() bool { return len(j.hostIDs) > 0 }
+
+// withoutNamesAsIDs leaves out the groups that no agent of a master can meet, unless there are no others.
+func withoutNamesAsIDs(groups []offer.ConstraintGroup) []offer.ConstraintGroup {
+	isNameAsID := func(c offer.Constraint) bool {
+		return c.Name == agentAttribute && c.Is == offer.Equals && isName(agentOf(c))
+	}
+	isInVain := func(g offer.ConstraintGroup) bool { return slices.ContainsFunc(g.Attributes, isNameAsID) }
+	if !slices.ContainsFunc(groups, isInVain) {
+		return groups
+	}
+
+	if others := slices.DeleteFunc(slices.Clone(groups), isInVain); len(others) > 0 {
+		return others
+	}
+	return groups
+}
+
+// agentOf undoes OnAgent.
+func agentOf(c offer.Constraint) offer.AgentID {
+	return offer.AgentID(strings.TrimPrefix(c.Value, OnAgent("").Value))
+}
+
+// withOneOf returns constraints that a worker meets if it meets groups and one of ways. It repeats the groups for each way.
 func withOneOf(groups []offer.ConstraintGroup, ways []offer.Constraint) []offer.ConstraintGroup {
 	if len(groups) == 0 {
 		groups = make([]offer.ConstraintGroup, 1)

@@ -20,7 +20,7 @@ type keys struct {
 	hasRole func(role.Name) bool
 
 	byName  map[string]*key
-	leftOut []*job         // the waiting jobs with keyTurn.leftOut, and some that no longer have it
+	leftOut []*job         // the waiting jobs that are left out, and some that no longer are
 	moved   map[*line]bool // a turn has begun or ended there since touchMoved
 	since   offer.Time     // offers could come since then
 	next    offer.Time     // when to look for jobs that are too large
@@ -43,8 +43,22 @@ type key struct {
 type keyTurn struct {
 	priority int        // as submitted; Job.Priority may be inherited
 	opened   offer.Time // its turn began then
-	leftOut  bool       // it seems that it can never start, so later jobs of its key may pass it
+	place    keyPlace
 }
+
+// keyPlace says whether later jobs of its key may pass a waiting job.
+type keyPlace uint8
+
+const (
+	inOrderOfKey keyPlace = iota // they may not
+
+	// leftOut: no offer has had room for it. It goes on asking for offers, because only these can end that.
+	leftOut
+
+	// givesWay: the master bars it. It is on hold until the master lifts the bar. If it asked for offers, barred jobs could pass each
+	// other, because offers come sooner than the master's word.
+	givesWay
+)
 
 // Workers come and go, and a deploy must not change the order of a key. So a job counts as unable to start only after keyPatience.
 const (
@@ -78,8 +92,9 @@ func (ks *keys) enter(j *job) {
 // leave records that j no longer waits. Call review when its queue knows that, too.
 func (ks *keys) leave(j *job) {
 	if k := ks.byName[j.Key]; k != nil {
-		k.waiting, k.open = without(k.waiting, j), without(k.open, j)
-		j.leftOut = false
+		k.waiting = without(k.waiting, j)
+		k.open = without(k.open, j)
+		j.place = inOrderOfKey
 		if j.isHeld(forKey) {
 			k.dropHeld(j)
 		}
@@ -102,10 +117,31 @@ func (ks *keys) findLastAble(k *key) {
 	}
 }
 
-// blocksInVain reports whether j is barred, and a later job of its key is not. Barred jobs must not pass each other: their obstacle may
-// be gone, because offers come sooner than the master's word.
-func (ks *keys) blocksInVain(j *job) bool {
-	return j.number < ks.byName[j.Key].lastAble && ks.isBarred(j)
+// followBar lets j give way if it would block its key in vain: it is barred, and a later job is not.
+func (ks *keys) followBar(k *key, j *job) {
+	blocksInVain := j.number < k.lastAble && ks.isBarred(j)
+	switch {
+	case !blocksInVain && j.place == givesWay:
+		j.place = inOrderOfKey
+	case !blocksInVain || j.place == givesWay:
+	case ks.session.now >= ks.endOfPatience(j):
+		j.place = givesWay
+	default:
+		ks.next = min(ks.next, ks.endOfPatience(j))
+	}
+}
+
+// endOfPatience returns the time from which a barred job gives way.
+func (ks *keys) endOfPatience(j *job) offer.Time {
+	if ks.session.obstacles.of(j).cause == aboveLimit {
+		return 0
+	}
+
+	since := ks.workersSince
+	if !j.isHeld(forKey) {
+		since = min(since, max(j.opened, ks.since))
+	}
+	return since.Add(keyPatience)
 }
 
 func (k *key) addHeld(j *job) {
@@ -181,11 +217,8 @@ func (ks *keys) review(changed *job) {
 	if k == nil {
 		return
 	}
-	open := k.turns()
-	for ks.leaveOutBarred(open) {
-		open = k.turns()
-	}
 
+	open := ks.turns(k)
 	for _, j := range k.open {
 		if _, stays := slices.BinarySearchFunc(open, j, byNumber); !stays {
 			j.line.hold(j, forKey, true)
@@ -213,36 +246,6 @@ func (ks *keys) review(changed *job) {
 	}
 }
 
-// leaveOutBarred leaves out the jobs that block their key in vain. It reports whether there was a new one.
-func (ks *keys) leaveOutBarred(open []*job) (found bool) {
-	now := ks.session.now
-	for _, j := range open {
-		if j.leftOut || !ks.blocksInVain(j) {
-			continue
-		}
-
-		since := ks.workersSince
-		if !j.isHeld(forKey) {
-			since = min(since, max(j.opened, ks.since))
-		}
-
-		isAboveLimit := ks.session.obstacles.of(j).cause == aboveLimit
-		if due := since.Add(keyPatience); !isAboveLimit && now < due {
-			ks.next = min(ks.next, due)
-			continue
-		}
-
-		ks.leaveOut(j)
-		found = true
-	}
-	return found
-}
-
-func (ks *keys) leaveOut(j *job) {
-	j.leftOut = true
-	ks.leftOut = append(ks.leftOut, j)
-}
-
 // touchMoved asks for another visit of the lines whose turns have changed, which may have happened during their own visit.
 func (ks *keys) touchMoved() {
 	for l := range ks.moved { // any order: visitDue sorts them
@@ -252,13 +255,16 @@ func (ks *keys) touchMoved() {
 }
 
 // turns returns the first waiting jobs, as many as the limit allows. They have one role, so its queue keeps their order.
-// Jobs that are left out do not count, but go on asking for offers.
-func (k *key) turns() (open []*job) {
+// It also returns the jobs that are left out, which do not count.
+func (ks *keys) turns(k *key) (open []*job) {
 	var first *job
 	taken := len(k.running)
 	for _, j := range k.waiting {
+		ks.followBar(k, j)
+
 		switch {
-		case j.leftOut:
+		case j.place == givesWay:
+		case j.place == leftOut:
 			if len(k.running) < j.keyLimit() {
 				open = append(open, j)
 			}
@@ -274,7 +280,7 @@ func (k *key) turns() (open []*job) {
 // holdsUp reports whether jobs wait behind one that only lacks offers.
 func (k *key) holdsUp() bool { return len(k.open) > 0 && len(k.waiting) > len(k.open) }
 
-// leaveOutTooLarge lets later jobs pass those for which no offers have had room. Its reviews also find those that the master bars.
+// leaveOutTooLarge lets later jobs pass a job if no offer has had room for it. Its reviews also follow the bars of the master.
 func (ks *keys) leaveOutTooLarge() {
 	if ks.session.now < ks.next {
 		return
@@ -292,8 +298,10 @@ func (ks *keys) leaveOutTooLarge() {
 			continue
 		}
 		for _, j := range k.open {
-			if !j.leftOut && !j.isHeld(forSearch) && ks.session.now.Sub(max(j.opened, ks.since)) >= keyPatience && !ks.hasSeenRoom(j, seen) {
-				ks.leaveOut(j)
+			isOverdue := !j.isHeld(forSearch) && ks.session.now.Sub(max(j.opened, ks.since)) >= keyPatience
+			if isOverdue && j.place == inOrderOfKey && !ks.isBarred(j) && !ks.hasSeenRoom(j, seen) {
+				j.place = leftOut
+				ks.leftOut = append(ks.leftOut, j)
 			}
 		}
 		ks.review(k.open[0])
@@ -306,18 +314,14 @@ func (ks *keys) readmit() {
 		return
 	}
 
-	jobs := ks.leftOut
-	ks.leftOut = nil // a review may leave out others
-
 	seen := map[string]bool{}
-	jobs = slices.DeleteFunc(jobs, func(j *job) bool {
-		if j.leftOut && !ks.blocksInVain(j) && ks.hasSeenRoom(j, seen) {
-			j.leftOut = false
+	ks.leftOut = slices.DeleteFunc(ks.leftOut, func(j *job) bool {
+		if j.place == leftOut && ks.hasSeenRoom(j, seen) {
+			j.place = inOrderOfKey
 			ks.review(j)
 		}
-		return !j.leftOut
+		return j.place != leftOut
 	})
-	ks.leftOut = append(jobs, ks.leftOut...)
 }
 
 // hasSeenRoom reports whether offers have had room for j. seen caches the results by shape.
@@ -334,7 +338,8 @@ func (ks *keys) hasSeenRoom(j *job, seen map[string]bool) bool {
 // explain says why a job waits for its key.
 func (ks *keys) explain(j *job) string {
 	k := ks.byName[j.Key]
-	if first := slices.IndexFunc(k.waiting, func(w *job) bool { return !w.leftOut }); !ks.isFull(j) && first >= 0 {
+	isNext := func(w *job) bool { return w.place == inOrderOfKey }
+	if first := slices.IndexFunc(k.waiting, isNext); !ks.isFull(j) && first >= 0 {
 		return fmt.Sprintf("waits for its key %q: job %q comes first", j.Key, k.waiting[first].ID)
 	}
 	return fmt.Sprintf("waits for its key %q: it is in use by %d of at most %d jobs", j.Key, len(k.running), j.keyLimit())

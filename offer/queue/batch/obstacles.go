@@ -98,9 +98,10 @@ const (
 	obstacleCheck  = 10 * time.Second
 )
 
-// shapeID returns the offer.Shape.ID of j. It is 0 for a command, whose user asks the master with proffer why.
+// shapeID returns the offer.Shape.ID of j. It is 0 for a command, whose user asks the master with proffer why. It is also 0 if
+// the shape has only some of the job's hosts.
 func (j *job) shapeID() int64 {
-	if j.task.Executor == nil {
+	if j.task.Executor == nil || j.hasMixedHosts() {
 		return 0
 	}
 
@@ -124,8 +125,9 @@ func (o obstacle) explain() string {
 	return text
 }
 
-// told takes the master's list, and returns the roles with a new lasting obstacle. It ignores causes of later releases.
-func (obs *obstacles) told(now offer.Time, list []msg.Obstacle) (roles []role.Name) {
+// told takes the master's list. It returns the roles with a new lasting obstacle, and whether an earlier one is gone. It ignores causes of
+// later releases.
+func (obs *obstacles) told(now offer.Time, list []msg.Obstacle) (roles []role.Name, isLifted bool) {
 	old := obs.byShape
 	obs.byShape = make(map[hintedShape]obstacle, len(list))
 
@@ -146,7 +148,11 @@ func (obs *obstacles) told(now offer.Time, list []msg.Obstacle) (roles []role.Na
 			obs.next = now.Add(obstacleCheck)
 		}
 	}
-	return roles
+
+	for key, o := range old { // any order
+		isLifted = isLifted || o.isLasting() && !obs.byShape[key].isLasting()
+	}
+	return roles, isLifted
 }
 
 // of returns the obstacle of a waiting job.

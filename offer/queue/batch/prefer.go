@@ -57,7 +57,7 @@ func (l *line) improve(jobs, others []placed) (moved []*job) {
 	return moved
 }
 
-// gainsByTrade reports whether p prefers the place of other, and other loses nothing on that of p.
+// gainsByTrade reports whether p prefers the place of other, and other loses nothing in the place of p.
 func (l *line) gainsByTrade(p, other placed) bool {
 	own, wanted := l.agents[*p.on], l.agents[*other.on]
 	if p.shape == other.shape || !p.job.size.Equal(other.job.size) {

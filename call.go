@@ -11,7 +11,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// A Call is what the function of a [Func] can learn about its job; [CallOf] returns it. If the caller has a release without Call, or does
+// A Call describes a job to the function of a [Func]; [CallOf] returns it. If the caller has a release without Call, or does
 // not use [Func.Do], only Job and Worker are set.
 type Call struct {
 	// Job is the caller's Job.ID, or else a random id. It is the same in each attempt, so a function can recognize work that it has done.
@@ -30,14 +30,14 @@ type Call struct {
 	// Waited is the time from the call of Do until this attempt was sent, on the caller's clock. It includes all earlier attempts.
 	Waited time.Duration
 
-	// Headers are those that the caller has set by [WithHeaders], or nil.
+	// Headers has the caller's headers from [WithHeaders], or is nil.
 	Headers map[string]string
 }
 
 // callKey is the key of a Call, or of a *msg.TaskInfo. Most functions never ask for their call, so only CallOf reads the task.
 type callKey struct{}
 
-// CallOf returns the call for which the function of a [Func] got ctx. For any other context it returns the zero Call. Each result has
+// CallOf returns the current call, if ctx is the context of a [Func] function. For any other context it returns the zero Call. Each result has
 // its own copy of the headers.
 func CallOf(ctx context.Context) Call {
 	switch found := ctx.Value(callKey{}).(type) {
@@ -60,7 +60,7 @@ func CallOf(ctx context.Context) Call {
 	return Call{}
 }
 
-// WithCall returns a context for which [CallOf] returns call. Use it to test a function without a cluster. [Func.Do] ignores it.
+// WithCall returns a context that carries call for [CallOf]. Use it to test a function without a cluster. [Func.Do] ignores it.
 func WithCall(ctx context.Context, call Call) context.Context {
 	call.Headers = maps.Clone(call.Headers)
 	return context.WithValue(ctx, callKey{}, call)

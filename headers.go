@@ -19,9 +19,9 @@ const (
 
 type headersKey struct{}
 
-// WithHeaders returns a context with which [Func.Do] sends headers to the function, which finds them in [Call.Headers]. Headers are
-// for facts beside the input, such as a trace context or a request's id. WithHeaders copies them, and adds them to those that ctx has
-// already; for the same name the new value wins. A value may be empty. A function's own calls do not inherit its headers.
+// WithHeaders returns a context with headers. [Func.Do] sends them to the function, which finds them in [Call.Headers]. Headers are
+// for facts beside the input, such as a trace context or a request's id. WithHeaders copies them, and adds them to the earlier headers
+// of ctx; for the same name the new value wins. A value may be empty. A function's own calls do not inherit its headers.
 //
 // Do at once refuses more than 32 headers, more than 4,000 bytes of names and values together, and text that is not UTF-8.
 //

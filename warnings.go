@@ -33,7 +33,7 @@ func (cfg Config) warnOfIgnored(log *slog.Logger) {
 	}
 }
 
-// emptyVolumes are those of an agent without a directory. A framework may use them only to count disk, so they are no error.
+// emptyVolumes are the volumes of an agent without a directory. A framework may use them only to count disk, so they are no error.
 type emptyVolumes struct {
 	host.NoVolumes
 	warnOnce func()

@@ -166,7 +166,7 @@ func (cy *cycle) visitOtherAgents(packs bool) {
 	cy.visitList()
 }
 
-// findNeeded begins a list. It returns those of the agents left whose visit may have an effect now.
+// findNeeded begins a list. It returns the remaining agents whose visit may have an effect now.
 func (cy *cycle) findNeeded(omitsIdle bool) amount.Set {
 	x, s := &cy.agenda, &cy.a.sched
 	x.omitsIdle, x.missesOne = omitsIdle, false

@@ -44,7 +44,8 @@ func (a *Allocator) restUseOf(c *client) restUse {
 
 // countRestUse is called after the minimum, the hint or the listing of c has changed.
 func (a *Allocator) countRestUse(c *client) {
-	s, use := &a.sched, a.restUseOf(c)
+	s := &a.sched
+	use := a.restUseOf(c)
 	if use == c.restUse {
 		return
 	}

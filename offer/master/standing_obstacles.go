@@ -97,7 +97,7 @@ func (o *standingReview) asksForOffers(f *framework, r role.Name) bool {
 	return client.Listed
 }
 
-// askingShapes returns the shapes that want offers. Those of a suppressed role are out of date.
+// askingShapes returns the shapes that want offers. The shapes of a suppressed role are out of date.
 func (o *standingReview) askingShapes(f *framework, r role.Name) []offer.Shape {
 	if !o.asksForOffers(f, r) {
 		return nil

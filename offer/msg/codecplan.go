@@ -32,7 +32,7 @@ const (
 
 type planTable map[reflect.Type]*plan
 
-// plans has a plan for each type within messages, inputs and kept records. messagePlans has those of the messages, by name.
+// plans has a plan for each type within messages, inputs and kept records. messagePlans has the plans of the messages, by name.
 var plans, messagePlans = makePlans()
 
 func makePlans() (planTable, map[string]*plan) {

@@ -232,8 +232,8 @@ func (q *quickReader) list(v reflect.Value, p *plan) bool {
 	return q.skip("]")
 }
 
-// span returns the length of the list or object with which text begins, and the number of its members. It only guesses: whoever reads
-// the members checks it.
+// span returns the length of the list or object at the start of text, and the number of its members. It only guesses, so the caller
+// must check both.
 func span(text []byte) (length, members int, ok bool) {
 	depth, commas := 0, 0
 	for i := 0; i < len(text) && depth <= maxQuickNesting; i++ {

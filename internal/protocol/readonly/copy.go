@@ -9,7 +9,7 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// Copy returns a value that shares no memory with v that anybody could change. Private fields are shared: in messages, only immutable
+// Copy returns a value that shares no changeable memory with v. Private fields are shared: in messages, only immutable
 // values such as resources have them.
 func Copy[T any](v T) T {
 	detach(reflect.ValueOf(&v).Elem())
@@ -63,7 +63,7 @@ func copyOf(v reflect.Value) reflect.Value {
 	return own
 }
 
-// CopyMessage is like [Copy], but faster for what a scheduler sends for each task.
+// CopyMessage is like [Copy], but faster for the messages that a scheduler sends for each task.
 func CopyMessage(m msg.Message) msg.Message {
 	switch body := m.(type) {
 	case msg.Acknowledge: // it refers to nothing

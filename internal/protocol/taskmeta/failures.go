@@ -30,7 +30,7 @@ type Failure struct {
 
 func (f *Failure) Error() string { return f.Cause.Error() }
 
-// ErrorsOf returns the errors for which the labels of a last status stand. newKind makes one for the value of a KindLabel.
+// ErrorsOf turns the labels of a last status into errors. newKind makes one for the value of a KindLabel.
 func ErrorsOf(labels []resource.Label, newKind func(string) error) []error {
 	var found []error
 	for _, l := range labels {

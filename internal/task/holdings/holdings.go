@@ -71,7 +71,7 @@ func (h Holdings) WithoutTasks() Holdings {
 	return h
 }
 
-// Missing returns the cpus and the disk that an agent needs besides those that it has. It returns none of a resource that was stated
+// Missing returns the additional cpus and disk that an agent needs. It returns none of a resource that was stated
 // instead of measured, or that the machine really lacks. The agent then refuses to start, and says why.
 func (h Holdings) Missing(has resource.Resources, measured []detect.Measurement) resource.Resources {
 	var missing resource.Resources

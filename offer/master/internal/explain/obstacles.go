@@ -271,8 +271,8 @@ func causeFor(s offer.Shape, earlier []offer.Shape, v offer.Verdict) msg.Obstacl
 	return obstacleAt(v)
 }
 
-// ask returns the allocator's most telling verdict on the free room. In a crowd, later roles get that of an earlier one, unless it was
-// about that role.
+// ask returns the allocator's most telling verdict on the free room. In a crowd, later roles reuse the verdict of an earlier one, unless
+// it was about that role.
 func (in *Inspector) ask(f offer.FrameworkID, r role.Name, found *survey) offer.Verdict {
 	if in.gateLooks >= maxGateLooks {
 		return offer.Verdict{Gate: found.commonGate}

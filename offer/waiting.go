@@ -1,7 +1,14 @@
 package offer
 
-// This file counts the hinted tasks that have no offer yet. A client may get thousands of offers in one cycle, so each offer is counted
-// once, and the sums are cached in shape.offered.
+import (
+	"fmt"
+
+	"github.com/proffer-go/proffer/offer/internal/amount"
+	"github.com/proffer-go/proffer/resource"
+)
+
+// This file counts the tasks that have no offer yet. A client may get thousands of offers in one cycle, so each offer is counted
+// once. The sums are cached in shape.offered, or without a hint in client.guessed.
 
 // waiting returns the tasks of c that have no offer yet. It ignores the offer but, which may be nil.
 func (c *client) waiting(but *offer) tasks {
@@ -47,4 +54,63 @@ func (c *client) resetCount() {
 	for i := range c.shapes {
 		c.shapes[i].offered = 0
 	}
+}
+
+// guessCount counts the tasks that the keeper guesses for a client without a hint.
+type guessCount struct {
+	unit   resource.Quantities
+	offers int   // so many of the first offers are counted
+	tasks  int64 // that fit into them
+}
+
+// guessedInOffers returns how many tasks of this size fit into the offers of c.
+func (c *client) guessedInOffers(unit resource.Quantities) int {
+	n := &c.guessed
+	if !n.unit.Equal(unit) {
+		*n = guessCount{unit: unit}
+	}
+
+	for ; n.offers < len(c.offers); n.offers++ {
+		n.tasks += n.tasksIn(c.offers[n.offers].b)
+	}
+	return int(min(n.tasks, amount.MostUnits))
+}
+
+func (n *guessCount) tasksIn(b *amount.Bundle) int64 { return int64(unitsIn(b.Res, n.unit)) }
+
+// recount updates the caches after o has grown.
+func (c *client) recount(o *offer, before *amount.Bundle) {
+	if int(o.place) < c.counted {
+		c.count(o)
+	}
+	if n := &c.guessed; int(o.place) < n.offers {
+		n.tasks += n.tasksIn(o.b) - n.tasksIn(before)
+	}
+}
+
+// uncountGuessed is called before o leaves the offers of c.
+func (c *client) uncountGuessed(o *offer) {
+	n := &c.guessed
+	if int(o.place) >= n.offers {
+		return
+	}
+
+	c.guessedInOffers(n.unit) // the last offer takes the place of o, so it must be counted, too
+	n.tasks -= n.tasksIn(o.b)
+	n.offers--
+}
+
+// checkGuessCount compares the cache with the offers.
+func (c *client) checkGuessCount() error {
+	n := &c.guessed
+
+	var tasks int64
+	for _, o := range c.offers[:n.offers] {
+		tasks += n.tasksIn(o.b)
+	}
+
+	if tasks != n.tasks {
+		return fmt.Errorf("%d guessed tasks fit into the offers of framework %q, but %d are counted", tasks, c.framework.id, n.tasks)
+	}
+	return nil
 }

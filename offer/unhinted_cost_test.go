@@ -67,3 +67,23 @@ func BenchmarkOfferAllAgentsWithoutHints(b *testing.B) {
 		idle.Fork().Poll(now, &batch)
 	}
 }
+
+// After the hint, the keeper guesses no more. So the new offer is not counted yet when it takes the place of an old one.
+func TestGuessedTasksStayCountedWhileOffersEnd(t *testing.T) {
+	a, now := afterOneTask(t, 2)
+
+	var first, second offer.Batch
+	a.Poll(now, &first)
+
+	oneCPU := resource.MustParse("cpus:1").Quantities()
+	require.NoError(t, a.SetHint(now, "f", "r", &offer.Hint{Unit: oneCPU, Count: 100}))
+	require.NoError(t, a.AddAgent(now, offer.AgentSpec{ID: "small", Total: resource.MustParse("cpus:3;mem:65536")}))
+
+	now = now.Add(time.Second)
+	a.Poll(now, &second)
+	require.Len(t, second.Offers, 1)
+
+	_, err := a.Answer(now, offer.Reply{}, first.Offers[0].ID)
+	require.NoError(t, err)
+	require.NoError(t, a.Check())
+}

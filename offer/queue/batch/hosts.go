@@ -34,8 +34,8 @@ func (j *job) resolveHosts() {
 	}
 }
 
-// hasMixedHosts reports whether Job.Hosts had both ids and names. No hint can say that. So it has the ids, and asks for leftovers to find
-// the others.
+// hasMixedHosts reports whether Job.Hosts had both ids and names. A hint cannot list both. So the hint lists the ids, and asks for
+// leftovers to find the named workers.
 func (j *job) hasMixedHosts() bool { return len(j.hostIDs) > 0 }
 
 // withoutNamesAsIDs leaves out the groups that no agent of a master can meet, unless there are no others.
@@ -59,7 +59,7 @@ func agentOf(c offer.Constraint) offer.AgentID {
 	return offer.AgentID(strings.TrimPrefix(c.Value, OnAgent("").Value))
 }
 
-// withOneOf returns constraints that a worker meets if it meets groups and one of ways. It repeats the groups for each way.
+// withOneOf narrows groups: a worker must also meet at least one constraint in ways. The result repeats the groups for each way.
 func withOneOf(groups []offer.ConstraintGroup, ways []offer.Constraint) []offer.ConstraintGroup {
 	if len(groups) == 0 {
 		groups = make([]offer.ConstraintGroup, 1)

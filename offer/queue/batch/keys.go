@@ -52,7 +52,7 @@ type keyPlace uint8
 const (
 	inOrderOfKey keyPlace = iota // they may not
 
-	// leftOut: no offer has had room for it. It goes on asking for offers, because only these can end that.
+	// leftOut: no offer has had room for it. It keeps asking for offers, because only an offer can show new room.
 	leftOut
 
 	// givesWay: the master bars it. It is on hold until the master lifts the bar. If it asked for offers, barred jobs could pass each
@@ -131,7 +131,7 @@ func (ks *keys) followBar(k *key, j *job) {
 	}
 }
 
-// endOfPatience returns the time from which a barred job gives way.
+// endOfPatience returns when a barred job begins to give way.
 func (ks *keys) endOfPatience(j *job) offer.Time {
 	if ks.session.obstacles.of(j).cause == aboveLimit {
 		return 0

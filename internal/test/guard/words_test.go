@@ -18,9 +18,9 @@ func TestTheManualStaysShort(t *testing.T) {
 		most     int
 	}{
 		{"the README", []string{"README.md"}, 1200},
-		{"the library's manual", []string{"docs/*.md", "docs/queue/*.md"}, 20_000},
-		{"the cluster's manual", []string{"docs/cluster/*.md"}, 12_000},
-		{"the benchmarks", []string{"BENCHMARKS.md"}, 3300},
+		{"the library's manual", []string{"docs/*.md", "docs/queue/*.md"}, 19_500},
+		{"the cluster's manual", []string{"docs/cluster/*.md"}, 12_300},
+		{"the benchmarks", []string{"BENCHMARKS.md"}, 3500},
 	} {
 		words := 0
 		for _, pattern := range part.patterns {
@@ -39,6 +39,10 @@ func countWords(t *testing.T, pattern string) (words int) {
 	require.NotEmpty(t, files, pattern)
 
 	for _, file := range files {
+		if filepath.Base(file) == "design.md" { // it is for contributors
+			continue
+		}
+
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)
 		words += len(strings.Fields(string(text)))

@@ -68,14 +68,24 @@ func parseAmount(text string, lo, hi int, limits bool) (Quantity, error) {
 	if a, b = trim(text, colon+1, hi); a == b {
 		return Quantity{}, at(a, why(ErrSyntax, "the value is empty"))
 	}
-	v, err := parseWithUnit(name, text[a:b])
-	if err == nil && v.tiny && limits {
+
+	amount, err := parseAmountOf(name, text[a:b], limits)
+	if err != nil {
+		return Quantity{}, at(a, err)
+	}
+	return Quantity{strings.Clone(name), amount}, nil
+}
+
+// parseAmountOf reads a number, which may have a unit of this name.
+func parseAmountOf(name, text string, isLimit bool) (Scalar, error) {
+	v, err := parseWithUnit(name, text)
+	if err == nil && v.tiny && isLimit {
 		err = ErrTooSmall
 	}
 	if err != nil {
-		return Quantity{}, at(a, why(err, "%s%s", excerpt(text[a:b]), valueHint(name, text[a:b])))
+		return 0, why(err, "%s%s", excerpt(text), valueHint(name, text))
 	}
-	return Quantity{strings.Clone(name), v.s}, nil
+	return v.s, nil
 }
 
 // MarshalText writes a text for ParseQuantities. The error wraps ErrNotFlagText if a name does not fit into this form.

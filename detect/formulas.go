@@ -7,7 +7,7 @@ const (
 	gib = uint64(1) << 30
 )
 
-// These constants replace the results of failed probes (docs/resources.md §6). They are not reduced by a headroom.
+// These constants replace the results of failed probes. They are not reduced by a headroom.
 const (
 	fallbackCPUs = resource.Scalar(1 * 1000)
 	fallbackMem  = resource.Scalar(1024 * 1000)

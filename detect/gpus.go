@@ -10,7 +10,7 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// Errors about GPUs (docs/resources.md §6).
+// Errors about GPUs.
 var (
 	// ErrDevices means that the device list does not match the stated number of gpus.
 	ErrDevices = errors.New("detect: the device list does not match the stated gpus")

@@ -26,11 +26,9 @@ var (
 	ErrProbe = errors.New("detect: probe failed")
 )
 
-// Prober measures a machine ([docs/resources.md §6]). [Host] calls one method at a time, and each at most once. A method returns a measured
+// Prober measures a machine. [Host] calls one method at a time, and each at most once. A method returns a measured
 // value or an error, never a guess. A Prober may stop early when the context ends. The methods of [System] do not, because they are single
 // system calls.
-//
-// [docs/resources.md §6]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#6-what-a-machine-has
 type Prober interface {
 	// CPUs returns the number of online processors, even if this process may not use all of them.
 	CPUs(ctx context.Context) (int, error)

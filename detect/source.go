@@ -15,7 +15,7 @@ const MaxSourceBytes = 8 << 20
 // ErrTooLarge means that a file exceeds its limit.
 var ErrTooLarge = errors.New("detect: file too large")
 
-// ReadSource returns the text that an operator's text stands for (docs/resources.md §1). For file:///path this is the
+// ReadSource returns the text that an operator's text stands for. For file:///path this is the
 // content of the file, up to MaxSourceBytes. Other texts are returned unchanged. The path is used literally, without
 // percent-decoding. The error wraps ErrTooLarge, or comes from resource.ReadSource or the file system.
 func ReadSource(text string) (string, error) {

@@ -24,7 +24,7 @@ var (
 // CheckSources calls CheckSourcesIn for the current directory.
 func CheckSources(r resource.Resources) error { return CheckSourcesIn("", r) }
 
-// CheckSourcesIn checks the disk sources of r on this host. Call it before an agent uses them (docs/resources.md §6).
+// CheckSourcesIn checks the disk sources of r on this host. Call it before an agent uses them.
 // Relative roots are relative to workDir, the agent's work directory. "" means the current directory. The root of a
 // MOUNT source must be a mount point, after symbolic links are resolved. If the root of a PATH source is missing, it is
 // created, with its parents. This happens only if all sources are valid. The error names the entry. It wraps

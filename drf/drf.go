@@ -26,7 +26,7 @@ type Client uint32
 // It is used by one goroutine at a time. Inside [Orderer.Ascend] only [Orderer.Share] may be called. A call that returns an error has
 // changed nothing.
 type Orderer interface {
-	// Add puts a client into the tree, listed if active (docs/roles.md §3).
+	// Add puts a client into the tree, listed if active.
 	Add(c Client, path string, active bool) error
 	// Remove removes a client, all it holds, and its place among clients of equal share.
 	Remove(c Client) error

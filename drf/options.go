@@ -1,8 +1,6 @@
 package drf
 
-// A TieBreak decides between siblings of equal share ([docs/roles.md §2]).
-//
-// [docs/roles.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#2-shares-and-weights
+// A TieBreak decides between siblings of equal share.
 type TieBreak uint8
 
 const (
@@ -37,8 +35,7 @@ type config struct {
 	bounds      Bounds
 }
 
-// Exclude ignores the resource names of these indices in every share. Use it for scarce resources such as gpus
-// (docs/roles.md §2).
+// Exclude ignores the resource names of these indices in every share. Use it for scarce resources such as gpus.
 func Exclude(names ...int) Option {
 	return func(c *config) {
 		for _, i := range names {
@@ -55,16 +52,15 @@ func Exclude(names ...int) Option {
 // WithTieBreak chooses the second key of the order; the default is LeastRecentlyServed.
 func WithTieBreak(t TieBreak) Option { return func(c *config) { c.tie = t } }
 
-// WithStrictShare computes shares from units instead of thousandths, so that they round exactly as in Mesos
-// (docs/roles.md §2).
+// WithStrictShare computes shares from units instead of thousandths, so that they round exactly as in Mesos.
 func WithStrictShare() Option { return func(c *config) { c.strictShare = true } }
 
 // WithLateWeightLost copies a fault of Mesos: an internal node without a client of its own keeps its old weight, if an order has
-// used it already (docs/roles.md §2).
+// used it already.
 func WithLateWeightLost() Option { return func(c *config) { c.lateLost = true } }
 
 // WithRescaling prevents that a blocked sibling starves a leaf. Before it sums the holdings of siblings, it scales them down to the
-// smallest share among the siblings that can still take something (docs/roles.md §3).
+// smallest share among the siblings that can still take something.
 func WithRescaling() Option { return func(c *config) { c.rescale = true } }
 
 // WithFlat reads every path as one name, also if it has slashes. Use it for clients that are framework ids.
@@ -85,8 +81,7 @@ func WithBounds(b Bounds) Option {
 	}
 }
 
-// Strict follows all rules of Mesos: WithTieBreak(Count), WithStrictShare and WithLateWeightLost
-// (docs/allocator.md §8).
+// Strict follows all rules of Mesos: WithTieBreak(Count), WithStrictShare and WithLateWeightLost.
 func Strict() Option {
 	return func(c *config) {
 		c.tie, c.strictShare, c.lateLost = Count, true, true

@@ -35,7 +35,7 @@ type kin struct {
 }
 
 // NewRandom returns an empty Sorter with a random order, a weighted lottery. The chance of an active leaf is its part of the
-// weights of its active siblings, multiplied by the same part of every node above it (docs/roles.md §3). Holdings have no
+// weights of its active siblings, multiplied by the same part of every node above it. Holdings have no
 // effect on it. The order depends only on the seed, on the run and agent of BeginAgent, and on the active clients and weights.
 func NewRandom(seed uint64, opts ...Option) *Sorter {
 	s := New(opts...)

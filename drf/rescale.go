@@ -12,7 +12,7 @@ type scaled struct {
 
 // SetBlocked marks a client that cannot take anything now, because it is at a limit or declines every offer.
 // WithRescaling ignores blocked clients when it looks for the smallest share. Otherwise a client that only declines would move its
-// greedy siblings before all others (docs/roles.md §3). Without that option SetBlocked has no effect.
+// greedy siblings before all others. Without that option SetBlocked has no effect.
 func (s *Sorter) SetBlocked(c Client, on bool) error {
 	id, ok := s.clients[c]
 	if !ok {

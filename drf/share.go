@@ -1,10 +1,8 @@
 package drf
 
 // A Pool has the totals of the whole cluster, without the excluded names. Shares are fractions of these totals.
-// The framework sorter of a role divides by the whole cluster too, not by the role's part ([docs/roles.md §2]).
+// The framework sorter of a role divides by the whole cluster too, not by the role's part.
 // The zero value is an empty cluster: every share is 0.
-//
-// [docs/roles.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#2-shares-and-weights
 type Pool struct {
 	totals  Vec
 	by      []float64 // by index of the name: the divisor, 0 where the name does not count
@@ -29,9 +27,9 @@ func (p *Pool) SetTotals(t *Vec) {
 	p.set(t, c)
 }
 
-// Share returns the weighted dominant share: the largest fraction of any resource, divided by the weight
-// (docs/roles.md §2). It has the same bits on every platform, because only two divisions use floats, and both are correctly
-// rounded. Equal fractions give equal shares if quantities are below 2^53 (§2).
+// Share returns the weighted dominant share: the largest fraction of any resource, divided by the weight.
+// It has the same bits on every platform, because only two divisions use floats, and both are correctly
+// rounded. Equal fractions give equal shares if quantities are below 2^53.
 func (p *Pool) Share(held *Vec, weight float64) float64 {
 	return max(p.largest(held.N[:], 0), p.largest(held.More, inline)) / weight
 }

@@ -10,12 +10,10 @@ import (
 
 var _ Orderer = (*Sorter)(nil)
 
-// A Sorter keeps the tree of clients ([docs/roles.md §3]), and orders it by weighted dominant share ([New]) or by random draws ([NewRandom]).
+// A Sorter keeps the tree of clients, and orders it by weighted dominant share ([New]) or by random draws ([NewRandom]).
 //
 // A change costs one key for each level of the path. New totals change every share: [Sorter.Ascend] then computes the keys of each level
 // that it reaches, and moves only the nodes whose place changes.
-//
-// [docs/roles.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#3-sub-roles
 type Sorter struct {
 	config
 	owner   *owner
@@ -111,7 +109,7 @@ func (s *Sorter) SetActive(c Client, on bool) error {
 }
 
 // SetWeight implements Orderer. If a client has descendants, its weight applies to the whole subtree against its siblings. Inside
-// the subtree the client itself has weight 1 (docs/roles.md §3).
+// the subtree the client itself has weight 1.
 func (s *Sorter) SetWeight(path string, w float64) error {
 	if !(w > 0) || math.IsInf(w, 0) {
 		return fmt.Errorf("weight %v of %q: %w", w, path, ErrWeight)

@@ -6,9 +6,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Bounds limits the memory that callers can make an [Allocator] use ([docs/design.md §4]). A field that is 0 has the default.
-//
-// [docs/design.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#4-rules-for-all-code
+// Bounds limits the memory that callers can make an [Allocator] use. A field that is 0 has the default.
 type Bounds struct {
 	Agents         int         // 1,000,000
 	Frameworks     int         // 10,000

@@ -14,8 +14,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Constraints are the constraints of a framework by role, as [FrameworkSpec] takes them, with the JSON form of the v1 API
-// ([docs/http.md §1]):
+// Constraints are the constraints of a framework by role, as [FrameworkSpec] takes them, with the JSON form of the v1 API:
 //
 //	{"role_constraints": {"web": {"groups": [{"attribute_constraints": [
 //	  {"selector": {"attribute_name": "rack"}, "predicate": {"text_matches": {"regex": "r1|r2"}}},
@@ -28,8 +27,6 @@ import (
 //
 // Other fields and spellings are errors; a field that is null counts as absent. The constraints themselves are checked
 // when the framework is added.
-//
-// [docs/http.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/http.md#1-what-is-served
 type Constraints map[role.Name][]ConstraintGroup
 
 // Words of the JSON form, by value.

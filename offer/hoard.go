@@ -11,9 +11,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Hoard lists the offers that one client has not answered yet ([docs/allocator.md §6]).
-//
-// [docs/allocator.md §6]: https://github.com/proffer-go/proffer/blob/main/docs/allocator.md#6-hints-and-hoarding
+// Hoard lists the offers that one client has not answered yet.
 type Hoard struct {
 	Framework FrameworkID
 	Role      role.Name

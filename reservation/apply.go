@@ -8,7 +8,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Apply validates an operation for the caller that c describes, and returns the total after it (docs/reservations.md §2).
+// Apply validates an operation for the caller that c describes, and returns the total after it.
 //
 // For a framework, total has the resources of its offers: all entries with the offers' allocation role, or none. The result has the
 // same form. For an operator, total has the agent's unused resources. After an error total is returned unchanged. The error wraps
@@ -31,8 +31,8 @@ const (
 	AllOrNothing
 )
 
-// ApplyAll applies ops in order, each to the result of the one before (docs/reservations.md §6). Later operations cannot use the
-// result of a Resize (§3). If every operation was applied, the errors are nil. Else there is one error for each operation, nil if it
+// ApplyAll applies ops in order, each to the result of the one before. Later operations cannot use the
+// result of a Resize. If every operation was applied, the errors are nil. Else there is one error for each operation, nil if it
 // was applied. With AllOrNothing only the first error is returned, and nothing is applied.
 func ApplyAll(total resource.Resources, ops []Op, c Context, m Mode) (resource.Resources, []error) {
 	p := NewPool(total, c)

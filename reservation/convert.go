@@ -14,7 +14,7 @@ type conversion struct {
 }
 
 // Convert returns the total after an operation that was validated before, for example one that is replayed. It checks only that total
-// contains the consumed resources, and that the sum of no resource changes (docs/reservations.md §2). Apply checks everything.
+// contains the consumed resources, and that the sum of no resource changes. Apply checks everything.
 //
 // After an error total is returned unchanged. The error wraps ErrNotContained, ErrNotConserved, ErrNotReserved, ErrNotVolume,
 // ErrAdditionalCopies, ErrAmount, ErrUnknownOp, or an error of package resource.

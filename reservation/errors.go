@@ -11,57 +11,57 @@ import (
 // The errors of this package (docs/reservations.md). Returned errors wrap them, and name the operation and the
 // resources. If a resource is invalid by itself, the error comes from package resource.
 var (
-	// ErrNotContained means that the operation needs more resources than there are (§2). It is resource.ErrNotContained.
+	// ErrNotContained means that the operation needs more resources than there are. It is resource.ErrNotContained.
 	ErrNotContained = resource.ErrNotContained
-	// ErrNotConserved means that the operation would change the amount of a resource (§2).
+	// ErrNotConserved means that the operation would change the amount of a resource.
 	ErrNotConserved = errors.New("operation would change the totals")
-	// ErrEmpty means that the operation names no resources (§2).
+	// ErrEmpty means that the operation names no resources.
 	ErrEmpty = errors.New("operation names no resources")
 	// ErrUnknownOp means that the operation is nil or not a type of this package.
 	ErrUnknownOp = errors.New("unknown operation")
-	// ErrProvider means that the resources are of several providers, or the operation allows none (§2, §3).
+	// ErrProvider means that the resources are of several providers, or the operation allows none.
 	ErrProvider = errors.New("resources of different providers")
-	// ErrAllocation means that allocation roles are missing or differ, or an operator's resources have them (§2).
+	// ErrAllocation means that allocation roles are missing or differ, or an operator's resources have them.
 	ErrAllocation = errors.New("wrong allocation role")
-	// ErrRole means that the framework does not have this role, or the resources are reserved to another one (§2).
+	// ErrRole means that the framework does not have this role, or the resources are reserved to another one.
 	ErrRole = errors.New("wrong role")
-	// ErrNotDynamic means that operations can only make and remove DYNAMIC reservations (§2).
+	// ErrNotDynamic means that operations can only make and remove DYNAMIC reservations.
 	ErrNotDynamic = errors.New("reservation is not dynamic")
-	// ErrNotReserved means that the resources must be reserved (§2, §3). It is resource.ErrNotReserved.
+	// ErrNotReserved means that the resources must be reserved. It is resource.ErrNotReserved.
 	ErrNotReserved = resource.ErrNotReserved
-	// ErrPrincipal means that the reservation or volume does not name the caller's principal (§2, §3).
+	// ErrPrincipal means that the reservation or volume does not name the caller's principal.
 	ErrPrincipal = errors.New("principal is not the caller's")
-	// ErrRevocable means that revocable resources cannot be reserved, and volumes cannot be made from them (§2, §3).
+	// ErrRevocable means that revocable resources cannot be reserved, and volumes cannot be made from them.
 	ErrRevocable = errors.New("resources are revocable")
-	// ErrVolume means that the operation does not work on a persistent volume; destroy the volume first (§2).
+	// ErrVolume means that the operation does not work on a persistent volume; destroy the volume first.
 	ErrVolume = errors.New("resource is a persistent volume")
-	// ErrNotVolume means that the resource is not a persistent volume, or its mount information is wrong (§3).
+	// ErrNotVolume means that the resource is not a persistent volume, or its mount information is wrong.
 	ErrNotVolume = errors.New("not a usable persistent volume")
-	// ErrSource means that the source of a RESERVE does not match its resources (§2).
+	// ErrSource means that the source of a RESERVE does not match its resources.
 	ErrSource = errors.New("source does not match what is reserved")
-	// ErrDuplicateID means that the owner role already has a volume with this id (§3, §5).
+	// ErrDuplicateID means that the owner role already has a volume with this id.
 	ErrDuplicateID = errors.New("volume id is taken")
-	// ErrShared means that the framework or the operation does not support shared volumes (§3, §5).
+	// ErrShared means that the framework or the operation does not support shared volumes.
 	ErrShared = errors.New("shared volume not allowed")
-	// ErrInUse means that a task or executor uses the volume (§3).
+	// ErrInUse means that a task or executor uses the volume.
 	ErrInUse = errors.New("volume is in use")
-	// ErrAdditionalCopies means that after the DESTROY another copy of the shared volume would remain (§3).
+	// ErrAdditionalCopies means that after the DESTROY another copy of the shared volume would remain.
 	ErrAdditionalCopies = errors.New("more copies of the shared volume remain")
-	// ErrAmount means that a volume cannot grow or shrink by this amount (§3).
+	// ErrAmount means that a volume cannot grow or shrink by this amount.
 	ErrAmount = errors.New("impossible amount")
-	// ErrIndivisible means that this kind of disk cannot be divided or merged (§3).
+	// ErrIndivisible means that this kind of disk cannot be divided or merged.
 	ErrIndivisible = errors.New("disk cannot be resized")
-	// ErrIncompatible means that the agent no longer has the resources that its saved reservations and volumes need (§6).
+	// ErrIncompatible means that the agent no longer has the resources that its saved reservations and volumes need.
 	ErrIncompatible = errors.New("incompatible agent resources")
-	// ErrMixedRevocable means that a launch has both revocable and non-revocable resources of one name (§5).
+	// ErrMixedRevocable means that a launch has both revocable and non-revocable resources of one name.
 	ErrMixedRevocable = errors.New("both revocable and non-revocable")
-	// ErrOverlap means that two members of one launch need the same port or the same item of a set (§5).
+	// ErrOverlap means that two members of one launch need the same port or the same item of a set.
 	ErrOverlap = errors.New("ranges or sets overlap")
-	// ErrExecutor means that the executor of a group is too small (§5).
+	// ErrExecutor means that the executor of a group is too small.
 	ErrExecutor = errors.New("executor too small")
-	// ErrLimit means that a launch has a limit that is not allowed, or a limit below its request (§5).
+	// ErrLimit means that a launch has a limit that is not allowed, or a limit below its request.
 	ErrLimit = errors.New("illegal limit")
-	// ErrNotInUse means that the user does not use the volume (§4).
+	// ErrNotInUse means that the user does not use the volume.
 	ErrNotInUse = errors.New("volume is not in use")
 	// ErrMalformed means that the JSON text is not an operation.
 	ErrMalformed = errors.New("malformed operation")

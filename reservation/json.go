@@ -47,7 +47,7 @@ type wireScalar struct {
 	Value json.RawMessage `json:"value"` // a number, or a string that holds one
 }
 
-// MarshalOp writes op as {"type":"RESERVE","reserve":{"resources":[…]}} (docs/http.md §5). The error wraps ErrUnknownOp for nil, and
+// MarshalOp writes op as {"type":"RESERVE","reserve":{"resources":[…]}}. The error wraps ErrUnknownOp for nil, and
 // ErrMalformed for a Resize that both grows and shrinks, or grows by more than one entry.
 func MarshalOp(op Op) ([]byte, error) {
 	w := wireOp{Type: Name(op)}
@@ -90,7 +90,7 @@ func resizeToWire(w *wireOp, op Resize) error {
 	return nil
 }
 
-// UnmarshalOp reads what MarshalOp writes, resources in any of the wire forms (docs/resources.md §4). Fields that do not
+// UnmarshalOp reads what MarshalOp writes, resources in any of the wire forms. Fields that do not
 // belong to the type are ignored. The error wraps ErrUnknownOp for another type, else ErrMalformed. Apply checks whether the operation
 // is valid.
 func UnmarshalOp(b []byte) (Op, error) {

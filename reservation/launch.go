@@ -7,12 +7,10 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// A Claim has the resources and limits that one task or executor requests ([docs/reservations.md §5]).
+// A Claim has the resources and limits that one task or executor requests.
 //
 // All its resources must be allocated to one role. It cannot mix revocable and non-revocable resources of the same name. Its limits are at
 // least its request. A port belongs to one task, even if it appears in several reservations; Mesos only compares sums.
-//
-// [docs/reservations.md §5]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#5-what-a-task-may-use
 type Claim struct {
 	Tag       string // names the claim in errors; of no other meaning
 	Resources resource.Resources
@@ -26,7 +24,7 @@ type Executor struct {
 	Running bool
 }
 
-// The minimum for the executor of a task group (docs/reservations.md §5), and the recommended minimum for other executors.
+// The minimum for the executor of a task group, and the recommended minimum for other executors.
 const (
 	MinExecutorCPUs resource.Scalar = 10        // 0.01 cores
 	MinExecutorMem  resource.Scalar = 32 * 1000 // 32 MiB
@@ -43,9 +41,9 @@ func CheckExecutorSize(r resource.Resources) error {
 	return nil
 }
 
-// Launch takes the resources of one task from the pool and returns them, with those of its executor if that must be started
-// (docs/reservations.md §5). ex is nil if the task has no executor of its own. Any number of tasks can use a shared volume of the
-// accept (§4). An error does not affect other tasks of the same LAUNCH.
+// Launch takes the resources of one task from the pool and returns them, with those of its executor if that must be started.
+// ex is nil if the task has no executor of its own. Any number of tasks can use a shared volume of the
+// accept. An error does not affect other tasks of the same LAUNCH.
 func (p *Pool) Launch(task Claim, ex *Executor) (resource.Resources, error) {
 	members := []Claim{task}
 	if ex != nil {
@@ -54,7 +52,7 @@ func (p *Pool) Launch(task Claim, ex *Executor) (resource.Resources, error) {
 	return p.launch(members, ex, true)
 }
 
-// LaunchGroup takes the resources of a task group and its executor from the pool, all or none (docs/reservations.md §5).
+// LaunchGroup takes the resources of a task group and its executor from the pool, all or none.
 // ownCgroups says whether each task has a cgroup of its own; otherwise tasks cannot have limits.
 func (p *Pool) LaunchGroup(tasks []Claim, ex Executor, ownCgroups bool) (resource.Resources, error) {
 	if len(tasks) == 0 {

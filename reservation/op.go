@@ -16,7 +16,7 @@ var (
 	_ Op = Resize{}
 )
 
-// Reserve changes Source into Resources, with other reservations ([docs/reservations.md §2]). If Source is empty, the operation adds
+// Reserve changes Source into Resources, with other reservations. If Source is empty, the operation adds
 // the last reservation of Resources. That one must be dynamic. This reserves two cpus for the role db, as the principal ops:
 //
 //	reservation.Reserve{Resources: resource.MustParse("cpus(db):2", resource.DynamicBy("ops"))}
@@ -26,38 +26,28 @@ var (
 //
 // The reservation's principal must be the caller. Reservations with different principals or labels are not merged. Revocable resources cannot
 // be reserved, because they can disappear. Nor can volumes, because they would lose their files; Mesos allows that.
-//
-// [docs/reservations.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#2-reserve-and-unreserve
 type Reserve struct{ Resources, Source resource.Resources }
 
-// Unreserve removes the last reservation of Resources ([docs/reservations.md §2]). Write them as in [Reserve], with the same principal.
+// Unreserve removes the last reservation of Resources. Write them as in [Reserve], with the same principal.
 // A volume must be destroyed before its disk is unreserved, so that no files are lost by accident.
-//
-// [docs/reservations.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#2-reserve-and-unreserve
 type Unreserve struct{ Resources resource.Resources }
 
-// Create makes Volumes, which are persistent volumes, from reserved disk ([docs/reservations.md §3]).
+// Create makes Volumes, which are persistent volumes, from reserved disk.
 //
 // The agent's own disk and a PATH disk can be divided into volumes of any size. A MOUNT disk can only become one volume as a whole. BLOCK and
 // RAW disks have no volumes, because agents cannot mount them.
 //
 // The id names the volume's directory. So it must be a valid file name, and unique for the role on the agent. The container path must be
 // relative and stay inside the sandbox, even through symbolic links.
-//
-// [docs/reservations.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#3-volumes
 type Create struct{ Volumes resource.Resources }
 
-// Destroy makes persistent volumes plain reserved disk again ([docs/reservations.md §3]).
-//
-// [docs/reservations.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#3-volumes
+// Destroy makes persistent volumes plain reserved disk again.
 type Destroy struct{ Volumes resource.Resources }
 
-// Resize grows a volume by Grow or shrinks it by Shrink; exactly one is set ([docs/reservations.md §3]).
+// Resize grows a volume by Grow or shrinks it by Shrink; exactly one is set.
 //
 // It never frees the whole volume. A volume that is shared or in use cannot be resized. You can use a resized volume only in a later offer,
 // because the agent must confirm the change first.
-//
-// [docs/reservations.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#3-volumes
 type Resize struct {
 	Volume resource.Resource  // as it is before
 	Grow   resource.Resources // the disk to add: one entry, reserved as the volume is
@@ -109,10 +99,7 @@ func Unallocated(op Op) Op {
 	return op
 }
 
-// Context has the facts that [Apply] needs to check an operation: who applies it, and the volumes of the agent
-// ([docs/reservations.md §2]).
-//
-// [docs/reservations.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#2-reserve-and-unreserve
+// Context has the facts that [Apply] needs to check an operation: who applies it, and the volumes of the agent.
 type Context struct {
 	Operator      bool        // not a framework: resources carry no allocation role
 	Principal     *string     // of the caller; nil: unknown, so that any is right

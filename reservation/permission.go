@@ -37,7 +37,7 @@ type Permission struct {
 	Principal *string
 }
 
-// Permissions lists the actions of op, for an authoriser. This package itself permits every valid operation (docs/reservations.md §2). A
+// Permissions lists the actions of op, for an authoriser. This package itself permits every valid operation. A
 // RESERVE with a source first unreserves, from the top, the levels that source and result do not have in common. Then it reserves the new
 // levels one by one. Each permission is listed where it first occurs. The error is the one that Apply would give for such an op.
 func Permissions(op Op) ([]Permission, error) {

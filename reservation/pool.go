@@ -7,11 +7,8 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// A Pool has the resources of one accept. Its operations and launches are applied in order, each to the remaining resources
-// ([docs/reservations.md §5], [docs/reservations.md §6]). An invalid one changes nothing. A Pool is not safe for concurrent use.
-//
-// [docs/reservations.md §5]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#5-what-a-task-may-use
-// [docs/reservations.md §6]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#6-several-operations-and-restarts
+// A Pool has the resources of one accept. Its operations and launches are applied in order, each to the remaining resources.
+// An invalid one changes nothing. A Pool is not safe for concurrent use.
 type Pool struct {
 	c         Context
 	tag       bool               // entries carry allocation roles
@@ -35,7 +32,7 @@ func (p *Pool) Remaining() resource.Resources { return p.remaining }
 func (p *Pool) Used() resource.Resources { return p.used }
 
 // Extra returns the copies of shared volumes that are in Used but were not offered. Add them to the framework's allocation, never to
-// the agent's total (docs/reservations.md §4).
+// the agent's total.
 func (p *Pool) Extra() resource.Resources { return p.extra }
 
 // Total returns the accepted resources after all steps, used and unused, without the extra copies.
@@ -43,8 +40,7 @@ func (p *Pool) Total() resource.Resources {
 	return p.remaining.Add(p.resized).Add(p.used).SubSaturating(p.extra)
 }
 
-// Apply applies op to the remaining resources. The result of a Resize is only in Total, and later steps cannot use it
-// (docs/reservations.md §3).
+// Apply applies op to the remaining resources. The result of a Resize is only in Total, and later steps cannot use it.
 func (p *Pool) Apply(op Op) error {
 	c := p.context()
 	ready, err := prepare(p.remaining, op, c, p.tag)

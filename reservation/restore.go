@@ -7,7 +7,7 @@ import (
 )
 
 // Saved returns the resources that an agent must remember when it restarts: its volumes and dynamic reservations, but not those of
-// other providers (docs/reservations.md §6). A shared volume is in it once.
+// other providers. A shared volume is in it once.
 func Saved(total resource.Resources) resource.Resources {
 	return once(total.Filter(isSaved))
 }
@@ -16,8 +16,8 @@ func isSaved(r resource.Resource) bool {
 	return r.ProviderID == "" && (r.IsDynamicallyReserved() || r.IsPersistentVolume())
 }
 
-// Restore makes the saved reservations and volumes again, from the resources that a restarted agent states
-// (docs/reservations.md §6). It ignores saved entries that Saved does not return. If the agent no longer has enough resources, the
+// Restore makes the saved reservations and volumes again, from the resources that a restarted agent states.
+// It ignores saved entries that Saved does not return. If the agent no longer has enough resources, the
 // error wraps ErrIncompatible, and stated is returned unchanged.
 func Restore(stated, saved resource.Resources) (resource.Resources, error) {
 	total := stated

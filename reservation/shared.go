@@ -8,7 +8,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Available returns the resources that an agent can still offer (docs/reservations.md §4): those that are not allocated, and every
+// Available returns the resources that an agent can still offer: those that are not allocated, and every
 // shared volume, also one in use. total has each shared volume once. Allocation roles are ignored. If more of a resource is allocated
 // than the agent has, none of it is available.
 func Available(total, allocated resource.Resources) resource.Resources {
@@ -17,7 +17,7 @@ func Available(total, allocated resource.Resources) resource.Resources {
 }
 
 // Extra returns the copies of shared volumes that are in consumed, but not in remaining. A launch that uses more copies than were offered
-// adds them to the allocation, but never to the agent's total (docs/reservations.md §4). Other resources are ignored.
+// adds them to the allocation, but never to the agent's total. Other resources are ignored.
 func Extra(consumed, remaining resource.Resources) resource.Resources {
 	return consumed.Shared().SubSaturating(remaining.Shared())
 }
@@ -42,12 +42,10 @@ func once(r resource.Resources) resource.Resources {
 	return single
 }
 
-// A UseTracker counts the uses of one agent's volumes ([docs/reservations.md §4]). Its owner role and its id identify a volume. A user
+// A UseTracker counts the uses of one agent's volumes. Its owner role and its id identify a volume. A user
 // U can be any comparable value, such as a framework or task id, and may use a volume several times. The zero value is ready to use.
 //
 // A UseTracker is not safe for concurrent use. Its size follows the number of uses.
-//
-// [docs/reservations.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#4-shared-volumes
 type UseTracker[U comparable] struct {
 	total map[volumeKey]int
 	uses  map[use[U]]int

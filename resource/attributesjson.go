@@ -30,8 +30,8 @@ func appendJSONAttribute(b []byte, a *Attribute) []byte {
 	return append(b, '}')
 }
 
-// UnmarshalJSON reads the JSON of MarshalJSON and ignores unknown keys. It refuses sets, and scalars above MaxScalar
-// (docs/resources.md §5, §4). Errors are *ParseError, and leave a unchanged.
+// UnmarshalJSON reads the JSON of MarshalJSON and ignores unknown keys. It refuses sets, and scalars above MaxScalar.
+// Errors are *ParseError, and leave a unchanged.
 func (a *Attributes) UnmarshalJSON(b []byte) error { return a.unmarshal(b, options{}) }
 
 func (a *Attributes) unmarshal(b []byte, o options) error {

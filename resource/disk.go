@@ -6,9 +6,7 @@ import (
 	"strings"
 )
 
-// SourceType is the type of the device or directory behind a disk resource ([docs/reservations.md §3]).
-//
-// [docs/reservations.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#3-volumes
+// SourceType is the type of the device or directory behind a disk resource.
 type SourceType uint8
 
 // The source types. Zero is invalid.

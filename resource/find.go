@@ -8,7 +8,7 @@ import (
 )
 
 // Find looks for resources like target, but with any reservations. It returns the found resources with their own
-// reservations, or false if there are not enough (docs/resources.md §7).
+// reservations, or false if there are not enough.
 //
 // For each entry of target it first takes entries owned by the same role, then unreserved ones, then all others. Each
 // time it follows the order of All, and skips what earlier entries have used. The cost grows with the entries of target

@@ -9,7 +9,7 @@ import (
 )
 
 // UnmarshalJSON reads a JSON array of resources in any of the wire forms. It ignores unknown keys, and the last of
-// duplicate keys counts. The stricter rules of Parse (docs/resources.md §1) do not apply. Errors are *ParseError, and
+// duplicate keys counts. The stricter rules of Parse do not apply. Errors are *ParseError, and
 // leave r unchanged.
 func (r *Resources) UnmarshalJSON(b []byte) error { return r.unmarshal(b, options{}) }
 
@@ -65,7 +65,7 @@ func entryOfWire(w Wire, o *options) (entry, error) {
 	return entryOf(&u.Resource), nil
 }
 
-// UnmarshalJSON reads and checks one resource, in any of the wire forms (docs/resources.md §4, §7).
+// UnmarshalJSON reads and checks one resource, in any of the wire forms.
 func (r *Resource) UnmarshalJSON(b []byte) error { return r.unmarshal(b, options{}) }
 
 func (r *Resource) unmarshal(b []byte, o options) error {

@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// MarshalJSON writes the post-refinement form (docs/resources.md §4). A shared entry with count n is written n times.
+// MarshalJSON writes the post-refinement form. A shared entry with count n is written n times.
 func (r Resources) MarshalJSON() ([]byte, error) { return r.AppendJSON(nil, PostRefinement) }
 
 // AppendJSON appends r to b in form f. Only PreRefinement can fail: the error wraps ErrForm if a reservation is

@@ -6,10 +6,8 @@ import (
 	"strings"
 )
 
-// Limits maps names to limits. A name without a limit is unlimited, and 0 allows nothing. Limits is immutable ([docs/resources.md §8]). The
+// Limits maps names to limits. A name without a limit is unlimited, and 0 allows nothing. Limits is immutable. The
 // zero value limits nothing. Any number of goroutines may read it.
-//
-// [docs/resources.md §8]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#8-quantities-and-limits
 type Limits struct {
 	_ [0]func()
 	q []Quantity // sorted by name, nil iff empty

@@ -9,7 +9,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Parse reads an operator's resources, as text (docs/resources.md §1) or as a JSON array (§4), by the rules of §1.
+// Parse reads an operator's resources, as text or as a JSON array.
 // In text, amounts may have these units: cpus:500m, and Ki, Mi, Gi and Ti for mem and disk. Errors are *ParseError, with
 // the item, the byte offset and the reason. For a flag that may name a file, use ParseSource.
 //
@@ -21,6 +21,10 @@ import (
 //
 // Names must not contain invisible characters, quotes, = or #, or begin with a bullet: these are usually mistakes of copy and paste.
 // Letters of all languages are allowed.
+//
+// The manual has [examples of the text].
+//
+// [examples of the text]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md
 func Parse(text string, opts ...Option) (Resources, error) {
 	items, err := parseItems(text, gather(opts))
 	if err != nil {
@@ -39,7 +43,7 @@ func MustParse(text string, opts ...Option) Resources {
 }
 
 // ParseItems is like Parse, but returns the items one by one, not merged and with the empty ones. An empty item has a
-// meaning: its resource is not to be detected (docs/resources.md §6).
+// meaning: its resource is not to be detected.
 func ParseItems(text string, opts ...Option) ([]Resource, error) {
 	items, err := parseItems(text, gather(opts))
 	if err != nil {

@@ -10,7 +10,7 @@ var otherWords = map[string]string{
 	"memory": "mem", "ram": "mem", "memories": "mem",
 }
 
-// NearPredefined returns the predefined name (docs/resources.md §1) that was probably meant by name: cpus for cpu, CPUs
+// NearPredefined returns the predefined name that was probably meant by name: cpus for cpu, CPUs
 // and cores. It returns "" if name is predefined itself, or is not similar to a predefined name.
 func NearPredefined(name string) string {
 	lower := strings.ToLower(name)

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// String returns r as text for logs and errors (docs/resources.md §7). It cannot be parsed.
+// String returns r as text for logs and errors. It cannot be parsed.
 func (r Resources) String() string {
 	if len(r.e) == 0 {
 		return "{}"

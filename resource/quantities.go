@@ -7,10 +7,8 @@ import (
 	"strings"
 )
 
-// Quantities maps names to positive amounts. An absent name has 0. Quantities is immutable ([docs/resources.md §8]). The zero value is
+// Quantities maps names to positive amounts. An absent name has 0. Quantities is immutable. The zero value is
 // empty. Any number of goroutines may read it.
-//
-// [docs/resources.md §8]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#8-quantities-and-limits
 type Quantities struct {
 	_ [0]func()
 	q []Quantity // sorted by name, amounts above 0, nil iff empty
@@ -33,7 +31,7 @@ func NewQuantities(qs ...Quantity) (Quantities, error) {
 }
 
 // SumQuantities copies and adds up the amounts of resources that were checked before. Unlike NewQuantities it accepts
-// any name of a resource, and sums above MaxScalar, which only limits inputs (docs/resources.md §2). It drops amounts
+// any name of a resource, and sums above MaxScalar, which only limits inputs. It drops amounts
 // that are not positive.
 func SumQuantities(qs ...Quantity) Quantities { return Quantities{q: tally(slices.Clone(qs))} }
 
@@ -179,7 +177,7 @@ func (q Quantities) Contains(s Quantities) bool {
 // Equal reports whether all amounts are equal.
 func (q Quantities) Equal(s Quantities) bool { return slices.Equal(q.q, s.q) }
 
-// String prints cpus:1; mem:1024, or {} (docs/resources.md §8).
+// String prints cpus:1; mem:1024, or {}.
 func (q Quantities) String() string { return printQuantities(q.q) }
 
 func printQuantities(qs []Quantity) string {

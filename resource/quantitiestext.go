@@ -2,7 +2,7 @@ package resource
 
 import "strings"
 
-// ParseQuantities reads name:number;… (docs/resources.md §8). Names may repeat and are added up. Amounts that are zero,
+// ParseQuantities reads name:number;…. Names may repeat and are added up. Amounts that are zero,
 // or round to zero, are dropped. Errors are *ParseError.
 func ParseQuantities(text string) (Quantities, error) {
 	qs, err := parseAmounts(text, false)
@@ -12,7 +12,7 @@ func ParseQuantities(text string) (Quantities, error) {
 	return Quantities{q: tally(qs)}, nil
 }
 
-// ParseLimits reads name:number;… and keeps zeros (docs/resources.md §8). Errors are *ParseError. They wrap
+// ParseLimits reads name:number;… and keeps zeros. Errors are *ParseError. They wrap
 // ErrDuplicateKey if a name is there twice, and ErrTooSmall if a nonzero limit rounds to zero.
 func ParseLimits(text string) (Limits, error) {
 	qs, err := parseAmounts(text, true)

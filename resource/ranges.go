@@ -11,10 +11,8 @@ import (
 // Range is a closed interval of integers: it includes both ends.
 type Range struct{ Begin, End uint64 }
 
-// Ranges is an immutable set of uint64, stored as sorted intervals that are not adjacent ([docs/resources.md §2]). The
+// Ranges is an immutable set of uint64, stored as sorted intervals that are not adjacent. The
 // zero value is empty. Any number of goroutines may read it.
-//
-// [docs/resources.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#2-amounts-ranges-and-sets
 type Ranges struct {
 	_ [0]func()
 	// Only one of these is used: p if every integer fits into 16 bits, as ports do, and otherwise w.
@@ -23,7 +21,7 @@ type Ranges struct {
 }
 
 // NewRanges returns a set of rs, which may overlap and have any order. The error wraps ErrInverted if a Begin is above
-// its End, and ErrTooLarge if the set has more integers than MaxScalar has units (docs/resources.md §2). rs is copied.
+// its End, and ErrTooLarge if the set has more integers than MaxScalar has units. rs is copied.
 func NewRanges(rs ...Range) (Ranges, error) {
 	s := make([]span[uint64], len(rs))
 	for i, x := range rs {
@@ -79,7 +77,7 @@ func (r Ranges) wide() []span[uint64] {
 	return s
 }
 
-// ParseRanges reads [1-5, 7-9] (docs/resources.md §1). Errors are *ParseError.
+// ParseRanges reads [1-5, 7-9]. Errors are *ParseError.
 func ParseRanges(text string) (Ranges, error) {
 	lo, hi := trim(text, 0, len(text))
 	if lo == hi || text[lo] != '[' {
@@ -132,7 +130,7 @@ func (r Ranges) IsEmpty() bool { return len(r.p) == 0 && len(r.w) == 0 }
 // narrow reports whether an operation on r and s can be done in 16 bits.
 func narrow(r, s *Ranges) bool { return len(r.w) == 0 && len(s.w) == 0 }
 
-// Add returns the union (docs/resources.md §2).
+// Add returns the union.
 func (r Ranges) Add(s Ranges) Ranges { return r.add(&s) }
 
 func (r *Ranges) add(s *Ranges) Ranges {
@@ -192,7 +190,7 @@ func (r *Ranges) equal(s *Ranges) bool { return slices.Equal(r.p, s.p) && slices
 // same reports whether r and s share the same memory.
 func (r *Ranges) same(s *Ranges) bool { return identical(r.p, s.p) && identical(r.w, s.w) }
 
-// String prints [1-5, 7-7], or [] (docs/resources.md §2).
+// String prints [1-5, 7-7], or [].
 func (r Ranges) String() string { return string(appendRanges(nil, r)) }
 
 // MarshalText returns the text of String.

@@ -12,7 +12,7 @@ import (
 // ReservationType says who made a reservation: an operator in the agent's flags, or an operation at run time.
 type ReservationType uint8
 
-// The types of reservations (docs/resources.md §4). Zero is invalid.
+// The types of reservations. Zero is invalid.
 const (
 	Static  ReservationType = 1
 	Dynamic ReservationType = 2
@@ -35,9 +35,7 @@ type Label struct {
 	Value *string // nil: none, which differs from ""
 }
 
-// A Reservation is one level of a reservation stack ([docs/reservations.md §1]).
-//
-// [docs/reservations.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#1-who-gets-reserved-resources
+// A Reservation is one level of a reservation stack.
 type Reservation struct {
 	Type      ReservationType
 	Role      role.Name
@@ -45,7 +43,7 @@ type Reservation struct {
 	Labels    []Label // order and exact duplicates do not count
 }
 
-// Equal reports whether type, role, principal and labels agree (docs/reservations.md §1).
+// Equal reports whether type, role, principal and labels agree.
 func (v Reservation) Equal(w Reservation) bool {
 	return compareReservation(v.normal(), w.normal()) == 0
 }

@@ -24,7 +24,7 @@ type Resource struct {
 	ProviderID     string // "" = the agent itself
 }
 
-// Owner returns the role of the last reservation, or "" if r is unreserved (docs/reservations.md §1).
+// Owner returns the role of the last reservation, or "" if r is unreserved.
 func (r Resource) Owner() role.Name {
 	if n := len(r.Reservations); n > 0 {
 		return r.Reservations[n-1].Role
@@ -35,7 +35,7 @@ func (r Resource) Owner() role.Name {
 // IsReserved reports whether the reservation stack has entries.
 func (r Resource) IsReserved() bool { return len(r.Reservations) > 0 }
 
-// IsDynamicallyReserved reports whether the last reservation is DYNAMIC (docs/reservations.md §1).
+// IsDynamicallyReserved reports whether the last reservation is DYNAMIC.
 func (r Resource) IsDynamicallyReserved() bool {
 	n := len(r.Reservations)
 	return n > 0 && r.Reservations[n-1].Type == Dynamic
@@ -44,7 +44,7 @@ func (r Resource) IsDynamicallyReserved() bool {
 // IsPersistentVolume reports whether r is disk with persistence.
 func (r Resource) IsPersistentVolume() bool { return r.Disk != nil && r.Disk.Persistence != nil }
 
-// IsDivisible reports whether parts of r can be taken and merged (docs/reservations.md §3). Disks of type MOUNT and
+// IsDivisible reports whether parts of r can be taken and merged. Disks of type MOUNT and
 // BLOCK, RAW disks with an id, persistent volumes and all shared resources are only taken as a whole.
 func (r Resource) IsDivisible() bool { return !r.Shared && !r.Disk.indivisible() }
 
@@ -59,8 +59,7 @@ func (r Resource) IsEmpty() bool {
 	return r.Set.IsEmpty()
 }
 
-// Quantity returns the amount of r, in thousandths: the scalar, or the number of integers or set members
-// (docs/resources.md §8).
+// Quantity returns the amount of r, in thousandths: the scalar, or the number of integers or set members.
 func (r Resource) Quantity() Scalar {
 	switch r.Kind {
 	case KindScalar:
@@ -81,7 +80,7 @@ func count(n uint64) Scalar {
 }
 
 // Equal reports whether both have the same metadata key and the same value. It ignores a disk's volume and a
-// persistence's principal (docs/resources.md §7).
+// persistence's principal.
 func (r Resource) Equal(s Resource) bool {
 	return compareMeta(metaOf(&r, r.Disk.Clone()), metaOf(&s, s.Disk.Clone())) == 0 && r.Scalar == s.Scalar &&
 		r.Ranges.Equal(s.Ranges) && r.Set.Equal(s.Set)
@@ -94,7 +93,7 @@ func (r Resource) Clone() Resource {
 	return r
 }
 
-// String returns the diagnostic form (docs/resources.md §7).
+// String returns the diagnostic form.
 func (r Resource) String() string {
 	for i := range r.Reservations {
 		if len(r.Reservations[i].Labels) > 1 { // built by hand, perhaps: print the normal form

@@ -6,20 +6,18 @@ import (
 )
 
 // Resources is an immutable collection of valid, non-empty resources. Equal resources are merged if possible, and shared ones
-// have a count ([docs/resources.md §7]).
+// have a count.
 //
 // Make one with [Parse], [MustParse] or [New]. The zero value is empty. Equal collections are iterated, printed and encoded alike, however
 // they were built. Compare them with [Resources.Equal]: == does not compile, and reflect.DeepEqual also compares fields that Equal ignores
 // (a disk's volume, a persistence's principal). Any number of goroutines may read a collection. Every operation returns a new value, which
 // may share memory with its operands.
-//
-// [docs/resources.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#7-arithmetic
 type Resources struct {
 	_ [0]func()
 	e []entry // sorted by compareMeta, then compareValue; merged; nil iff empty
 }
 
-// New checks each resource by the structural rules (docs/resources.md §7) and merges them. It ignores empty ones. rs is
+// New checks each resource by the structural rules and merges them. It ignores empty ones. rs is
 // copied.
 func New(rs ...Resource) (Resources, error) { return Build(nil, rs...) }
 
@@ -44,8 +42,8 @@ func (r Resources) IsEmpty() bool { return len(r.e) == 0 }
 // Len returns the number of entries. A shared entry counts once.
 func (r Resources) Len() int { return len(r.e) }
 
-// All yields each entry and its shared count (1 if it is not shared). The order is fixed, and does not depend on how r was built
-// (docs/resources.md §7). The entries share memory with r: only read them.
+// All yields each entry and its shared count (1 if it is not shared). The order is fixed, and does not depend on how r was built.
+// The entries share memory with r: only read them.
 func (r Resources) All() iter.Seq2[Resource, int] {
 	return func(yield func(Resource, int) bool) {
 		for i := range r.e {
@@ -56,7 +54,7 @@ func (r Resources) All() iter.Seq2[Resource, int] {
 	}
 }
 
-// Equal reports whether both have equal resources and equal shared counts (docs/resources.md §7).
+// Equal reports whether both have equal resources and equal shared counts.
 func (r Resources) Equal(s Resources) bool {
 	if len(r.e) != len(s.e) {
 		return false

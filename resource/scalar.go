@@ -5,9 +5,7 @@ import (
 	"strconv"
 )
 
-// Kind is the kind of a value ([docs/resources.md §2]).
-//
-// [docs/resources.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#2-amounts-ranges-and-sets
+// Kind is the kind of a value.
 type Kind uint8
 
 // The kinds. Resources use the first three. Attributes use scalars, ranges and text.
@@ -28,10 +26,8 @@ func (k Kind) String() string {
 	return "Kind(" + strconv.Itoa(int(k)) + ")"
 }
 
-// Scalar is a quantity in thousandths, such as 1/1000 core or 1/1000 MiB ([docs/resources.md §2]). It is an integer, so sums are exact. It
+// Scalar is a quantity in thousandths, such as 1/1000 core or 1/1000 MiB. It is an integer, so sums are exact. It
 // may be negative, but a resource's amount may not.
-//
-// [docs/resources.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#2-amounts-ranges-and-sets
 type Scalar int64
 
 // MaxScalar is the largest amount accepted as input. A float64 can hold every amount up to it exactly, and sums of 2000
@@ -41,8 +37,8 @@ const MaxScalar Scalar = 4398046511103999
 // Whole returns n whole units. It does not check for overflow: n should be at most 2^42.
 func Whole(n int64) Scalar { return Scalar(n * 1000) }
 
-// ScalarFromFloat rounds v, in whole units, to thousandths, and half a thousandth away from zero
-// (docs/resources.md §2). The error wraps ErrNotNumber if v is not finite, ErrNegative, ErrSubnormal, or ErrTooLarge if
+// ScalarFromFloat rounds v, in whole units, to thousandths, and half a thousandth away from zero.
+// The error wraps ErrNotNumber if v is not finite, ErrNegative, ErrSubnormal, or ErrTooLarge if
 // v is above MaxScalar.
 func ScalarFromFloat(v float64) (Scalar, error) {
 	switch {
@@ -60,7 +56,7 @@ func ScalarFromFloat(v float64) (Scalar, error) {
 	return Scalar(m), nil
 }
 
-// ParseScalar reads a decimal number such as 1.5 or 2e3, with optional white space at both ends (docs/resources.md §1).
+// ParseScalar reads a decimal number such as 1.5 or 2e3, with optional white space at both ends.
 // The errors are those of ScalarFromFloat; a text that is not a decimal number gives ErrNotNumber.
 func ParseScalar(text string) (Scalar, error) {
 	lo, hi := trim(text, 0, len(text))
@@ -74,7 +70,7 @@ func ParseScalar(text string) (Scalar, error) {
 // Float returns the amount in whole units. ScalarFromFloat converts it back exactly, up to MaxScalar.
 func (s Scalar) Float() float64 { return float64(s) / 1000 }
 
-// String returns the shortest exact decimal (docs/resources.md §2): 1500 is 1.5.
+// String returns the shortest exact decimal: 1500 is 1.5.
 func (s Scalar) String() string { return string(s.append(nil)) }
 
 // MarshalText returns the text of String.

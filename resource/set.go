@@ -5,10 +5,8 @@ import (
 	"slices"
 )
 
-// Set is an immutable, sorted set of strings ([docs/resources.md §2]). The zero value is empty. Any number of goroutines
+// Set is an immutable, sorted set of strings. The zero value is empty. Any number of goroutines
 // may read it.
-//
-// [docs/resources.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#2-amounts-ranges-and-sets
 type Set struct {
 	_ [0]func()
 	s []string // nil iff empty
@@ -21,7 +19,7 @@ func NewSet(items ...string) (Set, error) {
 	return Set{s: c}, err
 }
 
-// ParseSet reads {a, b} (docs/resources.md §1). Errors are *ParseError.
+// ParseSet reads {a, b}. Errors are *ParseError.
 func ParseSet(text string) (Set, error) {
 	lo, hi := trim(text, 0, len(text))
 	if lo == hi || text[lo] != '{' {
@@ -64,7 +62,7 @@ func (r Set) Contains(s Set) bool { return holdsSet(r.s, s.s) }
 // Equal reports whether both have the same members.
 func (r Set) Equal(s Set) bool { return slices.Equal(r.s, s.s) }
 
-// String prints {a, b}, or {} (docs/resources.md §2).
+// String prints {a, b}, or {}.
 func (r Set) String() string { return string(appendSet(nil, r.s)) }
 
 // MarshalText returns the text of String. The error wraps ErrNotFlagText if ParseSet could not read a member.

@@ -7,8 +7,8 @@ import (
 	"github.com/proffer-go/proffer/internal/base/usertext"
 )
 
-// ReadSource returns the text that a flag stands for: the flag itself, or for file:///path the result of read for /path
-// (docs/resources.md §1), decoded as editors save it (§3). The caller provides read, because this package does no I/O.
+// ReadSource returns the text that a flag stands for: the flag itself, or for file:///path the result of read for /path,
+// decoded as editors save it. The caller provides read, because this package does no I/O.
 func ReadSource(flag string, read func(path string) ([]byte, error)) (string, error) {
 	flag, err := trimMark(flag)
 	if err != nil {

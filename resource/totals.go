@@ -7,7 +7,7 @@ import (
 )
 
 // Scalar returns the sum of the scalar entries of that name, in thousandths, or false if there are no such entries. A
-// shared entry counts once (docs/resources.md §7).
+// shared entry counts once.
 func (r Resources) Scalar(name string) (Scalar, bool) {
 	var total Scalar
 	found := false
@@ -44,7 +44,7 @@ func (r Resources) Set(name string) (Set, bool) {
 }
 
 // Count returns how many copies of s are in r: the shared count, or the number of entries equal to s. Only indivisible
-// entries can be there more than once (docs/resources.md §7, §4).
+// entries can be there more than once.
 func (r Resources) Count(s Resource) int {
 	f := entryOf(&s)
 	n := 0
@@ -56,8 +56,7 @@ func (r Resources) Count(s Resource) int {
 	return n
 }
 
-// Quantities returns the totals by name. Ranges and sets count their elements, and a shared volume counts once
-// (docs/resources.md §8).
+// Quantities returns the totals by name. Ranges and sets count their elements, and a shared volume counts once.
 func (r Resources) Quantities() Quantities { return r.quantities(true) }
 
 // ScalarQuantities is like Quantities, but only counts scalar entries.
@@ -93,7 +92,7 @@ func (r Resources) Quantity(name string) Scalar {
 	return total
 }
 
-// ContainsQuantities reports whether r has at least the amount of q for every name (docs/resources.md §8). It does not
+// ContainsQuantities reports whether r has at least the amount of q for every name. It does not
 // allocate.
 func (r Resources) ContainsQuantities(q Quantities) bool {
 	i := 0
@@ -172,7 +171,7 @@ func (i Item) IsDivisible() bool { return i.e.m.class == divisible }
 func (i Item) Resource() Resource { return i.e.resource() }
 
 // Resources returns a collection of only this entry, with its shared count. Unlike New it checks nothing and cannot
-// fail: the entry may be a sum that exceeds the limits on inputs (docs/resources.md §2).
+// fail: the entry may be a sum that exceeds the limits on inputs.
 func (i Item) Resources() Resources { return Resources{e: []entry{*i.e}} }
 
 // Members returns the number of integers or set members, and 0 for a scalar.

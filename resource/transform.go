@@ -20,7 +20,7 @@ func (r Resources) rekeyed(to func(*meta) *meta) Resources {
 }
 
 // PushReservation adds v to the reservation stack of every entry, and keeps the counts. The error wraps ErrReservation
-// if a stack would become invalid (docs/resources.md §7). v is copied.
+// if a stack would become invalid. v is copied.
 func (r Resources) PushReservation(v Reservation) (Resources, error) {
 	v = v.normal()
 	for i := range r.e {
@@ -79,7 +79,7 @@ func (r Resources) Unallocate() Resources {
 	return r
 }
 
-// Strip returns only the scalars, and of these only name and value. A shared volume counts once (docs/resources.md §7).
+// Strip returns only the scalars, and of these only name and value. A shared volume counts once.
 // Quantities is cheaper.
 func (r Resources) Strip() Resources {
 	out := make([]entry, 0, len(r.e))
@@ -97,7 +97,7 @@ func (r Resources) Strip() Resources {
 
 // ReservationAncestor returns the longest reservation stack that a and b have in common, from the bottom. The error
 // wraps ErrReservation if the entries of a or of b have different stacks, or if a and b differ in more than
-// reservations (docs/resources.md §7). The caller must not change the result.
+// reservations. The caller must not change the result.
 func ReservationAncestor(a, b Resources) ([]Reservation, error) {
 	if !a.ToUnreserved().Equal(b.ToUnreserved()) {
 		return nil, why(ErrReservation, "%s and %s are not the same resources", brief(a), brief(b))

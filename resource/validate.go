@@ -13,7 +13,7 @@ import (
 // maxPort is the largest port (docs/resources.md §1).
 const maxPort = 65535
 
-// Validate checks the structure of r (docs/resources.md §7), in this order: name, kind, value, disk,
+// Validate checks the structure of r, in this order: name, kind, value, disk,
 // reservations, shared, predefined names. The error wraps the sentinel of the first broken rule. An empty value is
 // valid, but collections drop it.
 func (r Resource) Validate(opts ...Option) error {
@@ -176,8 +176,8 @@ func checkText(what, s string) error {
 	return nil
 }
 
-// ValidateUse checks that tasks and operations can use r. For example, gpus must be whole, and persistent volumes must be reserved
-// (docs/resources.md §7). It does not repeat the structural checks of Validate.
+// ValidateUse checks that tasks and operations can use r. For example, gpus must be whole, and persistent volumes must be reserved.
+// It does not repeat the structural checks of Validate.
 func ValidateUse(r Resources) error {
 	var gpus Scalar
 	for i := range r.e {

@@ -20,9 +20,7 @@ type OldReservation struct {
 	Labels    []Label
 }
 
-// Form selects the JSON fields that express the reservations of a resource ([docs/resources.md §4]).
-//
-// [docs/resources.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#4-json
+// Form selects the JSON fields that express the reservations of a resource.
 type Form uint8
 
 // The forms.
@@ -32,8 +30,7 @@ const (
 	Endpoint                   // both if possible, as HTTP endpoints print
 )
 
-// Check returns an error that wraps ErrForm if role, reservation and reservations contradict one another
-// (docs/resources.md §4).
+// Check returns an error that wraps ErrForm if role, reservation and reservations contradict one another.
 func (w Wire) Check() error {
 	if v := w.Reservation; v != nil && (v.Type != 0 || v.Role != nil) {
 		return why(ErrForm, "reservation must not have a type or a role")
@@ -68,10 +65,10 @@ func (w Wire) Check() error {
 	return nil
 }
 
-// Owner returns the role that w is reserved to, in any form, or "" if w is unreserved (docs/resources.md §4).
+// Owner returns the role that w is reserved to, in any form, or "" if w is unreserved.
 func (w Wire) Owner() role.Name { return Upgrade(w).Resource.Owner() }
 
-// Upgrade converts w to the post-refinement form (docs/resources.md §4). An existing stack has priority over the old
+// Upgrade converts w to the post-refinement form. An existing stack has priority over the old
 // fields. Without a stack, role "*" means unreserved, and any other role gives one reservation: DYNAMIC if the field
 // reservation is present, and otherwise STATIC. Upgrade does not check w. A second call changes nothing.
 func Upgrade(w Wire) Wire {
@@ -88,7 +85,7 @@ func Upgrade(w Wire) Wire {
 }
 
 // Downgrade converts w from any form to the pre-refinement form. The error wraps ErrForm if the stack has more than one
-// reservation. Principal and labels of a STATIC reservation are lost (docs/resources.md §4).
+// reservation. Principal and labels of a STATIC reservation are lost.
 func Downgrade(w Wire) (Wire, error) {
 	u := Upgrade(w)
 	stack := u.Resource.Reservations

@@ -6,7 +6,7 @@ import (
 	"github.com/proffer-go/proffer/internal/base/usertext"
 )
 
-// The default bounds (docs/design.md §4).
+// The default bounds.
 const (
 	DefaultMaxRoles  = 256  // roles per framework
 	DefaultMaxDepth  = 16   // components of a name

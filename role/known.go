@@ -2,8 +2,8 @@ package role
 
 import "slices"
 
-// Known lists the roles a master knows: every name of the groups, and every ancestor of one, sorted, each once
-// (docs/roles.md §1). The groups are who is subscribed to, reserved to, weighted, under quota.
+// Known lists the roles a master knows: every name of the groups, and every ancestor of one, sorted, each once.
+// The groups are who is subscribed to, reserved to, weighted, under quota.
 // Empty names are left out. The result is the caller's.
 func Known(groups ...[]Name) []Name {
 	var all []Name

@@ -12,28 +12,32 @@ import (
 
 // The errors of this package. Returned errors wrap them and repeat the text.
 var (
-	// ErrInvalid means that the text breaks a rule for names (docs/roles.md §1).
+	// ErrInvalid means that the text breaks a rule for names.
 	ErrInvalid = errors.New("invalid role")
 	// ErrInvisible means that the name has an invisible character. The error is also ErrInvalid. This is checked last: a name with this
-	// error is valid otherwise, and an older release may have stored it (docs/resources.md §3).
+	// error is valid otherwise, and an older release may have stored it.
 	ErrInvisible = usertext.ErrInvisible
-	// ErrDuplicate means that a list has a role twice (docs/roles.md §1, §2).
+	// ErrDuplicate means that a list has a role twice.
 	ErrDuplicate = errors.New("role listed twice")
-	// ErrTooLong means that the name has more bytes than the Bounds allow (docs/design.md §4).
+	// ErrTooLong means that the name has more bytes than the Bounds allow.
 	ErrTooLong = errors.New("role name too long")
-	// ErrTooDeep means that the name has more components than the Bounds allow (docs/design.md §4).
+	// ErrTooDeep means that the name has more components than the Bounds allow.
 	ErrTooDeep = errors.New("role too deep")
-	// ErrTooMany means that the list has more roles than the Bounds allow (docs/design.md §4).
+	// ErrTooMany means that the list has more roles than the Bounds allow.
 	ErrTooMany = errors.New("too many roles")
-	// ErrWeight means that the weight is not a positive finite number (docs/roles.md §2).
+	// ErrWeight means that the weight is not a positive finite number.
 	ErrWeight = errors.New("invalid weight")
 )
 
 // quoteMax is the number of bytes of an invalid text that an error repeats.
 const quoteMax = 80
 
-// Parse checks that s is a valid role name and returns it (docs/roles.md §1). It trims nothing. The error wraps
+// Parse checks that s is a valid role name and returns it. It trims nothing. The error wraps
 // ErrInvalid. Bounds limit length and depth.
+//
+// The manual has the [rules for names].
+//
+// [rules for names]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#1-names-of-roles
 func Parse(s string) (Name, error) {
 	n := Name(s)
 	if err := n.Validate(); err != nil {
@@ -42,9 +46,9 @@ func Parse(s string) (Name, error) {
 	return n, nil
 }
 
-// ParseList reads a comma-separated list of role names (docs/roles.md §1).
+// ParseList reads a comma-separated list of role names.
 // Items are not trimmed, empty items are ignored, and duplicates stay. The error wraps ErrInvalid and names the first invalid item.
-// Quotes, # and = are invalid here, because people type such lists (docs/resources.md §3).
+// Quotes, # and = are invalid here, because people type such lists.
 func ParseList(s string) ([]Name, error) {
 	s, err := usertext.TrimMark(s)
 	if err != nil {
@@ -67,8 +71,8 @@ func ParseList(s string) ([]Name, error) {
 	return names, nil
 }
 
-// ValidateList checks the roles of one framework: each is valid and listed once. An empty list is valid
-// (docs/roles.md §1). The error wraps ErrInvalid or ErrDuplicate.
+// ValidateList checks the roles of one framework: each is valid and listed once. An empty list is valid.
+// The error wraps ErrInvalid or ErrDuplicate.
 func ValidateList(names []Name) error {
 	seen := make(map[Name]bool, len(names))
 	var invisible error
@@ -86,7 +90,7 @@ func ValidateList(names []Name) error {
 	return invisible
 }
 
-// Validate returns nil for a valid role name, else an error that wraps ErrInvalid (docs/roles.md §1).
+// Validate returns nil for a valid role name, else an error that wraps ErrInvalid.
 func (n Name) Validate() error {
 	if n == Default {
 		return nil

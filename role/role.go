@@ -28,7 +28,7 @@ const separator = "/"
 // IsDefault reports whether n is "*".
 func (n Name) IsDefault() bool { return n == Default }
 
-// IsStrictSubroleOf reports whether n is below r, at any depth (docs/roles.md §1).
+// IsStrictSubroleOf reports whether n is below r, at any depth.
 // No role is below itself, and none is below "*".
 func (n Name) IsStrictSubroleOf(r Name) bool {
 	if r == "" || r == Default {
@@ -40,7 +40,7 @@ func (n Name) IsStrictSubroleOf(r Name) bool {
 // IsWithin reports whether n is r or below it.
 func (n Name) IsWithin(r Name) bool { return n == r || n.IsStrictSubroleOf(r) }
 
-// Parent returns the role directly above n, and false if there is none (docs/roles.md §1).
+// Parent returns the role directly above n, and false if there is none.
 func (n Name) Parent() (Name, bool) {
 	i := strings.LastIndex(string(n), separator)
 	if i < 0 {
@@ -49,7 +49,7 @@ func (n Name) Parent() (Name, bool) {
 	return n[:i], true
 }
 
-// Ancestors returns the roles above n, nearest first, and nil if there are none (docs/roles.md §1).
+// Ancestors returns the roles above n, nearest first, and nil if there are none.
 func (n Name) Ancestors() []Name {
 	count := strings.Count(string(n), separator)
 	if count == 0 {

@@ -10,14 +10,12 @@ import (
 // ErrDeposed is the cause of a lost lead if no better cause is known.
 var ErrDeposed = errors.New("transport: deposed")
 
-// A Contender elects one master among the candidates ([docs/failures.md §7]). It can be built on anything that grants leases: etcd, a lock
+// A Contender elects one master among the candidates. It can be built on anything that grants leases: etcd, a lock
 // in a database, or one process ([github.com/proffer-go/proffer/transport/inproc.Election]). All methods may be called from any goroutine.
 // [github.com/proffer-go/proffer/transport/transporttest.RunElections] checks every promise of this file.
 //
 // An election alone does not stop a former leader that has not noticed its end. The registry does: it refuses the commits of former leaders
 // (package [github.com/proffer-go/proffer/offer/registry]).
-//
-// [docs/failures.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#7-masters
 type Contender interface {
 	// Contend makes self a candidate until it is elected, withdraws or can no longer be elected. ctx limits only the start. After a
 	// nil error, c is told the outcome. withdraw ends the candidacy or the lead; after it, c gets at most one call that was already

@@ -99,9 +99,7 @@ func (k VolumeKind) String() string {
 	return "none"
 }
 
-// Volume is work on a persistent volume ([docs/reservations.md §3]). There is never more than one pending for the same path.
-//
-// [docs/reservations.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/reservations.md#3-volumes
+// Volume is work on a persistent volume. There is never more than one pending for the same path.
 type Volume struct {
 	Seq      uint64
 	Kind     VolumeKind
@@ -112,11 +110,8 @@ type Volume struct {
 	Mount    bool   // VolumeCreate, VolumeRemove: Path is a mount point, which stays
 }
 
-// Start asks the host to start an executor ([docs/frameworks.md §4], [docs/design.md §9]). The executor dials Agent and subscribes with
+// Start asks the host to start an executor. The executor dials Agent and subscribes with
 // Framework.ID, Executor.ID and Container.
-//
-// [docs/frameworks.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#4-executors
-// [docs/design.md §9]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#9-what-an-agent-asks-of-its-host
 type Start struct {
 	Container msg.ContainerID
 	Framework msg.FrameworkInfo

@@ -32,10 +32,7 @@ var (
 	ErrStoreRecord = errors.New("agent: invalid record")
 )
 
-// Store stores an agent's checkpoint ([docs/failures.md §6], [docs/failures.md §3]). It has one caller at a time.
-//
-// [docs/failures.md §6]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#6-restarted-agents
-// [docs/failures.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#3-updates
+// Store stores an agent's checkpoint. It has one caller at a time.
 type Store interface {
 	// Load calls each for every key, sorted by bytes. If each returns an error, Load stops and returns it. The values must not be
 	// changed afterwards.

@@ -2,7 +2,7 @@ package framework
 
 import "github.com/proffer-go/proffer/offer/msg"
 
-// Executor is the program that runs a framework's tasks on an agent ([docs/frameworks.md §3]). Its callbacks come one at a time, and none
+// Executor is the program that runs a framework's tasks on an agent. Its callbacks come one at a time, and none
 // comes after [ExecutorDriver.Stop] or [ExecutorDriver.Abort]. A callback must not wait for the end of a task. Run the task in the
 // background, and report its state by the driver.
 //
@@ -10,8 +10,6 @@ import "github.com/proffer-go/proffer/offer/msg"
 //
 // An executor can end without Shutdown or Error, for example with its machine or its test. If it has goroutines, make it an [io.Closer]:
 // package host calls Close once, after the last callback, however the executor ends. It ignores the error.
-//
-// [docs/frameworks.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#3-callbacks
 type Executor interface {
 	// Registered is called at the first subscription, with the executor's framework and agent.
 	Registered(d ExecutorDriver, e msg.ExecutorInfo, f msg.FrameworkInfo, a msg.AgentInfo)
@@ -26,7 +24,7 @@ type Executor interface {
 	// KillTask asks for the end of a task. Report the end by its terminal status. If p.Grace is 0, the grace period is
 	// that of the task's own policy.
 	KillTask(d ExecutorDriver, id msg.TaskID, p msg.KillPolicy)
-	// FrameworkMessage has bytes from the scheduler. Each message arrives at most once (docs/frameworks.md §4).
+	// FrameworkMessage has bytes from the scheduler. Each message arrives at most once.
 	FrameworkMessage(d ExecutorDriver, data []byte)
 	// Shutdown asks the executor to end its tasks and itself. It may still send statuses. The driver aborts after the
 	// call.

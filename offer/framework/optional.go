@@ -6,23 +6,17 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// OperationHandler is an optional interface of a [Scheduler]. Implement it if you give the operations of a [Reply] an id
-// ([docs/failures.md §3], [docs/frameworks.md §3]). For a Scheduler without it, the driver acknowledges every status.
-//
-// [docs/failures.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#3-updates
-// [docs/frameworks.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#3-callbacks
+// OperationHandler is an optional interface of a [Scheduler]. Implement it if you give the operations of a [Reply] an id.
+// For a Scheduler without it, the driver acknowledges every status.
 type OperationHandler interface {
 	// OperationUpdate has an operation's status. A status with a uuid is sent again until it is acknowledged, so it may
 	// come more than once. Unless ExplicitAck is set, the driver acknowledges it when this method returns.
 	OperationUpdate(d Driver, s msg.OperationStatus)
 }
 
-// InverseOfferHandler is an optional interface of a [Scheduler] that can leave agents before their maintenance
-// ([docs/failures.md §9], [docs/frameworks.md §3]). A Scheduler without it does not answer inverse offers. The master never
+// InverseOfferHandler is an optional interface of a [Scheduler] that can leave agents before their maintenance.
+// A Scheduler without it does not answer inverse offers. The master never
 // enforces them.
-//
-// [docs/failures.md §9]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#9-empty-a-machine
-// [docs/frameworks.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#3-callbacks
 type InverseOfferHandler interface {
 	// InverseOffers asks the framework to leave agents. Answer with AcceptInverseOffers or DeclineInverseOffers.
 	InverseOffers(d Driver, offers []msg.InverseOffer)
@@ -44,10 +38,8 @@ type EndHandler interface {
 	SessionEnded(cause error)
 }
 
-// GroupHandler is an optional interface of an [Executor] that needs to know which tasks belong together
-// ([docs/failures.md §8]). An Executor without it gets one LaunchTask for each task of a group.
-//
-// [docs/failures.md §8]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#8-kill-a-task
+// GroupHandler is an optional interface of an [Executor] that needs to know which tasks belong together.
+// An Executor without it gets one LaunchTask for each task of a group.
 type GroupHandler interface {
 	// LaunchGroup starts the tasks of a group of two or more. It replaces LaunchTask for them.
 	LaunchGroup(d ExecutorDriver, tasks []msg.TaskInfo)

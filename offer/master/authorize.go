@@ -9,9 +9,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Request is a question to [Config.Authorize] ([docs/http.md §2]).
-//
-// [docs/http.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/http.md#2-who-may-call
+// Request is a question to [Config.Authorize].
 type Request struct {
 	Action    Action
 	Principal string            // authenticated name of the operator or agent, or the principal in the framework's info; "": none

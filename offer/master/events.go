@@ -23,7 +23,7 @@ type Event interface {
 // OfferEnd says how an offer ended.
 type OfferEnd uint8
 
-// The ends of an offer (docs/frameworks.md §2).
+// The ends of an offer.
 const (
 	OfferAccepted  OfferEnd = iota + 1
 	OfferDeclined           // by the framework

@@ -9,9 +9,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// InverseAnswer is a framework's answer to the request to leave an agent ([docs/failures.md §9]).
-//
-// [docs/failures.md §9]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#9-empty-a-machine
+// InverseAnswer is a framework's answer to the request to leave an agent.
 type InverseAnswer struct {
 	Framework offer.FrameworkID
 	Answer    offer.Answer // the latest valid one

@@ -8,10 +8,7 @@ import (
 )
 
 // CheckInfo tells a task's executor what to check while the task runs, and when. The result goes into [TaskStatus.Check] and has no
-// other effect. Exactly one of Command, HTTP and TCP is set. The master only validates a check and passes it on: executors run it
-// ([docs/frameworks.md §2]).
-//
-// [docs/frameworks.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#2-answer-offers
+// other effect. Exactly one of Command, HTTP and TCP is set. The master only validates a check and passes it on: executors run it.
 type CheckInfo struct {
 	Command  *CommandInfo  // result: its exit status
 	HTTP     *HTTPCheck    // result: the status of the response to a GET
@@ -42,7 +39,7 @@ type HealthCheckInfo struct {
 	Grace    time.Duration // time after the start in which failures do not count; 0: 10 s
 }
 
-// Default settings of checks (docs/design.md §4).
+// Default settings of checks.
 const (
 	checkDelay    = 15 * time.Second
 	checkInterval = 10 * time.Second

@@ -1,6 +1,6 @@
 package msg
 
-// Inputs of a driver's session that come from the program (docs/frameworks.md §3).
+// Inputs of a driver's session that come from the program.
 type (
 	// Call asks the session to send a scheduler's call, or an executor's update or message.
 	Call struct{ Body Message }

@@ -2,7 +2,7 @@ package msg
 
 import "github.com/proffer-go/proffer/offer"
 
-// Messages of an executor to its agent (docs/frameworks.md §4).
+// Messages of an executor to its agent.
 type (
 	// SubscribeExecutor opens the stream. Container is the run of the executor, from its environment; "" means the current one.
 	// Tasks and Updates are those not acknowledged yet, oldest first.

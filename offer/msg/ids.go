@@ -8,7 +8,7 @@ import (
 	"github.com/proffer-go/proffer/offer"
 )
 
-// The types of ids (docs/design.md §4). Ids of frameworks and agents are offer.FrameworkID and offer.AgentID.
+// The types of ids. Ids of frameworks and agents are offer.FrameworkID and offer.AgentID.
 type (
 	// MasterID identifies one run of a master process. It is never reused.
 	MasterID string

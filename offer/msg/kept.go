@@ -6,11 +6,8 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// A Kept is one value of an agent's checkpoint. The agent needs them after a restart of its process ([docs/failures.md §6],
-// [docs/failures.md §3]). All types are in this package.
-//
-// [docs/failures.md §6]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#6-restarted-agents
-// [docs/failures.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#3-updates
+// A Kept is one value of an agent's checkpoint. The agent needs them after a restart of its process.
+// All types are in this package.
 type Kept interface{ isKept() }
 
 type (
@@ -21,7 +18,7 @@ type (
 		Node Node
 		Boot string
 	}
-	// KeptTotal is the agent's resources after all operations: with dynamic reservations and volumes (docs/reservations.md §6).
+	// KeptTotal is the agent's resources after all operations: with dynamic reservations and volumes.
 	// Last is the latest operation, if it has an id and is not acknowledged. Its own record follows, and counts as written with
 	// this one.
 	KeptTotal struct {

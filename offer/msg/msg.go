@@ -55,8 +55,8 @@ type LinkDown struct {
 
 // Tick lets the machine see the time that Step is given.
 type Tick struct {
-	// Paused tells a master or an agent for how long its process did not run before this step. It does not blame others for this time
-	// (docs/failures.md §7). A host sends it before any other input after the pause.
+	// Paused tells a master or an agent for how long its process did not run before this step. It does not blame others for this time.
+	// A host sends it before any other input after the pause.
 	Paused time.Duration
 }
 
@@ -69,10 +69,8 @@ func (LinkDown) isInput() {}
 func (Tick) isInput()     {}
 func (Leader) isInput()   {}
 
-// Filters says how long the unused part of an answered offer is refused. The zero value means the default of 5 seconds
-// ([docs/frameworks.md §2]). This differs from [offer.Filter], whose zero value refuses nothing.
-//
-// [docs/frameworks.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#2-answer-offers
+// Filters says how long the unused part of an answered offer is refused. The zero value means the default of 5 seconds.
+// This differs from [offer.Filter], whose zero value refuses nothing.
 type Filters struct {
 	// Refuse is the time. 0 and negative values mean the default.
 	Refuse time.Duration

@@ -6,9 +6,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Operation is one step of an [Accept] ([docs/frameworks.md §2]). An ID asks for feedback on a resource operation. Launches have no ID.
-//
-// [docs/frameworks.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#2-answer-offers
+// Operation is one step of an [Accept]. An ID asks for feedback on a resource operation. Launches have no ID.
 type Operation struct {
 	ID OperationID
 	Do Action
@@ -40,10 +38,7 @@ type LaunchGroup struct {
 // Change reserves or unreserves resources, or creates, destroys or resizes volumes.
 type Change struct{ Op reservation.Op }
 
-// Unsupported is an operation of Mesos that this master does not support, for example CREATE_DISK. The framework gets an error
-// ([docs/frameworks.md §2]).
-//
-// [docs/frameworks.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md#2-answer-offers
+// Unsupported is an operation of Mesos that this master does not support, for example CREATE_DISK. The framework gets an error.
 type Unsupported struct{ Name string }
 
 func (Unsupported) isAction() {}
@@ -74,8 +69,7 @@ func Destroy(volumes resource.Resources) Operation {
 	return Operation{Do: Change{reservation.Destroy{Volumes: volumes}}}
 }
 
-// HoldsVolume reports whether r has the persistent volume with this owner and id. Together they identify it on its agent
-// (docs/design.md §4).
+// HoldsVolume reports whether r has the persistent volume with this owner and id. Together they identify it on its agent.
 func HoldsVolume(r resource.Resources, owner role.Name, id string) bool {
 	for v := range r.PersistentVolumes().All() {
 		if v.Owner() == owner && v.Disk.Persistence.ID == id {

@@ -11,9 +11,7 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// Operate passes an operator's call to a master ([docs/design.md §8]). The master's answer has the same Seq.
-//
-// [docs/design.md §8]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#8-operators
+// Operate passes an operator's call to a master. The master's answer has the same Seq.
 type Operate struct {
 	Seq       uint64
 	Principal string // "": not authenticated
@@ -32,8 +30,7 @@ type OperatorCall interface{ isOperatorCall() }
 type (
 	// UpdateWeights sets the weights of roles.
 	UpdateWeights struct{ Weights []role.Weight }
-	// UpdateQuota sets the quota of roles. Force allows limits below current use, and guarantees above the cluster's capacity
-	// (docs/roles.md §4).
+	// UpdateQuota sets the quota of roles. Force allows limits below current use, and guarantees above the cluster's capacity.
 	UpdateQuota struct {
 		Configs []quota.Config
 		Force   bool
@@ -59,7 +56,7 @@ type (
 	ReactivateAgent struct{ Agent offer.AgentID }
 	// MarkAgentGone removes an agent permanently: its tasks count as ended, and it is never admitted again.
 	MarkAgentGone struct{ Agent offer.AgentID }
-	// DrainAgent stops offers of an agent and makes the agent kill its tasks (docs/failures.md §9).
+	// DrainAgent stops offers of an agent and makes the agent kill its tasks.
 	DrainAgent struct {
 		Agent    offer.AgentID
 		MaxGrace time.Duration // limit for the tasks' kill grace periods; 0: no limit, so use one nanosecond for "at once"
@@ -116,7 +113,7 @@ type (
 		Framework offer.FrameworkID
 		Unit      *resource.Quantities // what one task of Framework needs; nil: what its hint says
 	}
-	// SubscribeEvents asks for a snapshot and all later changes (docs/http.md §4). The Seq of its Operate is the number of the
+	// SubscribeEvents asks for a snapshot and all later changes. The Seq of its Operate is the number of the
 	// stream.
 	SubscribeEvents struct{}
 	// UnsubscribeEvents ends a stream of events.

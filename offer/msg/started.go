@@ -16,9 +16,7 @@ type TaskHistory struct {
 }
 
 // NeverStarted reports whether s proves that its task has never started, and never will. Only then is it safe to launch work again that
-// must not run twice ([docs/failures.md §2]). Store each launch before you send it, and each update before you acknowledge it.
-//
-// [docs/failures.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#2-states-of-a-task
+// must not run twice. Store each launch before you send it, and each update before you acknowledge it.
 func (s TaskStatus) NeverStarted(h TaskHistory) bool {
 	switch {
 	case !s.State.Terminal():

@@ -7,9 +7,7 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// TaskState is a task's state ([docs/failures.md §2]), with the number used on the wire.
-//
-// [docs/failures.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#2-states-of-a-task
+// TaskState is a task's state, with the number used on the wire.
 type TaskState uint8
 
 // The states.
@@ -60,8 +58,7 @@ func (s TaskState) FromExecutor() bool {
 	return s <= TaskUnknown
 }
 
-// For returns the state that a framework gets. Without PARTITION_AWARE it gets TASK_LOST for all newer states
-// (docs/frameworks.md §1).
+// For returns the state that a framework gets. Without PARTITION_AWARE it gets TASK_LOST for all newer states.
 func (s TaskState) For(c Capabilities) TaskState {
 	if !c.PartitionAware && s >= TaskDropped {
 		return TaskLost
@@ -92,12 +89,10 @@ func (s Source) String() string {
 	return fmt.Sprintf("Source(%d)", uint8(s))
 }
 
-// Reason is the cause of a status: the wire name without REASON_ ([docs/failures.md §2]); "" means none.
-//
-// [docs/failures.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#2-states-of-a-task
+// Reason is the cause of a status: the wire name without REASON_; "" means none.
 type Reason string
 
-// The reasons that masters, agents and drivers of Proffer give for a task's state (docs/failures.md §2).
+// The reasons that masters, agents and drivers of Proffer give for a task's state.
 const (
 	ReasonTaskInvalid                   Reason = "TASK_INVALID"
 	ReasonTaskGroupInvalid              Reason = "TASK_GROUP_INVALID"
@@ -121,7 +116,7 @@ const (
 	ReasonAgentDraining                 Reason = "AGENT_DRAINING"
 )
 
-// The reasons for an executor's end that only the agent's host knows (docs/frameworks.md §4, docs/design.md §9).
+// The reasons for an executor's end that only the agent's host knows.
 const (
 	ReasonContainerLimitation       Reason = "CONTAINER_LIMITATION"        // it exceeded a limit that no other reason names: FAILED
 	ReasonContainerLimitationDisk   Reason = "CONTAINER_LIMITATION_DISK"   // it exceeded its disk limit: FAILED
@@ -139,10 +134,7 @@ const (
 	ReasonMaxCompletionTimeReached     Reason = "MAX_COMPLETION_TIME_REACHED"      // TaskInfo.MaxCompletion has passed: FAILED
 )
 
-// TaskStatus reports the [TaskState] of a task, with its [Reason]. A scheduler must acknowledge it if UUID is not zero, and only then
-// ([docs/failures.md §3]).
-//
-// [docs/failures.md §3]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#3-updates
+// TaskStatus reports the [TaskState] of a task, with its [Reason]. A scheduler must acknowledge it if UUID is not zero, and only then.
 type TaskStatus struct {
 	Task      TaskID
 	State     TaskState
@@ -171,7 +163,7 @@ type NetworkInfo struct {
 }
 
 // Container reports whether an agent's host may use r for the end of an executor. s is the state that the executor's tasks get:
-// TASK_FAILED or TASK_GONE. Frameworks that do not know TASK_GONE get TASK_LOST (docs/failures.md §2).
+// TASK_FAILED or TASK_GONE. Frameworks that do not know TASK_GONE get TASK_LOST.
 func (r Reason) Container() (s TaskState, ok bool) {
 	switch r {
 	case ReasonContainerLaunchFailed, ReasonContainerLimitation, ReasonContainerLimitationDisk, ReasonContainerLimitationMemory:

@@ -13,11 +13,9 @@ import (
 // ErrTooLarge means that a status exceeds the StatusBounds.
 var ErrTooLarge = errors.New("status too large")
 
-// StatusBounds limit the contents of one status, in bytes except for Labels ([docs/design.md §4]). Executors and agents refuse a
+// StatusBounds limit the contents of one status, in bytes except for Labels. Executors and agents refuse a
 // status that exceeds them, so that its sender gets an error. A master shortens it instead: the agent would repeat a refused update
 // forever, and all later updates would wait.
-//
-// [docs/design.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/design.md#4-rules-for-all-code
 type StatusBounds struct {
 	Text       int // of the message and of the reason
 	Labels     int // number of labels; the same limit holds for networks and limits
@@ -25,7 +23,7 @@ type StatusBounds struct {
 	Data       int
 }
 
-// DefaultStatusBounds returns the default size limits of a status (docs/design.md §4).
+// DefaultStatusBounds returns the default size limits of a status.
 func DefaultStatusBounds() StatusBounds {
 	return StatusBounds{Text: 64 << 10, Labels: 256, LabelBytes: 4 << 10, Data: 1 << 20}
 }

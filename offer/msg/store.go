@@ -6,7 +6,7 @@ type Entry struct {
 	Value []byte
 }
 
-// Results of a master's store, stepped into the master by its host (docs/failures.md §7).
+// Results of a master's store, stepped into the master by its host.
 type (
 	// Loaded is the first input of a master: the contents of its registry with their revision. If Err is set, the registry could
 	// not be read, and the master does not lead.
@@ -26,14 +26,12 @@ type (
 	}
 )
 
-// Deposed tells a master that it no longer leads, or cannot be sure of it ([docs/failures.md §7]). It sends nothing more.
-//
-// [docs/failures.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#7-masters
+// Deposed tells a master that it no longer leads, or cannot be sure of it. It sends nothing more.
 type Deposed struct{ Cause string }
 
 func (Deposed) isInput() {}
 
-// Results of an agent's checkpoint, stepped into the agent by its host (docs/design.md §9).
+// Results of an agent's checkpoint, stepped into the agent by its host.
 type (
 	// Restored is the first input of an agent with a checkpoint: the contents of the checkpoint. If Err is set, it could not be
 	// read, and the agent ends.

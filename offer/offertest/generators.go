@@ -12,7 +12,7 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// The tiny cluster (docs/policies.md §1).
+// The tiny cluster.
 var (
 	agentIDs     = []offer.AgentID{"a1", "a2", "a3", "a4", "a5", "a6"}
 	frameworkIDs = []offer.FrameworkID{"f1", "f2", "f3", "f4", "f5", "f6"}

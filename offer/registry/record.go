@@ -11,10 +11,8 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// A Record is one kind of data that a master must not forget ([docs/failures.md §7]). Only the types of this file
+// A Record is one kind of data that a master must not forget. Only the types of this file
 // implement it.
-//
-// [docs/failures.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#7-masters
 type Record interface {
 	// Key returns the record's key. A record replaces an earlier one with the same key.
 	Key() string
@@ -48,7 +46,7 @@ type (
 		ID    offer.AgentID
 		Since offer.Time
 	}
-	// Machine is a machine in a maintenance schedule (docs/failures.md §9).
+	// Machine is a machine in a maintenance schedule.
 	Machine struct {
 		ID     MachineID
 		Mode   Mode
@@ -116,8 +114,7 @@ func (d *Drain) String() string {
 	return out
 }
 
-// These are the capabilities that this version stores. A master does not lead if the registry has an unknown one
-// (docs/failures.md §7).
+// These are the capabilities that this version stores. A master does not lead if the registry has an unknown one.
 const (
 	// CapabilityDraining means that an agent is deactivated or draining.
 	CapabilityDraining = "AGENT_DRAINING"

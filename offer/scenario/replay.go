@@ -23,7 +23,7 @@ type Config struct {
 }
 
 // Strict returns the rules of Mesos's allocator without a master: StrictDRF, agents in the order of their ids, pieces
-// in the order of their text, and no rescinded offers (docs/allocator.md §8).
+// in the order of their text, and no rescinded offers.
 func Strict() Config {
 	rules := offer.StrictDRF()
 	rules.Rescind = false

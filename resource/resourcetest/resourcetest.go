@@ -1,11 +1,9 @@
 // Package resourcetest generates random resources for your property-based tests. It has generators of pgregory.net/rapid for the values
 // of package [resource]: scalars, ranges, sets, resources and collections.
 //
-// All generators are pure: tests and goroutines may share them. The values are small on purpose, so that they often collide
-// ([docs/resources.md §7]): integers within 0…200, around 65535 and near 2^64−1, members a…e, roles in a tree of three levels, shared
+// All generators are pure: tests and goroutines may share them. The values are small on purpose, so that they often collide:
+// integers within 0…200, around 65535 and near 2^64−1, members a…e, roles in a tree of three levels, shared
 // counts 1 to 3.
-//
-// [docs/resources.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/resources.md#7-arithmetic
 package resourcetest
 
 import (

@@ -66,7 +66,7 @@ func (t Tree) Get(n role.Name) (Config, bool) {
 	return e.c, true
 }
 
-// EffectiveLimit returns for each resource the lowest limit of n and its ancestors (docs/roles.md §4).
+// EffectiveLimit returns for each resource the lowest limit of n and its ancestors.
 func (t Tree) EffectiveLimit(n role.Name) resource.Limits {
 	own, _ := t.Get(n)
 	limit := own.Limits
@@ -92,7 +92,7 @@ func (t Tree) String() string {
 	return strings.Join(lines, "\n")
 }
 
-// Update returns t with the quota of list (docs/roles.md §4). An empty Config removes the quota of its role. Other roles keep
+// Update returns t with the quota of list. An empty Config removes the quota of its role. Other roles keep
 // theirs. After an error t is returned unchanged.
 //
 // The checks, in this order:
@@ -264,12 +264,9 @@ func byRole(a, b Config) int { return compareNames(a.Role, b.Role) }
 func compareNames(a, b role.Name) int { return strings.Compare(string(a), string(b)) }
 
 // Consumption returns the consumption of one agent by n and all roles below it: reservations, also unused ones, and allocated scalars
-// that are unreserved and not revocable ([docs/roles.md §4], [docs/roles.md §5]). total has the agent's resources,
+// that are unreserved and not revocable. total has the agent's resources,
 // allocated those in use, each entry with its allocation role. It reads both collections completely, so it is for checks and small
 // programs.
-//
-// [docs/roles.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#4-checks-on-a-new-quota
-// [docs/roles.md §5]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#5-what-quota-does-to-offers
 func Consumption(n role.Name, total, allocated resource.Resources) resource.Quantities {
 	reserved := total.ReservedToSubtree(n).ScalarQuantities()
 	used := allocated.Unreserved().NonRevocable().AllocatedToSubtree(n).ScalarQuantities()

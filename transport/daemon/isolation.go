@@ -14,7 +14,7 @@ import (
 )
 
 // A leader that hears from none of its agents may itself be cut off. It steps down before it gives up their tasks, if a standby can take
-// over (docs/failures.md §7).
+// over.
 const (
 	// agentSilence is longer than the 15 s between two pings. It is shorter than the 20 s after which a dead link breaks at the earliest,
 	// which would end the tasks without a checkpoint.

@@ -33,10 +33,8 @@ type StreamItem struct {
 	Event  master.Event // shared by all readers, so it is read-only
 }
 
-// EventStream lets an operator follow a master ([docs/http.md §4]): it has a snapshot, and each later event, without a gap. After its
+// EventStream lets an operator follow a master: it has a snapshot, and each later event, without a gap. After its
 // end, the queued items can still be read. One goroutine reads; Close may be called from anywhere.
-//
-// [docs/http.md §4]: https://github.com/proffer-go/proffer/blob/main/docs/http.md#4-streams
 type EventStream struct {
 	// EventsResult has the snapshot, the number of the last event in it, and the heartbeat's interval.
 	master.EventsResult

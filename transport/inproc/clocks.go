@@ -9,7 +9,7 @@ import (
 
 // SetClock sets the clock of a node ahead of the cluster's by d. 0 corrects it; then the node's time stands still until all others
 // have caught up, because no machine may see time go back. A node that restarts keeps its clock. Only the node's own timers are
-// affected: no decision compares the clocks of two nodes (docs/failures.md §1).
+// affected: no decision compares the clocks of two nodes.
 func (c *Cluster) SetClock(name msg.Node, d time.Duration) {
 	c.roster.wake(name) // its deadline has moved
 	if d <= 0 {

@@ -16,10 +16,8 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
-// AgentAPI serves an agent's POST /api/v1, and /state, /flags, /files/…, /metrics, /metrics/snapshot and /health, also under /slave(1)
-// ([docs/http.md §1]). Protect it with [Access], because it shows every task and its output.
-//
-// [docs/http.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/http.md#1-what-is-served
+// AgentAPI serves an agent's POST /api/v1, and /state, /flags, /files/…, /metrics, /metrics/snapshot and /health, also under /slave(1).
+// Protect it with [Access], because it shows every task and its output.
 type AgentAPI struct {
 	Files   Sandboxes
 	Version string // "": 1.12.0, whose API this is

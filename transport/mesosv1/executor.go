@@ -11,15 +11,13 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
-// ExecutorAPI is a [transport.Transport] for one agent. It also serves POST /api/v1/executor ([docs/http.md §1]) for executors in any
+// ExecutorAPI is a [transport.Transport] for one agent. It also serves POST /api/v1/executor for executors in any
 // language:
 //
 //	api := mesosv1.WrapAgent(network, "127.0.0.1:5051", mesosv1.Options{})
 //	launcher := process.New(network, process.Options{ExecutorEnv: api.Env})
 //	go host.RunAgent(ctx, api, config, nil, host.WithLauncher(launcher))
 //	http.Serve(listener, api.Handler(access, others))
-//
-// [docs/http.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/http.md#1-what-is-served
 type ExecutorAPI struct {
 	server *Server
 	key    []byte // of the executors' tokens

@@ -19,7 +19,7 @@ import (
 // subscriptionBackoff is the longest time that an executor waits before it tries to connect to its agent again.
 const subscriptionBackoff = 2 * time.Second
 
-// Env returns the environment variables with the agent's address and settings for an executor (docs/frameworks.md §4). The caller must
+// Env returns the environment variables with the agent's address and settings for an executor. The caller must
 // add the variables for the sandbox and the ids.
 func (a *ExecutorAPI) Env(s agent.Start) []msg.EnvVar {
 	env := []msg.EnvVar{

@@ -9,13 +9,11 @@ import (
 )
 
 // Elections opens the elections to test. Run this suite in the tests of your own [transport.Contender] and
-// [transport.Detector] ([docs/failures.md §7]):
+// [transport.Detector]:
 //
 //	func TestElections(t *testing.T) {
 //		transporttest.RunElections(t, transporttest.Elections{Open: func() transporttest.Election { return mine.New() }})
 //	}
-//
-// [docs/failures.md §7]: https://github.com/proffer-go/proffer/blob/main/docs/failures.md#7-masters
 type Elections struct {
 	// Open returns a new election without candidates.
 	Open func() Election

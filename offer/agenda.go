@@ -8,7 +8,8 @@ import (
 )
 
 // This file lists the agents of a stage. Most stages of a large cluster are over after a few visits, and most of their agents have not
-// changed since a visit had no effect. So a stage lists its agents a few at a time, and leaves those out.
+// changed since a visit had no effect. So a stage lists its agents a few at a time, and leaves those out. The lists together must
+// have the order of one full sort. skip.go has an overview of all shortcuts, and of their tests.
 
 // agenda has the agents of a cycle.
 type agenda struct {

@@ -56,21 +56,34 @@ func BenchmarkBusy(b *testing.B) {
 	}
 }
 
-// Quota leaves many agents free, and all users wait. Still a run looks at few agents for each user.
+// All users wait, because the cluster is full or quota leaves many agents free. Still a run looks at few agents for each user.
+// The bounds on the effort fail without soleOwner, findBarred or settled.calm.
 func TestRunsDoNotCostAgentsTimesClients(t *testing.T) {
-	const agents, users = 100, 20
-	for _, q := range busyQuotas[2:] {
-		c := newBusyCluster(t, agents, users, q, true)
-		before := c.a.Stats()
-		for range 30 {
-			c.event()
-		}
-		after := c.a.Stats()
-		require.Less(t, (after.Visits-before.Visits)/(after.Runs-before.Runs), uint64(agents/5), q.name)
-		refused := c.a.Metrics().WhyNot
-		looks := refused[offer.GateHint] + refused[offer.GateKept] + refused[offer.GateLimit] + refused[offer.GateHeadroom]
-		require.Less(t, looks/c.a.Stats().Runs, uint64(4*users), q.name)
-		require.Greater(t, c.percentUsed(), .85*float64(q.fills), q.name)
+	const agents, users = 200, 40
+	for _, test := range []struct {
+		quota           busyQuota
+		looks, screened uint64 // the most in a mean run
+	}{
+		{busyQuotas[0], 4, 5},
+		{busyQuotas[2], 10, 20},
+		{busyQuotas[3], 10, 35},
+	} {
+		t.Run(test.quota.name, func(t *testing.T) {
+			c := newBusyCluster(t, agents, users, test.quota, true)
+			before := c.a.Stats()
+			looksBefore, screenedBefore := offer.EffortOf(c.a)
+			for range 60 {
+				c.event()
+			}
+
+			after := c.a.Stats()
+			looks, screened := offer.EffortOf(c.a)
+			runs := after.Runs - before.Runs
+			require.Less(t, (after.Visits-before.Visits)/runs, uint64(agents/5), "visits")
+			require.LessOrEqual(t, (looks-looksBefore)/runs, test.looks, "looks")
+			require.LessOrEqual(t, (screened-screenedBefore)/runs, test.screened, "screened agents")
+			require.Greater(t, c.percentUsed(), .85*float64(test.quota.fills))
+		})
 	}
 }
 

@@ -8,8 +8,23 @@ import (
 	"github.com/proffer-go/proffer/offer/internal/amount"
 )
 
-// This file skips the wait of Rules.Coalesce where no share is at stake. That wait lets clients that ask at about the same time share the
-// free room. Only a live master skips it, so that programs and tests that set the time themselves keep their exact times.
+// This file skips the wait of Rules.Coalesce where no share is at stake.
+//
+// Why: a requested cycle waits a few milliseconds, so that clients that ask at about the same time share the free room by weight. Without
+// that wait, the first one would take everything. But the wait is most of the time of a short call, and a slot is idle meanwhile.
+//
+// The methods named note… record who asks, and how full the last cycle has left the cluster. From that, dueAt finds two cases in which
+// a later client could not change the result:
+//
+//   - isFirstTaskAlone: one task waits, and its team holds nothing.
+//   - onlyRefills: the cluster was full, tasks have ended, and the same clients still ask.
+//
+// What must stay true, and which test guards it:
+//
+//   - Bursts divide by weight: TestBurstsDivideByWeightAtALiveMaster.
+//   - A caller that asks again right after its task's end keeps its slot: TestCallerWithoutABacklogKeepsItsSlot.
+//   - A scheduler learns of all losses before a crashed agent is refilled: TestAnAgentThatIsBackIsNotRefilledAtOnce.
+//   - Only a live master skips, so programs that set the time themselves keep their exact times: TestWhoWaitsForMoreChanges.
 
 // liveMark is set by the host of a live master.
 type liveMark = live.Mark

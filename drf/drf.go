@@ -1,6 +1,5 @@
-// Package drf is the allocator's order of clients; most programs do not need it. It takes clients, their weights, their holdings and the
-// cluster's totals, and returns the clients in the order of their weighted dominant share. Equal calls give equal orders on every
-// platform.
+// Package drf orders clients by weighted dominant resource fairness (DRF). It takes their weights, their holdings and the cluster's
+// totals, and says who is served next. Equal calls give equal orders on every platform.
 //
 // A client is a path in a tree: a role ("eng/ml") in the sorter of roles, a framework's id in the sorter of one role. Its share is the
 // largest fraction of any one resource that its subtree holds, divided by its weight ([docs/roles.md §2]).

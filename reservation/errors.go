@@ -8,7 +8,7 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// The errors of this package (docs/reservations.md). Returned errors wrap them, and name the operation and the
+// The errors of this package. Returned errors wrap them, and name the operation and the
 // resources. If a resource is invalid by itself, the error comes from package resource.
 var (
 	// ErrNotContained means that the operation needs more resources than there are. It is resource.ErrNotContained.

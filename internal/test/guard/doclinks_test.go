@@ -7,6 +7,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -222,6 +223,42 @@ func TestDocLinks(t *testing.T) {
 			}
 		}
 	}
+}
+
+// reference matches the name of a page of the manual, or of a section.
+var reference = regexp.MustCompile(`docs/[\w/-]+\.md|§\d+`)
+
+// Readers of a package's page can follow only links. TestDocLinks checks that these lead to a heading.
+func TestReferencesToTheManualAreLinks(t *testing.T) {
+	for importPath, p := range readPublicDocs(t) {
+		for _, text := range slices.AppendSeq(innerComments(p), maps.Values(comments(p))) {
+			for _, part := range prose(p.Parser().Parse(text).Content) {
+				if plain, ok := part.(comment.Plain); ok && reference.MatchString(string(plain)) {
+					t.Errorf("%s: delete the reference to the manual, or make it a link: %s", importPath, plain)
+				}
+			}
+		}
+	}
+}
+
+// innerComments returns the comments inside exported declarations: those of fields, methods of interfaces, and grouped values.
+func innerComments(p *doc.Package) (texts []string) {
+	collect := func(n ast.Node) bool {
+		if c, ok := n.(*ast.CommentGroup); ok {
+			texts = append(texts, c.Text())
+		}
+		return true
+	}
+
+	values := slices.Concat(p.Consts, p.Vars)
+	for _, t := range p.Types {
+		ast.Inspect(t.Decl, collect)
+		values = slices.Concat(values, t.Consts, t.Vars)
+	}
+	for _, v := range values {
+		ast.Inspect(v.Decl, collect)
+	}
+	return texts
 }
 
 // TestPackageCommentsLeadOn holds that the comment of each public library links to a name or to the manual.

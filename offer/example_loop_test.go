@@ -3,6 +3,7 @@ package offer_test
 import (
 	"fmt"
 	"log"
+	"slices"
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
@@ -11,7 +12,7 @@ import (
 )
 
 // A whole scheduler in real time. It sends hints, answers offers, releases the resources of ended tasks, and sleeps until the next
-// deadline. Two teams share six cpus, and web has twice the weight of night.
+// deadline. Two teams share six cpus, and web has twice the weight of night. One cpu is reserved for web.
 func Example_loop() {
 	check := func(err error) {
 		if err != nil {
@@ -25,7 +26,7 @@ func Example_loop() {
 	a, err := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
 	check(err)
 	check(a.SetWeights(now(), []role.Weight{{Role: "web", Weight: 2}}))
-	check(a.AddAgent(now(), offer.AgentSpec{ID: "a1", Total: resource.MustParse("cpus:6;mem:6144")}))
+	check(a.AddAgent(now(), offer.AgentSpec{ID: "a1", Total: resource.MustParse("cpus:5;cpus(web):1;mem:6144")}))
 	check(a.AddFramework(now(), offer.FrameworkSpec{ID: "jobs", Roles: []role.Name{"web", "night"}}))
 
 	task := resource.MustParse("cpus:1;mem:128")
@@ -37,31 +38,34 @@ func Example_loop() {
 	hint("web")
 	hint("night")
 
-	var started []role.Name
-	ended := make(chan offer.Allocation)
-	launch := func(o offer.Offer) {
-		started = append(started, o.Role)
-		go func() {
-			time.Sleep(10 * time.Millisecond) // your work
-			ended <- offer.Allocation{Framework: o.Framework, Role: o.Role, Agent: o.Agent}
-		}()
+	ended := make(chan offer.Task)
+	run := func(o offer.Offer, uses resource.Resources) {
+		time.Sleep(10 * time.Millisecond) // your work
+		ended <- offer.Task{Allocation: offer.Allocation{Framework: o.Framework, Role: o.Role, Agent: o.Agent}, Resources: uses}
 	}
 
+	var started []role.Name
 	var batch offer.Batch
 	for unfinished > 0 {
 		batch.Reset()
 		a.Poll(now(), &batch)
 		for _, o := range batch.Offers {
 			var used resource.Resources
-			for waiting[o.Role] > 0 && o.Resources.Contains(used.Add(task)) {
-				used = used.Add(task)
+			for waiting[o.Role] > 0 {
+				found, fits := o.Resources.SubSaturating(used).Find(task) // reserved or not
+				if !fits {
+					break
+				}
+
+				used = used.Add(found)
 				waiting[o.Role]--
-				launch(o)
+				started = append(started, o.Role)
+				go run(o, found)
 			}
 
 			_, err := a.Answer(now(), offer.Reply{Used: used}, o.ID)
 			check(err)
-			hint(o.Role) // calls SetHint with the tasks that still wait
+			hint(o.Role)
 		}
 
 		var deadline <-chan time.Time
@@ -71,17 +75,14 @@ func Example_loop() {
 
 		select {
 		case <-deadline:
-		case where := <-ended:
-			check(a.Release(now(), where, task))
+		case t := <-ended:
+			_ = a.Release(now(), t.Allocation, t.Resources) // fails if you have removed the agent
 			unfinished--
 		}
 	}
 
-	first := map[role.Name]int{}
-	for _, team := range started[:6] {
-		first[team]++
-	}
-	fmt.Println(len(started), "tasks have run; the first six were", first)
+	slices.Sort(started[:6])
+	fmt.Println("the first six:", started[:6])
 	// Output:
-	// 12 tasks have run; the first six were map[night:2 web:4]
+	// the first six: [night night web web web web]
 }

@@ -4,6 +4,7 @@ package command
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -55,12 +56,43 @@ func TestManualOperatorCalls(t *testing.T) {
 	s.end(t, syscall.SIGTERM)
 }
 
+// A misspelt field of a weight gives 200, too, so this test looks at the result.
+func TestManualSetsWeightsAndQuota(t *testing.T) {
+	page, err := os.ReadFile("../../docs/http.md")
+	require.NoError(t, err)
+
+	_, section, _ := strings.Cut(string(page), "## Set weights and quota")
+	calls := regexp.MustCompile(`curl (?:-X (\w+) )?localhost:5050(\S+) .*-d '([^']+)'`).FindAllStringSubmatch(section, -1)
+	require.Len(t, calls, 2)
+
+	s := startLocal(t)
+	for _, call := range calls {
+		req, err := http.NewRequestWithContext(t.Context(), cmp.Or(call[1], http.MethodPost), s.master+call[2], strings.NewReader(call[3]))
+		require.NoError(t, err)
+
+		req.Header.Set("Content-Type", "application/x-www-form-urlencoded") // the default of curl
+		if strings.Contains(call[0], "application/json") {
+			req.Header.Set("Content-Type", "application/json")
+		}
+
+		answer, err := http.DefaultClient.Do(req)
+		require.NoError(t, err)
+		require.NoError(t, answer.Body.Close())
+		require.Equal(t, http.StatusOK, answer.StatusCode, call[0])
+	}
+
+	var roles strings.Builder
+	require.Zero(t, run([]string{"roles", "--master", s.master}, nil, &roles, io.Discard))
+	require.Regexp(t, `dev +2 .*cpus:3`, roles.String())
+	s.end(t, syscall.SIGTERM)
+}
+
 // TestManualSession plays the session with curl of docs/http.md: the bodies are those that stand there.
 func TestManualSession(t *testing.T) {
 	page, err := os.ReadFile("../../docs/http.md")
 	require.NoError(t, err)
 	bodies := curl.FindAllStringSubmatch(string(page), -1)
-	require.Len(t, bodies, 4, "subscribe, accept, read, end")
+	require.Len(t, bodies, 5, "subscribe, accept, read, end, and a quota")
 
 	s := startLocal(t)
 	ids := map[string]string{}

@@ -24,9 +24,9 @@ func (s *supervisor) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	needs := resource.MustParse("cpus:1;mem:128")
 	for _, o := range offers {
 		p := framework.Plan(d, o)
-		p.RefuseFor = time.Minute
+		p.RefuseFor = time.Minute // few offers, so that Reconcile below runs only once a minute
 		id := msg.TaskID(fmt.Sprint("server-", s.launches+1))
-		if s.server == "" && p.Launch(msg.TaskInfo{ID: id, Resources: needs, Command: &msg.CommandInfo{Value: "httpd"}}) {
+		if s.server == "" && p.Launch(msg.TaskInfo{ID: id, Resources: needs, Command: &msg.CommandInfo{Value: "httpd -f", Shell: true}}) {
 			s.server, s.launches = id, s.launches+1
 		}
 		report(p.Answer()) // declines the rest

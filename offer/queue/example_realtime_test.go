@@ -33,20 +33,18 @@ func Example_loop() {
 	}
 
 	unfinished := len(jobs)
-	ended := make(chan queue.JobID)
-	launch := func(s queue.Start) {
-		fmt.Println(s.Job, "starts on", s.On)
-		go func() {
-			time.Sleep(10 * time.Millisecond) // your work
-			ended <- s.Job
-		}()
+	ended := make(chan queue.Start)
+	run := func(s queue.Start) {
+		time.Sleep(10 * time.Millisecond) // your work
+		ended <- s
 	}
 
 	var out queue.Batch
 	for unfinished > 0 {
 		q.Poll(now(), &out)
 		for _, s := range out.Start {
-			launch(s)
+			fmt.Println(s.Job, "starts on", s.On)
+			go run(s)
 		}
 
 		var deadline <-chan time.Time
@@ -56,9 +54,10 @@ func Example_loop() {
 
 		select {
 		case <-deadline:
-		case id := <-ended:
-			check(q.Finish(now(), id))
-			unfinished--
+		case s := <-ended:
+			if q.FinishAttempt(now(), s.Job, s.Attempt) == nil { // otherwise the attempt was lost, and the job runs again
+				unfinished--
+			}
 		}
 	}
 	// Output:

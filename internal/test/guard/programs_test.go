@@ -1,0 +1,190 @@
+package guard_test
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/test/long"
+)
+
+// entryPages returns the README, and the pages to which its first table leads.
+func entryPages(t *testing.T) []string {
+	readme, err := os.ReadFile("README.md")
+	require.NoError(t, err)
+
+	_, table, _ := strings.Cut(string(readme), "\n| you want to |")
+	table, _, _ = strings.Cut(table, "\n\n")
+
+	pages := []string{"README.md"}
+	for _, l := range link.FindAllStringSubmatch(table, -1) {
+		require.Empty(t, l[2], "a row must lead to the top of %s", l[1])
+		pages = append(pages, l[1])
+	}
+	require.Greater(t, len(pages), 5)
+	return pages
+}
+
+// firstProgram returns the first Go code of a page, and the output that the page shows for it.
+func firstProgram(t *testing.T, page string) (code, prints string) {
+	text, err := os.ReadFile(page)
+	require.NoError(t, err)
+
+	found := block.FindStringSubmatch(string(text))
+	require.NotNil(t, found, "%s has no Go code", page)
+	return found[1], found[2]
+}
+
+// runProgram builds a program or a file of tests outside the module, runs it, and returns its standard output.
+func runProgram(t *testing.T, code string) string {
+	name, build := "main.go", []string{"build"}
+	if !strings.Contains(code, "\nfunc main() {") {
+		name, build = "main_test.go", []string{"test", "-c", "-vet=off"}
+	}
+
+	dir := t.TempDir()
+	source, binary := filepath.Join(dir, name), filepath.Join(dir, "program.exe")
+	require.NoError(t, os.WriteFile(source, []byte(code), 0o600))
+
+	out, err := exec.Command("go", append(build, "-ldflags=-s", "-o", binary, source)...).CombinedOutput()
+	require.NoError(t, err, "%s", out)
+
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+
+	var logged strings.Builder
+	program := exec.CommandContext(ctx, binary)
+	program.Dir = dir
+	program.Stderr = &logged
+	out, err = program.Output()
+	require.NoError(t, err, "%s%s", out, &logged)
+	return string(out)
+}
+
+func TestEachEntryBeginsWithAWholeProgram(t *testing.T) {
+	t.Chdir(projectRoot)
+	for _, page := range entryPages(t) {
+		if code, _ := firstProgram(t, page); !strings.HasPrefix(code, "package ") {
+			t.Errorf("%s: its first Go code must be a whole file, with its package and imports", page)
+		}
+	}
+}
+
+func TestFirstProgramsRunAsPrinted(t *testing.T) {
+	long.Only(t, "builds a program for each page")
+	t.Chdir(projectRoot)
+	for _, page := range entryPages(t) {
+		t.Run(page, func(t *testing.T) {
+			code, prints := firstProgram(t, page)
+			if prints == "" {
+				prints = "PASS\n"
+			}
+			require.Equal(t, prints, runProgram(t, code))
+		})
+	}
+}
+
+// An edit replaces the only occurrence of a text in a program. In the new text, … stands for the old one.
+type edit struct{ old, with string }
+
+var importQuota = edit{"import (", `… "github.com/proffer-go/proffer/role/quota"`}
+
+// hardships give each program a reservation, a limit and a lost agent. They change its setting, and not how it schedules.
+var hardships = []struct {
+	page   string
+	edits  []edit
+	prints string // a part of the output
+}{
+	{"README.md", []edit{
+		importQuota,
+		{"cpus:4;mem:4096", "cpus:3;cpus(sales):1;mem:4096"},
+		{"small :=", `c.Advance(time.Second)
+			limit, _ := quota.Parse("research", "", "cpus:10")
+			check(c.Operate(msg.UpdateQuota{Configs: []quota.Config{limit}})); …`},
+		{"check(c.Err())", `c.Kill("agent-0")
+			c.Advance(15 * time.Minute)
+			c.AddAgent("new", msg.AgentInfo{Resources: resource.MustParse("cpus:4;mem:4096")}, executors)
+			c.Advance(time.Minute)
+			fmt.Println("in all:", teams[0].tasks+teams[1].tasks); …`},
+	}, "in all: 28\n"},
+
+	{"docs/allocator.md", []edit{
+		importQuota,
+		{"cpus:5;cpus(web):1;mem:6144", "cpus:4;mem:4096;cpus(web):8;mem(web):2048"},
+		{"task :=", `limit, _ := quota.Parse("night", "", "cpus:1")
+			check(a.SetQuota(now(), []quota.Config{limit}, false)); …`},
+		{"var deadline", `if len(started) > 0 && a.RemoveAgent(now(), "a1") == nil {
+				check(a.AddAgent(now(), offer.AgentSpec{ID: "a2", Total: resource.MustParse("cpus:2;cpus(web):1;mem:1024")}))
+				for _, team := range started { waiting[team]++; unfinished++; hint(team) }
+			}; …`},
+		{"slices.Sort", `fmt.Println(waiting); …`},
+	}, "map[night:0 web:0]\n"},
+
+	{"docs/queue/README.md", []edit{
+		importQuota,
+		{"jobs :=", `limit, _ := quota.Parse("ann", "", "cpus:1"); check(q.SetQuota(now(), limit)); …`},
+		{"var deadline", `if q.RemoveAgent(now(), "m1") == nil {
+				check(q.AddAgent(now(), offer.AgentSpec{ID: "m2", Total: resource.MustParse("cpus:1;cpus(bob):1")}))
+				continue
+			}; …`},
+		{"var out", `defer func() { fmt.Println(len(q.Jobs()), "jobs are left") }(); …`},
+	}, "ann-3 starts on [m2]\n0 jobs are left\n"},
+
+	{"docs/queue/pool.md", []edit{
+		importQuota,
+		{"work :=", `limit, _ := quota.Parse("ann", "", "cpus:1"); check(p.SetQuota(limit)); …`},
+		{"time.Sleep", `if p.RemoveAgent("here") == nil {
+				check(p.AddAgent(offer.AgentSpec{ID: "new", Total: resource.MustParse("cpus:1;cpus(bob):1")}))
+			}; …`},
+	}, "all jobs have run\n"},
+
+	{"docs/workers.md", []edit{
+		{"cpus:4", "cpus(ann):1;cpus:3"},
+		{"_, err = c.AddAgent", `must(c.SetQuota(context.Background(), "ann", "", "cpus:1"))
+			running := make(chan bool)
+			hang := func(ctx context.Context, _ string) (string, error) { close(running); <-ctx.Done(); return "", ctx.Err() }
+			lost, err := c.AddAgent(proffer.Agent{Name: "lost", Resources: "cpus:1"}, shout.Executor(hang))
+			must(err)
+			go func() { <-running; lost.Stop(); …`},
+		{"fmt.Println", `}(); …`},
+	}, "HELLO <nil>\n"},
+
+	{"docs/tutorial.md", []edit{
+		{"cpus:4", "cpus(web):1;cpus:3"},
+		{"info :=", `check(c.SetQuota(context.Background(), "web", "", "cpus:1"))
+			lost, err := c.AddAgent(proffer.Agent{Name: "lost", Resources: "cpus:1"}, host.Executors{"greeter": greeter})
+			check(err)
+			lost.Stop(); …`},
+	}, "greeter TASK_FINISHED"},
+
+	{"docs/frameworks.md", []edit{ // its own test loses an agent
+		importQuota,
+		{`"cpus:4;mem:1024")`, `"cpus(web):1;cpus:3;mem:1024"), offertest.WithRules(offer.DefaultRules(offer.V2))`},
+		{`"testing"`, `…; "github.com/proffer-go/proffer/offer"`},
+		{"c.Scheduler(info, &supervisor{})", `limit, _ := quota.Parse("web", "", "cpus:2")
+			if err := c.Operate(msg.UpdateQuota{Configs: []quota.Config{limit}}); err != nil { t.Fatal(err) }
+			…; c.Advance(time.Second)`},
+	}, "PASS\n"},
+}
+
+// Users copy the first programs into clusters that are less plain than those of the pages.
+func TestFirstProgramsWithAReservationALimitAndALostAgent(t *testing.T) {
+	long.Only(t, "builds a program for each page")
+	t.Chdir(projectRoot)
+	for _, h := range hardships {
+		t.Run(h.page, func(t *testing.T) {
+			code, _ := firstProgram(t, h.page)
+			for _, e := range h.edits {
+				require.Equal(t, 1, strings.Count(code, e.old), "%s has changed; adapt the edit of %q", h.page, e.old)
+				code = strings.Replace(code, e.old, strings.Replace(e.with, "…", e.old, 1), 1)
+			}
+			require.Contains(t, runProgram(t, code), h.prints)
+		})
+	}
+}

@@ -44,6 +44,9 @@ type Job struct {
 	// submission; jobs that are on hold or can never start are skipped. But a job that has started once keeps its place
 	// while its agents are missing. No job is stopped to free a key. The job in front, and those that run, get the highest
 	// priority of their role's jobs that wait for the key.
+	//
+	// On a cluster, the worker of a job may still be booting. So a job that fits no worker keeps its place for up to 75 seconds after its
+	// submission, or after the last change of workers. A job above its role's limit is skipped at once.
 	Key      string
 	KeyLimit int // 0 means 1
 	// Hold keeps the job from starting, until [Queue.Update] releases it. It then holds up no other job.

@@ -137,7 +137,7 @@ func (ks *keys) endOfPatience(j *job) offer.Time {
 		return 0
 	}
 
-	since := ks.workersSince
+	since := max(ks.workersSince, j.submittedAt) // its worker may be started on demand
 	if !j.isHeld(forKey) {
 		since = min(since, max(j.opened, ks.since))
 	}

@@ -80,6 +80,7 @@ func (m *Machine) reconciled(t *task) msg.TaskStatus {
 		s = msg.TaskStatus{Task: t.ID, State: t.State}
 	}
 	s.Agent, s.Executor = t.Agent, t.Executor
+	s.Labels = t.locks.AddTo(s.Labels)
 	s.Source, s.Reason, s.Message, s.UUID, s.Time = msg.SourceMaster, msg.ReasonReconciliation, "the last state passed on", msg.UUID{}, m.now
 	return s
 }

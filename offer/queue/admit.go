@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/proffer-go/proffer/offer/queue/internal/semaphore"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -74,6 +75,10 @@ func (q *Queue) check(j *Job) error {
 	case j.Takes < 0:
 		return fmt.Errorf("has Takes %v; set it to 0 if the time is unknown: %w", j.Takes, ErrJob)
 	}
+	if err := semaphore.Check(j.Semaphore, j.SemaphoreLimit); err != nil {
+		return fmt.Errorf("%w: %w", err, ErrJob)
+	}
+
 	for e := range j.Needs.Items() {
 		if e.Kind() != resource.KindScalar || e.IsReserved() || !isPlain(e) {
 			return fmt.Errorf("needs %s; only plain amounts such as cpus:1 are supported: %w", e.Resource(), ErrJob)

@@ -82,7 +82,13 @@ func (q *Queue) checkLanes() error {
 	for _, j := range q.waitingJobs() {
 		l := j.keyLine()
 		passed := j.lane != nil || j.promise != nil
-		if passed != (!j.hold && (l == nil || l.open == j)) || l != nil && q.lobby.keys[l.name] != l {
+		mayPass := !j.hold && (l == nil || l.open == j)
+		isInPlace := passed == mayPass
+		if t := j.ticket(); t != nil && mayPass {
+			isInPlace = t.Agrees(passed)
+		}
+
+		if !isInPlace || l != nil && q.lobby.keys[l.name] != l {
 			return fmt.Errorf("job %q belongs in the lobby or in a lane, and is not there", j.id)
 		}
 		if !passed {

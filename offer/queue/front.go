@@ -102,6 +102,7 @@ func (g *lobby) doubt(r review) { g.review |= r }
 
 // beginPoll updates the keys that a change of agents or quota may affect. Without agents, that can wait.
 func (g *lobby) beginPoll() {
+	g.hasPassed = false
 	if g.review == 0 || len(g.q.agentOf) == 0 {
 		return
 	}

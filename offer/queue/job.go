@@ -62,6 +62,25 @@ type Job struct {
 	Apart bool `json:",omitempty"`
 	// Data is for your program. It comes back in [Start] and [Status]. The queue never looks at it, and JSON leaves it out.
 	Data any `json:"-"`
+
+	// Semaphore names something that all roles share on all agents, such as a vendor's API or a set of licences. The name has at most
+	// 256 bytes. The job starts only while fewer than SemaphoreLimit jobs hold the semaphore. Busy roles hold its slots in the ratio of their
+	// weights, over time. Within a role, priority decides, and then the order of submission. A job may have a Key, too.
+	//
+	// A job holds one slot for all its members, until it has ended or counts as lost. So a cancelled call of Do may return earlier.
+	// No job is stopped to free a slot. In a Queue, a job also holds its slot while others stop to make room for it.
+	//
+	// A job that finds no room at its turn lets others have the slot, and waits for room like any job. If it has then found room but no slot
+	// three times, one slot is kept for it. That lasts twice as long as its longest wait for room: at least ten seconds, at most an hour.
+	//
+	// These are the limits:
+	//   - Each queue or scheduler counts by itself, as for keys. So two servers allow twice as many jobs.
+	//   - A worker that is cut off may still run a job that counts as lost.
+	//   - The first role of a burst may take all slots that are free.
+	//   - While 256 different kinds of a role's jobs find no room, its other kinds wait, too.
+	Semaphore string `json:",omitempty"`
+	// SemaphoreLimit is the number of slots, 1 or more. The value of the last job that was submitted or updated holds for all jobs.
+	SemaphoreLimit int `json:",omitempty"`
 }
 
 // job is the record of a waiting or running job.
@@ -206,6 +225,10 @@ func (q *Queue) add(spec *Job, c compiled) *job {
 	q.adopt(j, d, traits{match: c.match, gpus: use, protected: spec.Protected, apart: spec.Apart})
 	q.setPrefer(j, c.prefer)
 	q.lobby.join(j, spec.Key, spec.KeyLimit, spec.Priority)
+	if spec.Semaphore != "" {
+		j.setTicket(q.lobby.semaphores.Join(j, spec.Semaphore, spec.SemaphoreLimit, spec.Role))
+	}
+
 	q.waste.see(j)
 	return j
 }

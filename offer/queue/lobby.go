@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// lobby comes before the lanes. It has the jobs that are on hold, or that wait for their key. They are in no
+// lobby comes before the lanes. It has the jobs that are on hold, or that wait for their key or semaphore. They are in no
 // lane, so the code that starts jobs, keeps room and stops jobs does not see them.
 type lobby struct {
 	q    *Queue
@@ -15,6 +15,9 @@ type lobby struct {
 	skipping map[*keyLine]bool // the keys whose front may move when more jobs can start
 	watches  map[*class]*watch // those whose front may move when fewer can, by its class
 	review   review
+
+	semaphores semaphores
+	hasPassed  bool // passTurns has ended turns in this Poll
 }
 
 // keyLine has the jobs with one key.
@@ -32,11 +35,12 @@ type keyLine struct {
 	watchAt int    // index in watch.lines
 }
 
-// jobKey is the place of a job in the line of its key.
+// jobKey is the place of a job in the line of its key, and of its semaphore. Other jobs save this memory.
 type jobKey struct {
 	line            *keyLine
 	limit, priority int // as in Job. job.priority may be inherited
 	node, urgency   node
+	ticket          *ticket
 }
 
 // join gives a new job its key.
@@ -75,6 +79,9 @@ func (j *job) keyLine() *keyLine {
 
 // forget undoes join. The job neither waits nor runs.
 func (g *lobby) forget(j *job) {
+	if t := j.ticket(); t != nil {
+		t.Forget()
+	}
 	if l := j.keyLine(); l != nil {
 		l.jobs--
 		if l.jobs == 0 {
@@ -89,7 +96,7 @@ func (g *lobby) enter(j *job) {
 	j.leaf.arrive(j)
 	switch l := j.keyLine(); {
 	case l == nil && !j.hold:
-		g.q.enqueue(j)
+		g.admit(j)
 	case l != nil:
 		j.priority = j.key.priority
 		g.list(j)
@@ -140,6 +147,10 @@ func (g *lobby) recall(j *job) {
 	case j.lane != nil:
 		g.q.dequeue(j)
 	}
+
+	if t := j.ticket(); t != nil {
+		t.Leave()
+	}
 }
 
 // began is called when j has begun to run.
@@ -152,6 +163,9 @@ func (g *lobby) began(j *job) {
 
 // ended undoes began. The caller then lets the job enter again or be forgotten.
 func (g *lobby) ended(j *job) {
+	if j.ticket() != nil {
+		j.freeSlot()
+	}
 	if l := j.keyLine(); l != nil {
 		l.running = remove(l.running, j)
 	}
@@ -192,7 +206,7 @@ func (g *lobby) update(l *keyLine) {
 	default:
 		g.recall(j)
 		j.priority = l.priorityOf(j)
-		g.q.enqueue(j)
+		g.admit(j)
 		g.q.stops.welcome(j)
 	}
 }

@@ -14,7 +14,7 @@ import (
 // fits no job. A kind without Hostname is none of the hosts that a job names. A kind whose ID is in [Job.Hosts] is that one
 // agent for such a job, unless the queue has it already.
 //
-// It counts only jobs that agents can help: none on hold, and no more than keys and limits allow. It does not care which
+// It counts only jobs that agents can help: none on hold, and no more than keys, semaphores and limits allow. It does not care which
 // agents ask. Guarantees that are idle and not lent count, because other jobs must leave them free. The result is an
 // estimate, so call it again when the agents have come. It changes nothing.
 func (q *Queue) AgentsNeeded(kinds ...offer.AgentSpec) []int {
@@ -38,7 +38,7 @@ func (q *Queue) AgentsNeeded(kinds ...offer.AgentSpec) []int {
 			f.stops.revoke(p)
 		}
 	}
-	for _, j := range f.inTurns() {
+	for _, j := range append(f.inTurns(), f.closedJobs()...) {
 		if l := j.keyLine(); l != nil {
 			s.placeKey(l)
 		} else {
@@ -73,6 +73,21 @@ func (q *Queue) inTurns() (list []*job) {
 		lines = slices.DeleteFunc(lines, func(line []*job) bool { return len(line) <= turn })
 		for _, line := range lines {
 			list = append(list, line[turn])
+		}
+	}
+	return list
+}
+
+// closedJobs returns the jobs that are in the lobby only because of their semaphores.
+func (q *Queue) closedJobs() (list []*job) {
+	if q.lobby.semaphores.Len() == 0 {
+		return nil
+	}
+
+	for _, j := range q.waitingJobs() {
+		hasKey := j.keyLine() == nil || j.keyLine().open == j
+		if hasKey && j.lane == nil && !j.hold {
+			list = append(list, j)
 		}
 	}
 	return list
@@ -165,10 +180,27 @@ func (s *scaler) removeAfter(n int) {
 
 // place starts j if agents can help it, and reports whether it did.
 func (s *scaler) place(j *job) bool {
-	q := s.q
-	if j.promise != nil || q.shortageOf(j).isLimit() {
+	t := j.ticket()
+	switch {
+	case j.promise != nil, s.q.shortageOf(j).isLimit():
+		return false
+	case t == nil:
+		return s.findAgents(j)
+	case t.IsFull():
 		return false
 	}
+
+	t.Begin() // whoever has the turn
+	hasStarted := s.findAgents(j)
+	if !hasStarted {
+		t.Undo()
+	}
+	return hasStarted
+}
+
+// findAgents is place for a job that lacks nothing else.
+func (s *scaler) findAgents(j *job) bool {
+	q := s.q
 	if q.startIfFits(j) || s.placeOnNamed(j) {
 		return true
 	}

@@ -29,7 +29,8 @@ func (s *stopper) keepPromises() {
 	q := s.q
 	var again []*job
 	for _, p := range slices.Clone(s.promises) {
-		if p.state == earmarked && (s.isSmall() || s.isOutdated(p)) {
+		isOldEarmark := p.state == earmarked && (s.isSmall() || s.isOutdated(p))
+		if isOldEarmark || p.job.lacksSlot() {
 			s.revoke(p)
 			s.welcome(p.job)
 		}

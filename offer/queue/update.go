@@ -9,8 +9,8 @@ import (
 )
 
 // Update replaces the job with the id of j. A waiting job keeps its place in the order of submission, and all its fields
-// may change. Of a running job only Priority, Protected, Takes, Data and Hold may change; Hold counts if the job waits
-// again.
+// may change. Of a running job only Priority, Protected, Takes, Data, SemaphoreLimit and Hold may change; Hold counts if
+// the job waits again.
 func (q *Queue) Update(now offer.Time, j Job) error {
 	old := q.jobs[j.ID]
 	if old == nil {
@@ -35,6 +35,10 @@ func (q *Queue) Update(now offer.Time, j Job) error {
 		q.setPrefer(old, c.prefer)
 	default:
 		q.updateWaiting(old, &j, c)
+	}
+
+	if j.Semaphore != "" {
+		q.jobs[j.ID].ticket().SetLimit(j.SemaphoreLimit)
 	}
 	return nil
 }
@@ -61,6 +65,8 @@ func (q *Queue) difference(j *job, spec *Job, c compiled) string {
 		return "Key"
 	case max(spec.KeyLimit, 1) != max(old.KeyLimit, 1):
 		return "KeyLimit"
+	case spec.Semaphore != old.Semaphore:
+		return "Semaphore"
 	}
 	return ""
 }
@@ -71,7 +77,7 @@ func (q *Queue) checkUnchanged(j *job, spec *Job, c compiled) error {
 		field = "Prefer"
 	}
 	if field != "" {
-		return fmt.Errorf("the job runs, so its %s cannot change; only Priority, Protected, Takes, Data and Hold can: %w", field, ErrJob)
+		return fmt.Errorf("the job runs, so its %s cannot change; only Priority, Protected, Takes, Data, SemaphoreLimit and Hold can: %w", field, ErrJob)
 	}
 	return nil
 }

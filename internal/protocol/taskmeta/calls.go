@@ -89,6 +89,7 @@ func ForFunction(labels []resource.Label) []resource.Label {
 	var seen []resource.Label
 	for _, l := range labels {
 		switch {
+		case IsLock(l):
 		case !isQuietStart(l):
 			seen = append(seen, l)
 		case l.Value != nil && *l.Value != markValue:
@@ -145,15 +146,17 @@ func Headers(labels []resource.Label) map[string]string {
 	return headers
 }
 
-// WithoutHeaders returns the labels that a report may show.
+func isPrivate(l resource.Label) bool { return isHeader(l) || IsLock(l) }
+
+// WithoutHeaders returns the labels that a report may show. It leaves out Locks, too.
 func WithoutHeaders(labels []resource.Label) []resource.Label {
-	if !slices.ContainsFunc(labels, isHeader) {
+	if !slices.ContainsFunc(labels, isPrivate) {
 		return labels
 	}
 
 	var shown []resource.Label // not a shortened copy: a master keeps it long after the task's end
 	for _, l := range labels {
-		if !isHeader(l) {
+		if !isPrivate(l) {
 			shown = append(shown, l)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/role"
 )
@@ -18,19 +19,22 @@ import (
 type keys struct {
 	session *session
 	hasRole func(role.Name) bool
+	orphans map[string]int // orphans.byKey; read-only
 
-	byName  map[string]*key
-	leftOut []*job         // the waiting jobs that are left out, and some that no longer are
-	moved   map[*line]bool // a turn has begun or ended there since touchMoved
-	since   offer.Time     // offers could come since then
-	next    offer.Time     // when to look for jobs that are too large
-	seen    seenRoom
+	byName   map[string]*key
+	byDigest map[string]*key
+	leftOut  []*job         // the waiting jobs that are left out, and some that no longer are
+	moved    map[*line]bool // a turn has begun or ended there since touchMoved
+	since    offer.Time     // offers could come since then
+	next     offer.Time     // when to look for jobs that are too large
+	seen     seenRoom
 
 	workersSince offer.Time // the number of workers has last changed then, or the scheduler has first heard it
 }
 
 // key has the jobs with one key. It exists while there are some.
 type key struct {
+	digest  string
 	running []*job
 	waiting []*job          // in the order of submission
 	open    []*job          // those of them that are not on hold
@@ -77,7 +81,8 @@ func (ks *keys) enter(j *job) {
 	}
 	k := ks.byName[j.Key]
 	if k == nil {
-		k = &key{held: map[*line][]int{}}
+		k = &key{digest: taskmeta.DigestOf(j.Key), held: map[*line][]int{}}
+		ks.byDigest[k.digest] = k
 		ks.byName[j.Key] = k
 	}
 	at, _ := slices.BinarySearchFunc(k.waiting, j, byNumber)
@@ -170,6 +175,7 @@ func (ks *keys) inherit(k *key, j *job) {
 	}
 	if priority != j.Priority {
 		j.line.setPriority(j, priority)
+		j.followSemaphore()
 		ks.moved[j.line] = true
 	}
 }
@@ -205,10 +211,13 @@ func (ks *keys) ended(j *job) {
 	}
 }
 
+// holders returns the number of jobs that run with a key.
+func (ks *keys) holders(k *key) int { return len(k.running) + ks.orphans[k.digest] }
+
 // isFull reports whether too many jobs run with the key of j.
 func (ks *keys) isFull(j *job) bool {
 	k := ks.byName[j.Key]
-	return k != nil && len(k.running) >= j.keyLimit()
+	return k != nil && ks.holders(k) >= j.keyLimit()
 }
 
 // review releases the jobs whose turn it is, and holds all others with the key of changed.
@@ -241,6 +250,7 @@ func (ks *keys) review(changed *job) {
 	switch {
 	case len(k.running)+len(k.waiting) == 0:
 		delete(ks.byName, changed.Key)
+		delete(ks.byDigest, k.digest)
 	case k.holdsUp():
 		ks.next = min(ks.next, ks.session.now.Add(keyCheckInterval))
 	}
@@ -258,14 +268,14 @@ func (ks *keys) touchMoved() {
 // It also returns the jobs that are left out, which do not count.
 func (ks *keys) turns(k *key) (open []*job) {
 	var first *job
-	taken := len(k.running)
+	taken := ks.holders(k)
 	for _, j := range k.waiting {
 		ks.followBar(k, j)
 
 		switch {
 		case j.place == givesWay:
 		case j.place == leftOut:
-			if len(k.running) < j.keyLimit() {
+			if ks.holders(k) < j.keyLimit() {
 				open = append(open, j)
 			}
 		case taken >= j.keyLimit() || first != nil && first.line != j.line:
@@ -298,7 +308,7 @@ func (ks *keys) leaveOutTooLarge() {
 			continue
 		}
 		for _, j := range k.open {
-			isOverdue := !j.isHeld(forSearch) && ks.session.now.Sub(max(j.opened, ks.since)) >= keyPatience
+			isOverdue := !j.isHeld(forSearch|forSemaphore) && ks.session.now.Sub(max(j.opened, ks.since)) >= keyPatience
 			if isOverdue && j.place == inOrderOfKey && !ks.isBarred(j) && !ks.hasSeenRoom(j, seen) {
 				j.place = leftOut
 				ks.leftOut = append(ks.leftOut, j)
@@ -342,5 +352,10 @@ func (ks *keys) explain(j *job) string {
 	if first := slices.IndexFunc(k.waiting, isNext); !ks.isFull(j) && first >= 0 {
 		return fmt.Sprintf("waits for its key %q: job %q comes first", j.Key, k.waiting[first].ID)
 	}
-	return fmt.Sprintf("waits for its key %q: it is in use by %d of at most %d jobs", j.Key, len(k.running), j.keyLimit())
+
+	text := fmt.Sprintf("waits for its key %q: it is in use by %d of at most %d jobs", j.Key, ks.holders(k), j.keyLimit())
+	if n := ks.orphans[k.digest]; n > 0 {
+		text += fmt.Sprintf(", of which %d began before a restart", n)
+	}
+	return text
 }

@@ -202,6 +202,8 @@ func (p *player) start(j *job, on []offer.AgentID) {
 	heap.Push(&p.ends, j)
 	p.book(j, 1)
 	p.starts, s.starts, p.mostRunning = p.starts+1, s.starts+1, max(p.mostRunning, len(p.ends))
+	p.checkSlots(j)
+
 	for r, name := range p.names {
 		for _, a := range s.accounts {
 			if a.held[r] > a.limit[r] {
@@ -214,6 +216,25 @@ func (p *player) start(j *job, on []offer.AgentID) {
 				p.fail(limits, nil, "job %s starts on %s, which has too few %s for it", j.id, id, name)
 			}
 		}
+	}
+}
+
+// checkSlots is called when j has started. If the streams of its semaphore disagree, their highest limit counts.
+func (p *player) checkSlots(j *job) {
+	name := j.stream.Job.Semaphore
+	if name == "" {
+		return
+	}
+
+	held, limit := 0, 0
+	for _, s := range p.streams {
+		if s.Job.Semaphore == name {
+			held += s.running
+			limit = max(limit, s.Job.SemaphoreLimit)
+		}
+	}
+	if held > limit {
+		p.fail(limits, nil, "job %s starts, and %d jobs then hold the semaphore %q. Its limit is %d", j.id, held, name, limit)
 	}
 }
 

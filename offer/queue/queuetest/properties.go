@@ -63,9 +63,9 @@ func (p *player) streamsOf(is func(role.Name) bool) []*stream {
 	return slices.DeleteFunc(slices.Clone(p.streams), func(s *stream) bool { return !is(s.Job.Role) })
 }
 
-// isPredictable reports whether the model of due.go covers s. It knows neither keys nor reservations.
+// isPredictable reports whether the model of due.go covers s. It knows no keys, semaphores or reservations.
 func (p *player) isPredictable(s *stream) bool {
-	return s.Job.Key == "" && !slices.Contains(p.reservers, s.Job.Role.Top())
+	return s.Job.Key == "" && s.Job.Semaphore == "" && !slices.Contains(p.reservers, s.Job.Role.Top())
 }
 
 // areBusy reports whether these streams always want more, so that they can be judged by what they hold.

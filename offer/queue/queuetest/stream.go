@@ -61,6 +61,7 @@ func (h history) String() string {
 			{s.Job.Takes > 0, "estimated at " + short(s.Job.Takes)},
 			{s.Job.Priority != 0, fmt.Sprint("with priority ", s.Job.Priority)},
 			{s.Job.Key != "", fmt.Sprintf("with the key %q", s.Job.Key)},
+			{s.Job.Semaphore != "", fmt.Sprintf("with the semaphore %q", s.Job.Semaphore)},
 			{s.Job.Protected, "protected"},
 			{len(s.Job.Constraints)+len(s.Job.Hosts) > 0, "only on some machines"},
 			{s.StopTakes > 0, "stopping takes " + short(s.StopTakes)},
@@ -121,6 +122,7 @@ func (s Stream) code() string {
 	job.add(len(j.Prefer) > 0, "Prefer: %s", groupsCode(j.Prefer))
 	job.add(j.Key != "", "Key: %q", j.Key)
 	job.add(j.KeyLimit > 0, "KeyLimit: %d", j.KeyLimit)
+	job.add(j.Semaphore != "", "Semaphore: %q, SemaphoreLimit: %d", j.Semaphore, j.SemaphoreLimit)
 	job.add(len(j.Hosts) > 0, "Hosts: %#v", j.Hosts)
 	job.add(j.Apart, "Apart: %t", j.Apart)
 	stream.add(true, "Job: queue.Job{%s}", job)

@@ -26,6 +26,7 @@ func standing(o *Object, s *msg.Standing) {
 		func() ([]byte, error) { return json.Marshal(s.Lacking) })
 	Texts(o, "had_turn", &s.HadTurn)
 	List(o, "obstacles", &s.Obstacles, obstacle)
+	List(o, "weights", &s.Weights, weight)
 }
 
 func obstacle(o *Object, x *msg.Obstacle) {

@@ -1,0 +1,158 @@
+package batch
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+// orphans has the running tasks that hold a key or a semaphore, but belong to no job of this scheduler. They wait for their adoption, or
+// are being killed. Only the answer to a reconciliation says what they hold.
+type orphans struct {
+	session *session
+	changed func(taskmeta.Locks) // their counts have changed
+
+	tasks       map[msg.TaskID]*orphan
+	members     map[orphanJob]int
+	byKey       map[string]int // jobs, by the digest
+	bySemaphore map[string]int
+	next        offer.Time // of the roll call
+}
+
+type orphan struct {
+	job     orphanJob
+	agent   offer.AgentID
+	isAsked bool // it has not answered the last roll call
+}
+
+// orphanJob stands for one start of a job. Its members count once.
+type orphanJob struct {
+	base, stamp string
+	locks       taskmeta.Locks
+}
+
+func newOrphans(shared *session, changed func(taskmeta.Locks)) *orphans {
+	return &orphans{
+		session:     shared,
+		changed:     changed,
+		tasks:       map[msg.TaskID]*orphan{},
+		members:     map[orphanJob]int{},
+		byKey:       map[string]int{},
+		bySemaphore: map[string]int{},
+		next:        never,
+	}
+}
+
+// note takes the status of a task that no job waits for.
+func (o *orphans) note(t msg.TaskStatus) {
+	switch known := o.tasks[t.Task]; {
+	case !mayRun(t):
+		o.remove(t.Task)
+	case known != nil:
+		known.isAsked = false
+	case t.Reason == msg.ReasonReconciliation:
+		o.add(t)
+	case t.Reason == msg.ReasonAgentReregistered: // its agent was unreachable when the scheduler asked for all tasks
+		_ = o.session.driver.Reconcile(msg.TaskRef{Task: t.Task, Agent: t.Agent})
+	}
+}
+
+func (o *orphans) add(t msg.TaskStatus) {
+	j := orphanJob{locks: taskmeta.LocksOf(t.Labels)}
+	if j.locks == (taskmeta.Locks{}) {
+		return
+	}
+
+	j.base, j.stamp = splitTaskID(t.Task)
+	o.tasks[t.Task] = &orphan{job: j, agent: t.Agent}
+	o.next = min(o.next, o.session.now.Add(returnWait))
+
+	if addTo(o.members, j, 1) == 1 {
+		o.count(j.locks, 1)
+	}
+}
+
+// remove forgets a task that has ended, is lost, or was adopted.
+func (o *orphans) remove(id msg.TaskID) {
+	task := o.tasks[id]
+	if task == nil {
+		return
+	}
+
+	delete(o.tasks, id)
+	if addTo(o.members, task.job, -1) == 0 {
+		o.count(task.job.locks, -1)
+	}
+}
+
+func (o *orphans) count(locks taskmeta.Locks, n int) {
+	addTo(o.byKey, locks.Key, n)
+	addTo(o.bySemaphore, locks.Semaphore, n)
+	o.changed(locks)
+}
+
+// addTo changes a count, and returns it. The map keeps no zero.
+func addTo[K comparable](counts map[K]int, of K, n int) int {
+	counts[of] += n
+	if counts[of] == 0 {
+		delete(counts, of)
+	}
+	return counts[of]
+}
+
+// reconnect begins a new roll call, because the answers to the last one may be lost.
+func (o *orphans) reconnect() {
+	for _, task := range o.tasks { // any order
+		task.isAsked = false
+		o.next = o.session.now
+	}
+}
+
+// rollCall returns the tasks to ask for. Those that have not answered since the last call count as lost: a new master says nothing of a
+// task whose agent stays away.
+func (o *orphans) rollCall() (refs []msg.TaskRef) {
+	if o.session.now < o.next {
+		return nil
+	}
+
+	o.next = never
+	for _, id := range slices.Sorted(maps.Keys(o.tasks)) {
+		task := o.tasks[id]
+		if task.isAsked {
+			o.remove(id)
+			continue
+		}
+
+		task.isAsked = true
+		refs = append(refs, msg.TaskRef{Task: id, Agent: task.agent})
+		o.next = o.session.now.Add(returnWait)
+	}
+	return refs
+}
+
+// followOrphans is called when more or fewer orphans hold these locks.
+func (s *Scheduler) followOrphans(locks taskmeta.Locks) {
+	s.semaphores.SetOutsiders(locks.Semaphore, s.orphans.bySemaphore[locks.Semaphore])
+	if k := s.keys.byDigest[locks.Key]; k != nil && len(k.waiting) > 0 {
+		s.keys.review(k.waiting[0])
+	}
+}
+
+// labelLocks lets the task of j tell a later scheduler what it holds. With stored launches, that one knows it already.
+func (s *Scheduler) labelLocks(j *job, task *msg.TaskInfo) {
+	if s.cfg.StoredLaunches {
+		return
+	}
+
+	var locks taskmeta.Locks
+	if j.Key != "" {
+		locks.Key = s.keys.byName[j.Key].digest
+	}
+	if j.slot != nil {
+		locks.Semaphore, _ = j.slot.Spec()
+	}
+	task.Labels = locks.AddTo(task.Labels)
+}

@@ -1,0 +1,146 @@
+package semaphore
+
+import (
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue/internal/tree"
+)
+
+// line has the waiting jobs of one role that fit into the same room. It exists while there are some.
+type line[J any] struct {
+	leaf         *team[J]
+	shape        string
+	open, closed tree.Tree[*Ticket[J]] // the open ones come first
+	place        tree.Node[*line[J]]   // in leaf.next
+	isListed     bool
+	lineState
+}
+
+type lineState struct {
+	stage      stage
+	opened     int // jobs
+	turns      int
+	asideSince offer.Time
+	setbacks
+}
+
+// setbacks has what a line has suffered since its last start, or its last kept turn.
+type setbacks struct {
+	misses        int
+	longestSearch time.Duration // for room, before a miss
+}
+
+type stage uint8
+
+const (
+	untried stage = iota // like inOrder, but it has neither used nor lost a turn
+	inOrder              // one job is open for each of its turns
+	aside                // it gets no turn, and its first jobs are open
+)
+
+func (l *line[J]) insists() bool { return l.misses >= mostMisses }
+
+func (l *line[J]) setStage(to stage) {
+	if l.stage == aside {
+		l.leaf.aside--
+	}
+	if to == aside {
+		l.leaf.aside++
+	}
+	l.stage = to
+}
+
+// stepAside follows a turn in which l has found no room.
+func (l *line[J]) stepAside() {
+	if l.insists() {
+		l.setbacks = setbacks{}
+	}
+
+	s := l.leaf.of
+	s.endTurnsOf(l, 0)
+	l.asideSince = s.set.Owner.Now()
+	l.setStage(aside)
+	l.settle()
+}
+
+// miss closes l, which has found room but no slot.
+func (l *line[J]) miss() {
+	s := l.leaf.of
+	if l.stage == aside {
+		l.misses++
+		l.longestSearch = max(l.longestSearch, s.set.Owner.Now().Sub(l.asideSince))
+	}
+
+	s.endTurnsOf(l, 0)
+	l.setStage(inOrder)
+	l.settle()
+}
+
+// started follows a start. A line stays aside while slots are plenty, because then only room decides.
+func (l *line[J]) started() {
+	s := l.leaf.of
+	s.endTurnsOf(l, l.turns-1)
+	l.setbacks = setbacks{}
+	l.asideSince = s.set.Owner.Now()
+
+	if l.stage == untried || s.free() <= len(s.turns) {
+		l.setStage(inOrder)
+	}
+}
+
+// settle follows each change of l. It opens the right jobs, and updates the order.
+func (l *line[J]) settle() {
+	wanted := l.turns
+	if l.stage == aside {
+		wanted = openAside
+	}
+
+	for l.opened > wanted || l.hasClosedInFront() {
+		l.closeJob(l.open.Last.Item)
+	}
+	for l.opened < wanted && l.closed.First != nil {
+		l.openJob(l.closed.First.Item)
+	}
+	l.leaf.of.endTurnsOf(l, l.opened)
+
+	if l.opened == 0 && l.closed.First == nil {
+		l.setStage(inOrder)
+		delete(l.leaf.lines, l.shape)
+	}
+
+	l.relist()
+	l.leaf.recount()
+}
+
+func (l *line[J]) hasClosedInFront() bool {
+	return l.opened > 0 && l.closed.First != nil && l.closed.First.Before(l.open.Last)
+}
+
+func (l *line[J]) openJob(t *Ticket[J]) {
+	l.closed.Remove(&t.node)
+	l.open.Insert(&t.node)
+	l.opened++
+	t.moveTo(open)
+}
+
+func (l *line[J]) closeJob(t *Ticket[J]) {
+	l.open.Remove(&t.node)
+	l.closed.Insert(&t.node)
+	l.opened--
+	t.moveTo(closed)
+}
+
+// relist gives l its place among the lines of its role that want a turn.
+func (l *line[J]) relist() {
+	if l.isListed {
+		l.leaf.next.Remove(&l.place)
+	}
+
+	keepsSlot := l.insists() && l.turns > 0
+	l.isListed = l.closed.First != nil && l.stage != aside && !keepsSlot
+	if l.isListed {
+		l.place = tree.Node[*line[J]]{Item: l, Key: l.closed.First.Key}
+		l.leaf.next.Insert(&l.place)
+	}
+}

@@ -1,0 +1,201 @@
+package semaphore
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer/internal/recent"
+	"github.com/proffer-go/proffer/offer/queue/internal/tree"
+	"github.com/proffer-go/proffer/role"
+)
+
+// This file orders the roles of a semaphore as the queue orders them for agents: by weighted shares, and by recent work.
+
+// team is a node in the tree of roles. The jobs of a role are in a leaf below its node.
+type team[J any] struct {
+	of      *semaphore[J]
+	parent  *team[J]
+	name    role.Name // "" for a leaf, and for the root
+	kids    map[role.Name]*team[J]
+	order   tree.Tree[*team[J]] // the kids that want a turn
+	place   tree.Node[*team[J]] // in parent.order
+	account recent.Account[*team[J]]
+	group   recent.Group[*team[J]] // of the kids
+	teamState
+
+	// Of a leaf:
+	lines map[string]*line[J]
+	next  tree.Tree[*line[J]] // those that want a turn
+}
+
+type teamState struct {
+	tickets    int // here and below
+	held       int // slots and turns, here and below
+	weight     float64
+	served     int64
+	isListed   bool
+	hasAccount bool
+
+	// Of a leaf:
+	running int
+	turns   int
+	aside   int // lines
+}
+
+func newTeam[J any](s *semaphore[J], parent *team[J], name role.Name) *team[J] {
+	t := &team[J]{of: s, parent: parent, name: name}
+	t.weight = s.set.weights.Of(name)
+	t.order.OnlySorts = true
+	t.next.OnlySorts = true
+	if parent == nil {
+		return t
+	}
+
+	if parent.kids == nil {
+		parent.kids = map[role.Name]*team[J]{}
+	}
+	parent.kids[name] = t
+	return t
+}
+
+// join counts a ticket of role r, and returns its leaf. t is the root.
+func (t *team[J]) join(r role.Name) *team[J] {
+	t.tickets++
+	for _, name := range slices.Backward(r.Ancestors()) {
+		t = t.joinKid(name)
+	}
+	return t.joinKid(r).joinKid("")
+}
+
+func (t *team[J]) joinKid(name role.Name) *team[J] {
+	kid := t.kids[name]
+	if kid == nil {
+		kid = newTeam(t.of, t, name)
+	}
+
+	kid.tickets++
+	return kid
+}
+
+// leave undoes join. t is the leaf.
+func (t *team[J]) leave() {
+	for ; t != nil; t = t.parent {
+		t.tickets--
+		t.dropIfUnused()
+	}
+}
+
+func (t *team[J]) dropIfUnused() {
+	if t.tickets == 0 && !t.hasAccount && t.parent != nil {
+		delete(t.parent.kids, t.name)
+	}
+}
+
+func (t *team[J]) lineFor(shape string) *line[J] {
+	if l := t.lines[shape]; l != nil {
+		return l
+	}
+
+	l := &line[J]{leaf: t, shape: shape}
+	l.open.OnlySorts = true
+	l.closed.OnlySorts = true
+
+	if t.lines == nil {
+		t.lines = map[string]*line[J]{}
+	}
+	t.lines[shape] = l
+	return l
+}
+
+// waits reports whether t wants a turn.
+func (t *team[J]) waits() bool {
+	return t.order.First != nil || t.next.First != nil && t.aside < mostAside
+}
+
+// serve returns the line that has the next turn. t is the root, and waits.
+func (t *team[J]) serve() *line[J] {
+	t.of.services++
+	for t.order.First != nil {
+		t = t.order.First.Item
+		t.served = t.of.services
+	}
+	return t.next.First.Item
+}
+
+// countRunning changes the slots of a leaf. Call recount next.
+func (t *team[J]) countRunning(n int) {
+	t.running += n
+	t.of.running += n
+}
+
+// recount follows each change of a leaf.
+func (t *team[J]) recount() {
+	s := t.of
+	s.change()
+
+	more := t.running + t.turns - t.held
+	for ; t.parent != nil; t = t.parent {
+		if more == 0 && t.isListed == t.waits() {
+			return
+		}
+
+		t.held += more
+		if t.hasAccount || len(t.parent.kids) > 1 { // an only child needs no account
+			t.hasAccount = true
+			t.parent.group.Update(s, t, &t.account)
+		}
+		s.Reorder(t)
+	}
+}
+
+// countEnd is called while a leaf still holds the slot of a job that has ended.
+func (t *team[J]) countEnd() {
+	for s := t.of; t.parent != nil; t = t.parent {
+		t.parent.group.JobEnds(s, &t.account, 1/float64(s.limit))
+	}
+}
+
+func (t *team[J]) reweigh() {
+	for _, kid := range t.kids { // any order: each gets its own place
+		kid.reweigh()
+		if weight := t.of.set.weights.Of(kid.name); weight != kid.weight {
+			kid.weight = weight
+			t.of.Reorder(kid)
+		}
+	}
+}
+
+// list enters t into the order of its parent.
+func (t *team[J]) list(at tree.Key) {
+	t.place = tree.Node[*team[J]]{Item: t, Key: at, Name: (*string)(&t.name)}
+	t.parent.order.Insert(&t.place)
+}
+
+var _ recent.Roles[*team[int]] = (*semaphore[int])(nil)
+
+func (s *semaphore[J]) Now() time.Duration { return time.Duration(s.set.Owner.Now()) }
+
+func (s *semaphore[J]) Totals() []int64 { return []int64{int64(s.limit)} }
+
+func (s *semaphore[J]) Describe(t *team[J]) recent.Role {
+	return recent.Role{Weight: t.weight, Share: float64(t.held) / float64(s.limit), Holds: t.held > 0, Waits: t.waits()}
+}
+
+// Reorder counts in slots, and not in shares. So a new limit outdates no place.
+func (s *semaphore[J]) Reorder(t *team[J]) {
+	if t.isListed {
+		t.parent.order.Remove(&t.place)
+	}
+
+	t.isListed = t.waits()
+	if t.isListed {
+		slots := float64(t.held)/t.weight + float64(t.account.Lead()*float64(s.limit))
+		t.list(tree.Key{int64(math.Float64bits(max(slots, 0))), t.served})
+	}
+}
+
+func (*semaphore[J]) Closed(t *team[J]) {
+	t.hasAccount = false
+	t.dropIfUnused()
+}

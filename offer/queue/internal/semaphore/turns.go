@@ -1,0 +1,146 @@
+package semaphore
+
+import (
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+)
+
+// semaphore exists while it has tickets.
+type semaphore[J any] struct {
+	set   *Set[J]
+	name  string
+	root  *team[J]
+	turns []turn[J] // the oldest first
+	counts
+
+	inChanged, inDealt entry[*semaphore[J]]
+}
+
+type counts struct {
+	limit     int
+	running   int   // tickets that hold a slot
+	outsiders int   // see Set.SetOutsiders
+	services  int64 // turns so far, for the order of equal shares
+	lapses    int   // rounds of turns that have lapsed since the last start
+}
+
+// A turn is a free slot that is meant for a line.
+type turn[J any] struct {
+	line *line[J]
+	kind turnKind
+	due  offer.Time
+}
+
+type turnKind uint8
+
+const (
+	looseTurn turnKind = iota // a line that is aside may take the slot, because its own turn came earlier
+	firstTurn                 // of a quiet role; no other line takes the slot
+	keptTurn                  // the same, and it waits for room
+)
+
+func (s *semaphore[J]) change() { s.set.changed.add(&s.inChanged, s) }
+
+// free returns the number of slots that no job holds. It is negative after a limit was lowered.
+func (s *semaphore[J]) free() int { return s.limit - s.running - s.outsiders }
+
+// hasSlotFor reports whether a job of l may take a slot.
+func (s *semaphore[J]) hasSlotFor(l *line[J]) bool {
+	free := s.free()
+	for _, t := range s.turns {
+		if t.kind == looseTurn {
+			continue
+		}
+		if t.line == l {
+			break
+		}
+		free--
+	}
+	return free > 0
+}
+
+// deal makes as many turns as there are free slots.
+func (s *semaphore[J]) deal() {
+	for len(s.turns) > max(s.free(), 0) {
+		s.takeBackTurn()
+	}
+	for len(s.turns) < min(s.free(), mostTurns) && s.root.waits() {
+		s.giveTurn(s.root.serve())
+	}
+
+	if len(s.turns) > 0 {
+		s.set.dealt.add(&s.inDealt, s)
+	} else {
+		s.set.dealt.remove(&s.inDealt)
+	}
+}
+
+func (s *semaphore[J]) giveTurn(l *line[J]) {
+	kind, wait := looseTurn, s.patienceWith(l)
+	switch {
+	case l.insists():
+		kind = keptTurn
+		wait = max(2*min(l.longestSearch, longestKeep/2), shortestKeep)
+	case l.stage == untried && l.leaf.held == 0:
+		kind = firstTurn
+	}
+
+	s.turns = append(s.turns, turn[J]{line: l, kind: kind, due: s.set.Owner.Now().Add(wait)})
+	l.turns++
+	l.leaf.turns++
+	l.settle()
+}
+
+// patienceWith returns how long a turn of l lasts. That shrinks while turns lapse, or else many blocked lines would idle a slot for long.
+func (s *semaphore[J]) patienceWith(l *line[J]) time.Duration {
+	const shortest = 50 // as a divisor
+	return s.set.Patience / time.Duration(min(1+s.lapses/4+l.leaf.aside/4, shortest))
+}
+
+// takeBackTurn ends the latest of the weakest turns, because its slot is gone.
+func (s *semaphore[J]) takeBackTurn() {
+	weakest := 0
+	for i, t := range s.turns {
+		if t.kind <= s.turns[weakest].kind {
+			weakest = i
+		}
+	}
+
+	l := s.turns[weakest].line
+	s.endTurn(weakest)
+	l.settle()
+}
+
+// endTurnsOf ends the oldest turns of l, until it has at most so many left. Call l.settle next.
+func (s *semaphore[J]) endTurnsOf(l *line[J], left int) {
+	for l.turns > max(left, 0) {
+		s.endTurn(slices.IndexFunc(s.turns, func(t turn[J]) bool { return t.line == l }))
+	}
+}
+
+func (s *semaphore[J]) endTurn(i int) {
+	l := s.turns[i].line
+	l.turns--
+	l.leaf.turns--
+	s.turns = slices.Delete(s.turns, i, i+1)
+}
+
+// lapse lets the lines step aside whose turns are over, and reports whether there were any.
+func (s *semaphore[J]) lapse() (hasLapsed bool) {
+	for i := slices.IndexFunc(s.turns, s.isOver); i >= 0; i = slices.IndexFunc(s.turns, s.isOver) {
+		s.turns[i].line.stepAside()
+		hasLapsed = true
+	}
+
+	if hasLapsed {
+		s.lapses++
+	}
+	return hasLapsed
+}
+
+func (s *semaphore[J]) isOver(t turn[J]) bool {
+	owner := s.set.Owner
+	return t.due <= owner.Now() || t.kind == keptTurn && owner.IsBarred(t.line.open.First.Item.job)
+}

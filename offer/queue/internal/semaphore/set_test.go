@@ -1,0 +1,98 @@
+package semaphore
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue/internal/tree"
+	"github.com/proffer-go/proffer/role"
+)
+
+// desk is an owner that finds no room by itself.
+type desk struct {
+	Set[int]
+	now  offer.Time
+	jobs int
+}
+
+func newDesk() *desk {
+	d := &desk{}
+	d.Owner, d.Patience = d, 50*time.Millisecond
+	return d
+}
+
+func (d *desk) Now() offer.Time     { return d.now }
+func (d *desk) Show(int, bool) bool { return true }
+func (d *desk) IsBarred(int) bool   { return false }
+
+func (d *desk) wait(name, tenant string) *Ticket[int] {
+	d.jobs++
+	t := d.Join(d.jobs, name, 1, role.Name(tenant))
+	t.Wait("", tree.Key{int64(d.jobs)})
+	return t
+}
+
+func (d *desk) passTurn() {
+	d.now = d.NextLapse()
+	d.Lapse()
+	d.Deal()
+}
+
+func TestUnusedNamesCostNoMemory(t *testing.T) {
+	d := newDesk()
+	for i := range 10 {
+		ticket := d.wait(fmt.Sprint(i), "ann")
+		if i < 5 {
+			d.Deal()
+		}
+		ticket.Forget()
+	}
+
+	require.Zero(t, len(d.byName)+len(d.changed)+len(d.dealt)+len(d.moved))
+}
+
+func TestPastTenantsCostLittleMemory(t *testing.T) {
+	d := newDesk()
+	d.Join(0, "vendor", 1, "stays")
+	for i := range 1000 {
+		ticket := d.wait("vendor", fmt.Sprint("tenant-", i))
+		d.Deal()
+		ticket.Begin()
+
+		d.now = d.now.Add(time.Second)
+		ticket.End()
+		ticket.Forget()
+	}
+
+	require.Less(t, len(d.byName["vendor"].root.kids), 200)
+}
+
+func TestManyBlockedTenantsIdleASlotBriefly(t *testing.T) {
+	d := newDesk()
+	for i := range 1000 {
+		d.wait("vendor", fmt.Sprint("blocked-", i))
+	}
+
+	last := d.wait("vendor", "last")
+	for d.Deal(); !last.MayStart(); {
+		d.passTurn()
+	}
+	require.Less(t, time.Duration(d.now), 2*time.Second)
+}
+
+func TestNobodyTakesTheTurnOfAQuietTenant(t *testing.T) {
+	d := newDesk()
+	busy := d.wait("vendor", "busy")
+	d.Deal()
+	d.passTurn()
+	require.True(t, busy.MayStart())
+
+	quiet := d.wait("vendor", "quiet")
+	d.Deal()
+	require.True(t, quiet.MayStart())
+	require.False(t, busy.MayStart())
+}

@@ -2,23 +2,12 @@ package master
 
 import (
 	"slices"
-	"time"
 
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master/internal/explain"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/role"
-)
-
-// A person waits for msg.Standing.Obstacles, so a review follows soon after a change. The pause after it grows with its work.
-const (
-	obstaclesDelay = 20 * time.Millisecond // most tasks have started by then
-	shortestPause  = 50 * time.Millisecond
-	longestPause   = 3 * time.Second        // also while nothing happens, because room is kept and given up by timers
-	pausePerWork   = 200 * time.Microsecond // for each microsecond
-	passingBytes   = 32 << 10               // limits the obstacles that change with nearly every task
-	obstacleBytes  = 60                     // without its texts
 )
 
 // standingReview finds the limits and obstacles of all frameworks at one moment.
@@ -43,40 +32,81 @@ func hasNamedShapes(h *offer.Hint) bool {
 	return h != nil && (slices.ContainsFunc(h.Shapes, isNamed) || slices.ContainsFunc(h.More, isNamed) || len(h.Held) > 0)
 }
 
-// obstaclesOf returns msg.Standing.Obstacles for f.
-func (o *standingReview) obstaclesOf(f *framework) (list []msg.Obstacle) {
-	if !o.m.standings.namesShapes[f.info.ID] || o.m.borrows(f.info) {
+// obstaclesOf returns msg.Standing.Obstacles for f. atLimit is its msg.Standing.AtLimit.
+func (o *standingReview) obstaclesOf(f *framework, atLimit []msg.RoleAtLimit) []msg.Obstacle {
+	s := &o.m.standings
+	if !s.namesShapes[f.info.ID] || o.m.borrows(f.info) && !o.mayLackFunctions() {
 		return nil
+	}
+	if last := s.sent[f.info.ID]; last != nil && !s.obstacles.areOld(o.m.now) {
+		return last.Obstacles
 	}
 
 	viewer := o.m.viewer(f.info.Principal)
-	mayRead := func(limited role.Name) bool {
+	list := obstacleList{review: o, f: f, atLimit: atLimit, lastingLeft: standingBytes, passingLeft: standingBytes}
+	list.mayRead = func(limited role.Name) bool {
 		return viewer == nil || viewer.sees(Request{Role: limited, Call: msg.GetQuota{}})
 	}
 
-	lastingLeft, passingLeft := standingBytes, passingBytes
 	for _, r := range o.waitingRoles(f) {
-		asking := o.askingShapes(f, r)
-		for i, shape := range slices.Concat(asking, f.hints[r].Held) {
-			if !isNamed(shape) {
-				continue
-			}
+		list.addRole(r)
+	}
+	return list.entries
+}
 
-			found := o.inspect().Lasting(f.info.ID, r, shape, mayRead)
-			left := &lastingLeft
-			if found.Cause == "" && i < len(asking) && passingLeft > 0 {
-				found = o.passing(f, r, shape, asking[:i])
-				left = &passingLeft
-			}
+// mayLackFunctions reports whether each agent lists its functions. Otherwise a scheduler gives no job up, and needs no notes.
+func (o *standingReview) mayLackFunctions() bool { return !o.m.standings.workers.AnyFunction }
 
-			if found.Cause != "" && *left > 0 {
-				found.Role, found.Shape = r, shape.ID
-				list = append(list, found)
-				*left -= obstacleBytes + len(r) + len(found.Detail)
-			}
+// obstacleList collects the obstacles of one framework.
+type obstacleList struct {
+	review  *standingReview
+	f       *framework
+	atLimit []msg.RoleAtLimit
+	mayRead func(limited role.Name) bool
+
+	entries                  []msg.Obstacle
+	lastingLeft, passingLeft int // bytes; they are apart, so that no crowd hides a lasting obstacle
+	isCut                    bool
+}
+
+func (l *obstacleList) addRole(r role.Name) {
+	o, f := l.review, l.f
+	asking := o.askingShapes(f, r)
+
+	for i, shape := range slices.Concat(asking, f.hints[r].Held) {
+		if !isNamed(shape) {
+			continue
+		}
+
+		if o.mayLackFunctions() && explain.AsksForFunction(shape) { // first, so that no cut leaves the obstacle without its note
+			l.add(r, shape.ID, msg.Obstacle{Cause: o.inspect().FunctionNote(f.info.ID, r, shape)}, &l.lastingLeft)
+		}
+		if o.m.borrows(f.info) {
+			continue
+		}
+
+		if found := o.inspect().Lasting(f.info.ID, r, shape, l.mayRead); found.Cause != "" {
+			l.add(r, shape.ID, found, &l.lastingLeft)
+		} else if i < len(asking) && (l.passingLeft > 0 || !l.isCut) {
+			l.add(r, shape.ID, l.passing(r, shape, asking[:i]), &l.passingLeft)
 		}
 	}
-	return list
+}
+
+// add lists an obstacle that has a cause, if bytes are left for it. Silence means that the workers are busy, so a cut is marked.
+func (l *obstacleList) add(r role.Name, shape int64, found msg.Obstacle, left *int) {
+	const obstacleBytes = 60 // without its texts
+
+	switch {
+	case found.Cause == "":
+	case *left > 0:
+		found.Role, found.Shape = r, shape
+		l.entries = append(l.entries, found)
+		*left -= obstacleBytes + len(r) + len(found.Detail)
+	case !l.isCut:
+		l.isCut = true
+		l.entries = append(l.entries, msg.Obstacle{Role: r, Cause: taskmeta.ListIsCut})
+	}
 }
 
 // waitingRoles returns the roles of f in which named shapes wait, sorted.
@@ -105,8 +135,11 @@ func (o *standingReview) askingShapes(f *framework, r role.Name) []offer.Shape {
 	return slices.Concat(f.hints[r].Shapes, f.hints[r].More)
 }
 
-// passing is like Inspector.Passing, but a limit comes first. For a role's first shape, msg.Standing.AtLimit names it already.
-func (o *standingReview) passing(f *framework, r role.Name, shape offer.Shape, earlier []offer.Shape) msg.Obstacle {
+// passing is like Inspector.Passing, but a limit comes first. For a role's first shape, msg.Standing.AtLimit usually names it already.
+func (l *obstacleList) passing(r role.Name, shape offer.Shape, earlier []offer.Shape) msg.Obstacle {
+	o, f := l.review, l.f
+	isInAtLimit := len(l.atLimit) > 0 && r <= l.atLimit[len(l.atLimit)-1].Role // that list may be cut, too
+
 	var at msg.RoleAtLimit
 	if len(o.m.standings.limits) > 0 {
 		at = o.limits.barrier(f, r, shape)
@@ -114,8 +147,8 @@ func (o *standingReview) passing(f *framework, r role.Name, shape offer.Shape, e
 
 	switch {
 	case at.Limited == "":
-		return o.inspect().Passing(f.info.ID, r, shape, earlier)
-	case len(earlier) == 0:
+		return o.inspect().Passing(&f.info, r, shape, earlier)
+	case len(earlier) == 0 && isInAtLimit:
 		return msg.Obstacle{}
 	case at.AwaitsAgents:
 		return msg.Obstacle{Cause: taskmeta.WorkersAwaited}
@@ -134,31 +167,7 @@ func (o *standingReview) inspect() *explain.Inspector {
 		return explain.Worker{Spec: agentSpec(a.info, a.total), WhyNot: m.whyAgentIsNotOffered(a), Ordered: isOrdered && a.link != nil}
 	})
 
-	quota := explain.Quota{Limits: m.standings.limits}
-	if m.cfg.Allocator.Rules.HeadroomExpiry == 0 {
-		quota.Guarantees = m.standings.guarantees
-	}
-
-	o.inspector = explain.NewInspector(m.alloc, workers, quota, len(m.recovered) > 0)
+	quota := explain.Quota{Limits: m.standings.limits, Guarantees: m.standings.guarantees}
+	o.inspector = explain.NewInspector(m.alloc, &m.cfg.Allocator, workers, quota, len(m.recovered) > 0)
 	return o.inspector
-}
-
-// end sets the pause before the next review, and plans one if named shapes wait.
-func (o *standingReview) end() {
-	m := o.m
-	work := o.hints + len(m.standings.sent)
-	if o.inspector != nil {
-		work += o.inspector.Work()
-		m.planReview(longestPause)
-	}
-
-	pause := min(shortestPause+time.Duration(work)*pausePerWork, longestPause)
-	m.standings.pauseUntil = m.now.Add(pause)
-}
-
-// planObstacles plans a review after a step that may have changed an obstacle.
-func (m *Machine) planObstacles() {
-	if s := &m.standings; len(s.namesShapes) > 0 {
-		m.planReview(max(s.pauseUntil.Sub(m.now), obstaclesDelay))
-	}
 }

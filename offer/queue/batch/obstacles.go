@@ -18,8 +18,10 @@ import (
 // obstacles has what the master has last said of the hinted shapes. Offers cannot tell a job that is too large from one whose workers are
 // busy, nor which rule withholds a free worker.
 type obstacles struct {
-	byShape map[hintedShape]obstacle
-	next    offer.Time // when to look for those that deserve a warning
+	byShape  map[hintedShape]obstacle
+	wouldFit map[hintedShape]bool // of shapes that lack their function: whether that is all they lack
+	cutAt    role.Name            // from this role on, byShape may be incomplete; "": it is whole
+	next     offer.Time           // when to look for those that deserve a warning
 }
 
 type hintedShape struct {
@@ -81,11 +83,17 @@ var causes = map[string]*cause{
 	taskmeta.FreeIsReserved: {reason: queue.Reason{Cause: queue.TooFull}, text: "the free room belongs to reservations of other roles"},
 	taskmeta.FreeIsHeadroom: {reason: queue.Reason{Cause: queue.Guarantee}, text: "the free room is held back for guarantees of other roles"},
 	taskmeta.FreeIsKept:     {reason: queue.Reason{Cause: queue.KeptRoom}, text: "the free room is kept for another job that waits"},
+	taskmeta.FreeIsClosed:   {reason: queue.Reason{Cause: queue.Inactive}, text: "an operator has closed a worker with free room", joint: ": "},
+	taskmeta.FreeIsUnsuited: {reason: queue.Reason{Cause: queue.Excluded}, text: "the master does not offer the free room", joint: ": "},
+	taskmeta.Unjudged:       unjudged,
 	taskmeta.FreeIsWithheld: {
 		reason: queue.Reason{Cause: queue.Excluded},
 		text:   "the master does not offer the free room", joint: ": ", cure: "change that setting, or start another worker",
 	},
 }
+
+// unjudged has no text, because the scheduler then says what it knows from the offers.
+var unjudged = &cause{}
 
 // aboveLimit is the only cause with Never that no worker can end.
 var aboveLimit = &cause{
@@ -96,6 +104,10 @@ var aboveLimit = &cause{
 const (
 	warnOfObstacle = 25 * time.Second // a worker that restarts is usually back by then
 	obstacleCheck  = 10 * time.Second
+
+	// The longer its list, the later a master judges a new job.
+	lagPerObstacle = 10 * time.Millisecond
+	longestLag     = 4 * time.Second
 )
 
 // shapeID returns the offer.Shape.ID of j. It is 0 for a command, whose user asks the master with proffer why. It is also 0 if
@@ -130,10 +142,13 @@ func (o obstacle) explain() string {
 func (obs *obstacles) told(now offer.Time, list []msg.Obstacle) (roles []role.Name, isLifted bool) {
 	old := obs.byShape
 	obs.byShape = make(map[hintedShape]obstacle, len(list))
+	obs.wouldFit = map[hintedShape]bool{}
+	obs.cutAt = ""
 
 	for _, one := range list {
 		key, o := hintedShape{one.Role, one.Shape}, obstacle{causes[one.Cause], one.Detail, now}
 		if o.cause == nil {
+			obs.takeNote(key, one.Cause)
 			continue
 		}
 
@@ -144,8 +159,8 @@ func (obs *obstacles) told(now offer.Time, list []msg.Obstacle) (roles []role.Na
 		}
 		obs.byShape[key] = o
 
-		if o.cure != "" && obs.next == 0 {
-			obs.next = now.Add(obstacleCheck)
+		if o.cure != "" && o.since == now {
+			obs.next = min(obs.nextCheck(), now.Add(obstacleCheck))
 		}
 	}
 
@@ -153,6 +168,37 @@ func (obs *obstacles) told(now offer.Time, list []msg.Obstacle) (roles []role.Na
 		isLifted = isLifted || o.isLasting() && !obs.byShape[key].isLasting()
 	}
 	return roles, isLifted
+}
+
+func (obs *obstacles) takeNote(key hintedShape, note string) {
+	switch note {
+	case taskmeta.WouldFit, taskmeta.WouldNotFit:
+		obs.wouldFit[key] = note == taskmeta.WouldFit
+	case taskmeta.ListIsCut:
+		obs.cutAt = key.role
+	}
+}
+
+// lacksOnlyFunction reports whether j would fit on the present workers if they were empty, and had its function.
+func (obs *obstacles) lacksOnlyFunction(j *job) (fits, isKnown bool) {
+	key := hintedShape{j.Role, j.shapeID()}
+	if fits, isKnown = obs.wouldFit[key]; isKnown {
+		return fits, true
+	}
+
+	// A master of an earlier release sends no note. A misspelt function must still end its job there.
+	isExcluded := obs.byShape[key].cause == causes[taskmeta.Excluded]
+	return isExcluded, isExcluded
+}
+
+// meansBusy reports whether the master's silence about a hinted job says that its workers are busy.
+func (obs *obstacles) meansBusy(j *job) bool {
+	isCutOff := obs.cutAt != "" && j.Role >= obs.cutAt
+
+	lag := min(lagPerObstacle*time.Duration(len(obs.byShape)), longestLag)
+	isTooNew := j.line.now < max(j.submittedAt, j.line.asked.since).Add(lag)
+
+	return !isCutOff && !isTooNew && obs.of(j).cause != unjudged
 }
 
 // of returns the obstacle of a waiting job.
@@ -180,21 +226,39 @@ func (s *Scheduler) warnOfObstacles() {
 			continue
 		}
 
-		obs.next = s.now.Add(obstacleCheck)
-		if s.now.Sub(o.since) < warnOfObstacle {
+		due := max(o.since.Add(warnOfObstacle), s.nextWarning[o.warning()])
+		obs.next = min(obs.nextCheck(), max(due, s.now.Add(obstacleCheck)))
+		if s.now < due {
 			continue
 		}
 
 		j := s.lines.firstJob(key)
-		if j != nil && !s.lacksFunction(j) && (latest[o.cause] == nil || j.number > latest[o.cause].number) {
+		isLatest := j != nil && (latest[o.cause] == nil || j.number > latest[o.cause].number)
+		if isLatest && !s.lacksFunction(j) && !j.line.keepsStarting(j.shape) {
 			latest[o.cause] = j
 		}
 	}
 
 	for _, j := range slices.SortedFunc(maps.Values(latest), byNumber) {
 		o := obs.of(j)
-		s.warn("a job cannot start: "+o.text, "job", j.ID, "role", j.Role, "cause", o.explain()) // each text at most once a minute
+		s.warn(o.warning(), "job", j.ID, "role", j.Role, "cause", o.explain()) // each text at most once a minute
 	}
+}
+
+func (c *cause) warning() string { return "a job cannot start: " + c.text }
+
+// keepsStarting reports whether a running job of a shape has started lately. That refutes the master, which knows only the hint.
+func (l *line) keepsStarting(shape string) bool {
+	if l.running[shape] == 0 {
+		return false
+	}
+
+	for j, ranAs := range l.ranAs { // any order
+		if ranAs == shape && j.attempt != nil && l.now.Sub(j.attempt.since) < warnOfObstacle {
+			return true
+		}
+	}
+	return false
 }
 
 // firstJob returns the first waiting job of a shape, or nil.

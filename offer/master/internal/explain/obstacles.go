@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
@@ -12,10 +13,11 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Limits on the work of one Inspector. Shapes beyond them get no obstacle.
+// Limits on the work of one Inspector. Shapes beyond them are taskmeta.Unjudged.
 const (
 	maxLooks     = 200_000 // at an agent for a shape
-	maxGateLooks = 200     // questions to the allocator
+	ownGateLooks = 200     // questions to the allocator; after these, similar roles share an answer
+	maxGateLooks = 400
 )
 
 // Worker is an agent as an Inspector sees it.
@@ -28,12 +30,13 @@ type Worker struct {
 // Quota has the quota of all roles.
 type Quota struct {
 	Limits     map[role.Name]resource.Limits
-	Guarantees map[role.Name]resource.Quantities // only those that do not expire
+	Guarantees map[role.Name]resource.Quantities
 }
 
 // An Inspector finds the obstacles of waiting shapes at one moment. Unlike an Explainer, it runs in the master's loop, and for all shapes.
 type Inspector struct {
 	alloc   *offer.Allocator
+	cfg     *offer.Config // of alloc
 	quota   Quota
 	workers []inspected
 	awaits  bool // agents have not returned since a failover
@@ -44,7 +47,9 @@ type Inspector struct {
 	unmetBelow map[role.Name]resource.Quantities // the sum of unmet of a role's children; "" has the top roles
 
 	surveys          map[surveyKey]*survey
+	verdicts         map[verdictKey]offer.Verdict // with one of commonGates
 	looks, gateLooks int
+	goodFor          time.Duration
 }
 
 // inspected is a Worker with its amounts.
@@ -76,19 +81,23 @@ type survey struct {
 
 	nearest, closed *inspected      // the worker that lacks least; one that would do, but is not offered
 	withRoom        []offer.AgentID // the first few that count in free
-	commonGate      offer.Gate      // it withholds these from most roles; 0: none is known
+
+	functionAside *survey // as if all workers had the function; nil unless allowed is 0, and the shape asks for a function
 }
 
 // NewInspector returns an Inspector. awaits says that the master still waits for other workers.
-func NewInspector(alloc *offer.Allocator, workers []Worker, quota Quota, awaits bool) *Inspector {
+func NewInspector(alloc *offer.Allocator, cfg *offer.Config, workers []Worker, quota Quota, awaits bool) *Inspector {
 	in := &Inspector{
 		alloc:      alloc,
+		cfg:        cfg,
 		quota:      quota,
+		workers:    make([]inspected, 0, len(workers)),
 		awaits:     awaits,
 		reservedBy: map[role.Name]resource.Quantities{},
 		reservedIn: map[role.Name]resource.Quantities{},
 		unmetBelow: map[role.Name]resource.Quantities{},
 		surveys:    map[surveyKey]*survey{},
+		verdicts:   map[verdictKey]offer.Verdict{},
 	}
 
 	for _, w := range workers {
@@ -217,9 +226,11 @@ func (in *Inspector) reservedFor(r role.Name, name string) (sum resource.Scalar)
 	return sum
 }
 
+func (in *Inspector) guaranteesExpire() bool { return in.cfg.Rules.HeadroomExpiry > 0 }
+
 // guaranteesExclude reports whether the guarantees of other roles leave too little of the cluster for a job.
 func (in *Inspector) guaranteesExclude(r role.Name, s offer.Shape) bool {
-	if len(in.quota.Guarantees) == 0 {
+	if len(in.quota.Guarantees) == 0 || in.guaranteesExpire() {
 		return false
 	}
 
@@ -240,76 +251,6 @@ func (in *Inspector) guaranteesExclude(r role.Name, s offer.Shape) bool {
 	return false
 }
 
-// Passing returns why a shape without a lasting obstacle does not get free room. It returns the zero value if there is no such room, or
-// if nothing withholds it. The shape alone would exceed no limit. earlier has the shapes before it in its hint.
-func (in *Inspector) Passing(f offer.FrameworkID, r role.Name, s offer.Shape, earlier []offer.Shape) msg.Obstacle {
-	found := in.survey(f, r, s)
-	members := max(s.Members, 1)
-	switch {
-	case found == nil:
-		return msg.Obstacle{}
-	case found.free >= members:
-		return causeFor(s, earlier, in.ask(f, r, found))
-	case found.freeForOthers >= members:
-		return msg.Obstacle{Cause: taskmeta.FreeIsReserved}
-	case found.closed != nil && found.closed.Ordered && found.closed.free.Contains(s.Unit):
-		return found.closed.obstacle()
-	}
-	return msg.Obstacle{}
-}
-
-// causeFor interprets the allocator's verdict, which speaks of the first shape that fits into one agent. For a later shape, the rest of a
-// limit is kept for that one. And if a gang has room in all, but not by its hint, then a part of that room is kept.
-func causeFor(s offer.Shape, earlier []offer.Shape, v offer.Verdict) msg.Obstacle {
-	isGang := func(s offer.Shape) bool { return s.Members > 1 }
-	behindLimit := v.Gate == offer.GateLimit && len(earlier) > 0
-	aboutGang := v.Gate == offer.GateHint && (isGang(s) || slices.ContainsFunc(earlier, isGang))
-
-	if behindLimit || aboutGang {
-		return msg.Obstacle{Cause: taskmeta.FreeIsKept}
-	}
-	return obstacleAt(v)
-}
-
-// ask returns the allocator's most telling verdict on the free room. In a crowd, later roles reuse the verdict of an earlier one, unless
-// it was about that role.
-func (in *Inspector) ask(f offer.FrameworkID, r role.Name, found *survey) offer.Verdict {
-	if in.gateLooks >= maxGateLooks {
-		return offer.Verdict{Gate: found.commonGate}
-	}
-
-	var v offer.Verdict
-	for _, id := range found.withRoom {
-		in.gateLooks++
-		if v = in.alloc.Explain(f, r, id); obstacleAt(v).Cause != "" {
-			break
-		}
-	}
-
-	if v.Gate == offer.GateHeadroom || v.Gate == offer.GateKept || v.Gate == offer.GateHeld {
-		found.commonGate = v.Gate
-	}
-	return v
-}
-
-// obstacleAt leaves out the allocator's sentences that may name another framework.
-func obstacleAt(v offer.Verdict) msg.Obstacle {
-	switch v.Gate {
-	case offer.GateHeadroom:
-		return msg.Obstacle{Cause: taskmeta.FreeIsHeadroom}
-	case offer.GateKept:
-		return msg.Obstacle{Cause: taskmeta.FreeIsKept}
-	case offer.GateLimit:
-		return msg.Obstacle{Cause: taskmeta.AtLimit}
-	case offer.GateHeld:
-		return msg.Obstacle{Cause: taskmeta.WorkersAwaited}
-	case offer.GateConstraints, offer.GateTooLittle, offer.GateCutTooSmall, offer.GateScarce, offer.GateRegion, offer.GateStripped,
-		offer.GatePaused, offer.GatePolicy:
-		return msg.Obstacle{Cause: taskmeta.FreeIsWithheld, Detail: v.Reason}
-	}
-	return msg.Obstacle{}
-}
-
 // survey returns nil if the Inspector has reached its limit.
 func (in *Inspector) survey(f offer.FrameworkID, r role.Name, s offer.Shape) *survey {
 	owner := r
@@ -322,21 +263,34 @@ func (in *Inspector) survey(f offer.FrameworkID, r role.Name, s offer.Shape) *su
 		return found
 	}
 
+	found := in.countWorkers(key.owner, s)
+	if found.allowed == 0 && AsksForFunction(s) {
+		found.functionAside = in.countWorkers(key.owner, withoutFunction(s))
+	}
+
+	in.surveys[key] = found
+	return found
+}
+
+func (in *Inspector) countWorkers(owner role.Name, s offer.Shape) *survey {
 	found := &survey{}
 	allows := filterOf(s)
 	for i := range in.workers {
 		if w := &in.workers[i]; allows(w.Spec) {
-			found.add(w, key.owner, s)
+			found.add(w, owner, s)
 		}
 	}
 
 	in.looks += len(in.workers)
-	in.surveys[key] = found
 	return found
 }
 
 // filterOf returns a test for the agents that a shape allows. It ignores Avoid, because the scheduler knows why it avoids an agent.
 func filterOf(s offer.Shape) func(offer.AgentSpec) bool {
+	if len(s.Constraints)+len(s.Hosts)+len(s.Volumes) == 0 {
+		return func(offer.AgentSpec) bool { return true }
+	}
+
 	match, _ := offer.NewMatch(s.Constraints) // the allocator has accepted them
 	hosts := slices.Sorted(slices.Values(s.Hosts))
 

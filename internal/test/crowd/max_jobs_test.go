@@ -1,9 +1,11 @@
 package crowd
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -28,71 +30,89 @@ func (call openCall) mayGiveWay() bool { return call.ID == "" && !call.runs }
 // openCalls has the calls of all tenants, the earliest first.
 type openCalls []openCall
 
-// count returns the numbers of all calls and of the waiting ones, by tenant.
-func (calls openCalls) count() (all, waiting map[role.Name]int) {
-	all = map[role.Name]int{}
-	waiting = map[role.Name]int{}
-	for _, call := range calls {
-		all[call.Role]++
-		if !call.runs {
-			waiting[call.Role]++
-		}
-	}
-	return all, waiting
+// branch returns the first parts of a role's name. Its own calls count like a sub-role with an empty name.
+func branch(name role.Name, depth int) string {
+	parts := strings.Split(string(name)+"/", "/")
+	return strings.Join(parts[:min(depth, len(parts))], "/")
 }
 
-// loser returns the index of the call that gives way to a new one of a tenant, or -1.
+const mostDepth = 4
+
+// siblings returns the numbers of all calls and of the waiting ones, for the branches of this depth below parent. It also returns the
+// longest of those that have a call to give, or "".
+func (calls openCalls) siblings(parent string, depth int) (all, waiting map[string]int, longest string) {
+	all = map[string]int{}
+	waiting = map[string]int{}
+	givers := []string{""}
+	for _, call := range calls {
+		if branch(call.Role, depth-1) != parent {
+			continue
+		}
+
+		name := branch(call.Role, depth)
+		all[name]++
+		if !call.runs {
+			waiting[name]++
+		}
+		if call.mayGiveWay() {
+			givers = append(givers, name)
+		}
+	}
+
+	return all, waiting, slices.MaxFunc(givers, func(a, b string) int { return cmp.Or(waiting[a]-waiting[b], cmp.Compare(a, b)) })
+}
+
+// loser returns the index of the call that gives way to a new one of a role, or -1.
 func (calls openCalls) loser(newcomer role.Name) int {
-	all, waiting := calls.count()
+	for depth := 1; depth <= mostDepth; depth++ {
+		own := branch(newcomer, depth)
+		all, waiting, longest := calls.siblings(branch(newcomer, depth-1), depth)
+
+		wouldSwap := waiting[longest] <= waiting[own]+1
+		if all[own] == 0 {
+			wouldSwap = all[longest] == 1
+		}
+
+		waiting[own] += 0 // it counts as a sibling
+		total := 0
+		for _, n := range waiting {
+			total += n
+		}
+		isWithinEqualPart := waiting[longest]*len(waiting) <= total
+
+		if !wouldSwap && !isWithinEqualPart {
+			return calls.lastOf(longest, depth)
+		}
+	}
+	return -1
+}
+
+// lastOf returns the index of the call that a branch of this depth loses first.
+func (calls openCalls) lastOf(name string, depth int) int {
+	for ; depth < mostDepth; depth++ {
+		_, _, name = calls.siblings(name, depth+1)
+	}
 
 	at := -1
 	for i, call := range calls {
-		switch {
-		case !call.mayGiveWay():
-		case at < 0:
+		isLater := at < 0 || call.Priority <= calls[at].Priority
+		if call.mayGiveWay() && branch(call.Role, mostDepth) == name && isLater {
 			at = i
-		case call.Role == calls[at].Role:
-			if call.Priority <= calls[at].Priority {
-				at = i
-			}
-		default:
-			lead := waiting[call.Role] - waiting[calls[at].Role]
-			if lead > 0 || lead == 0 && call.Role > calls[at].Role {
-				at = i
-			}
 		}
-	}
-	if at < 0 {
-		return -1
-	}
-
-	tenant := calls[at].Role
-	wouldSwap := waiting[tenant] <= waiting[newcomer]+1
-	if all[newcomer] == 0 {
-		wouldSwap = all[tenant] == 1
-	}
-
-	waiting[newcomer] += 0 // it counts as a tenant
-	total := 0
-	for _, n := range waiting {
-		total += n
-	}
-	isWithinEqualPart := waiting[tenant]*len(waiting) <= total
-
-	if wouldSwap || isWithinEqualPart {
-		return -1
 	}
 	return at
 }
 
-// The first calls run, and some of them end. All later ones are too large for the worker, so they wait.
+// The first calls run, and some of them end. All later ones are too large for the worker, so they wait. Most tenants have sub-roles.
 func TestRandomTenantsShareMaxJobs(t *testing.T) {
 	random := long.Rand(t)
 
 	for _, front := range []frontEnd{inPool, withDo} {
-		for range long.Or(t, 100, 4) {
+		for story := range long.Or(t, 150, 6) {
+			users := [][]role.Name{{""}, {"/a", "/b", "/c", "/d"}, {"", "/a", "/a/x", "/a/y", "/ab", "/b/x"}}[story%3]
+
 			serve(t, front, setup{workers: 1, maxJobs: 1 + random.IntN(16)}, func(s *service) {
-				calls := s.startSome(random)
+				calls := s.startSome(random, users)
 
 				prefersIDs := random.IntN(2) == 0 // the first tenant fills the queue with calls that never give way
 				for i := range 40 {
@@ -100,6 +120,7 @@ func TestRandomTenantsShareMaxJobs(t *testing.T) {
 					if random.IntN(4) == 0 || prefersIDs && j.Role == tenantName(0) {
 						j.ID = queue.JobID(fmt.Sprint(i))
 					}
+					j.Role += pick(random, users...)
 					calls = s.addAndJudge(calls, j)
 				}
 			})
@@ -107,10 +128,27 @@ func TestRandomTenantsShareMaxJobs(t *testing.T) {
 	}
 }
 
+func TestManyUsersGainATenantNoPlaces(t *testing.T) {
+	for _, front := range []frontEnd{inPool, withDo} {
+		serve(t, front, setup{workers: 1, maxJobs: 20}, func(s *service) {
+			var small openCalls
+			for user := range 60 {
+				s.open(queue.Job{Role: "big/" + tenantName(user), Needs: oneCPU}, Forever)
+				if user >= 20 && user%5 == 0 {
+					small = append(small, s.open(queue.Job{Role: "small/ann", Needs: oneCPU}, Forever))
+				}
+			}
+
+			require.False(s, slices.ContainsFunc(small, openCall.hasEnded))
+		})
+	}
+}
+
 // startSome returns calls that run for ever. Others have run, and ended.
-func (s *service) startSome(random *rand.Rand) (calls openCalls) {
+func (s *service) startSome(random *rand.Rand, users []role.Name) (calls openCalls) {
 	for range random.IntN(min(cpusPerWorker, s.maxJobs) + 1) {
-		call := s.open(queue.Job{Role: tenantName(random.IntN(3)), Needs: oneCPU}, pick(random, time.Millisecond, Forever, Forever))
+		name := tenantName(random.IntN(3)) + pick(random, users...)
+		call := s.open(queue.Job{Role: name, Needs: oneCPU}, pick(random, time.Millisecond, Forever, Forever))
 		time.Sleep(2 * time.Second)
 
 		call.runs = true

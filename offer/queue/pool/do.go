@@ -15,7 +15,7 @@ import (
 //
 // At [queue.Config.MaxJobs], the last waiting call of the role with the most waiting jobs gives way to a job of another role. It then
 // fails with [queue.ErrTooMany]. A call with its own id never gives way, nor does one that has ever started. A role loses a call only if
-// it has more than an equal part of the waiting jobs.
+// it has more than an equal part of the waiting jobs. Roles are compared level by level, so many sub-roles gain a tenant no places.
 //
 // The context of f also ends if an agent of the job is removed, or if the job is stopped for another one. Then
 // context.Cause is ErrAgentRemoved or a StopError. If f then returns an error, the job waits again, before all others of

@@ -3,16 +3,16 @@
 package giveway
 
 import (
-	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/role"
 )
 
 // Err ends a call that has given way.
-var Err = fmt.Errorf("it gave way to another role, because MaxJobs is reached and its own role has more waiting jobs; "+
-	"try again later: %w", queue.ErrTooMany)
+var Err = fmt.Errorf("it gave way to another role, because MaxJobs is reached and its own role has more waiting jobs, "+
+	"or a role above it has; try again later: %w", queue.ErrTooMany)
 
 // State says how a job counts.
 type State uint8
@@ -44,134 +44,120 @@ type Entry[J any] struct {
 
 // Table has the jobs of all roles. The zero value is empty.
 type Table[J any] struct {
-	lines   map[role.Name]*line[J] // of the roles with jobs
-	longest heap[*line[J]]         // the lines with an expendable job
-	spare   *line[J]               // saves an allocation for each call of a role that has one at a time
-
-	waitingJobs, waitingRoles int
+	root  *line[J]
+	nodes map[role.Name]*node[J] // of the roles with jobs, and of those above them
+	spare []*node[J]             // saves allocations for each call of a role that has one at a time
 }
 
-// line counts the jobs of one role.
-type line[J any] struct {
-	role          role.Name
-	jobs, waiting int
-	expendable    heap[*Entry[J]]
-	index         int // in Table.longest
+const mostSpare = 16
+
+// node has the lines of a role. As for shares, its own jobs count like one more sub-role.
+type node[J any] struct {
+	all, own line[J]
+	one      [1]*line[J] // memory for all.longest
 }
 
 // Set adds a job of a role, or records its new state.
 func (t *Table[J]) Set(e *Entry[J], name role.Name, job Job[J]) {
-	l := t.lineOf(name)
-	l.jobs++ // first, so that the line stays
-	t.Remove(e)
-
-	e.job = job
-	e.line = l
-	if job.State != Running {
-		t.lengthen(l, 1)
+	old := e.line
+	if old != nil {
+		old.remove(e)
+	}
+	if old == nil || old.role != name {
+		e.line = &t.nodeFor(name).own
 	}
 
-	if job.State == Expendable {
-		l.expendable.push(e)
-		if len(l.expendable) == 1 {
-			t.longest.push(l)
-		}
+	e.job = job
+	e.line.add(e)
+	if old != nil {
+		t.prune(old.parent)
 	}
 }
 
 // Remove forgets a job. It does nothing to an entry that is in no table.
 func (t *Table[J]) Remove(e *Entry[J]) {
-	l := e.line
-	if l == nil {
+	if e.line == nil {
 		return
 	}
 
-	if e.job.State == Expendable {
-		l.expendable.remove(e)
-		if len(l.expendable) == 0 {
-			t.longest.remove(l)
-		}
-	}
-	if e.job.State != Running {
-		t.lengthen(l, -1)
-	}
+	e.line.remove(e)
+	t.prune(e.line.parent)
 	*e = Entry[J]{}
-
-	l.jobs--
-	if l.jobs == 0 {
-		delete(t.lines, l.role)
-		t.spare = l
-	}
 }
 
-// Choose returns the job that gives its place to a new job of a role: the last expendable one of the longest line that has any. It
-// returns false if the new job must be refused.
+// Choose returns the job that gives its place to a new job of a role. It returns false if the new job must be refused.
+//
+// It compares siblings, from the top of the tree down to the newcomer. So a tenant gains no places by having many sub-roles.
 func (t *Table[J]) Choose(newcomer role.Name) (owner J, found bool) {
-	if len(t.longest) == 0 {
-		return owner, false
+	for parent := t.root; parent != nil && len(parent.longest) > 0; {
+		own := t.towards(newcomer, parent)
+		if longest := parent.longest[0]; longest.givesWayTo(own) {
+			return longest.last().job.Owner, true
+		}
+		parent = own
 	}
-	longest := t.longest[0]
-	own := t.lines[newcomer]
-
-	// Two roles never just swap their places.
-	isFairer := longest.jobs > 1
-	if own != nil {
-		isFairer = longest.waiting > own.waiting+1
-	}
-
-	// A role whose jobs are not expendable may have filled the queue. The others must not pay for that.
-	roles := t.waitingRoles
-	if own == nil || own.waiting == 0 {
-		roles++
-	}
-	exceedsEqualPart := longest.waiting > t.waitingJobs/roles
-
-	if !isFairer || !exceedsEqualPart {
-		return owner, false
-	}
-	return longest.expendable[0].job.Owner, true
+	return owner, false
 }
 
-// lineOf returns the line of a role, and makes it if necessary.
-func (t *Table[J]) lineOf(name role.Name) *line[J] {
-	if l := t.lines[name]; l != nil {
-		return l
-	}
-	if t.lines == nil {
-		t.lines = map[role.Name]*line[J]{}
-	}
-
-	l := t.spare
-	t.spare = nil
-	if l == nil {
-		l = &line[J]{}
+// towards returns the line directly below parent that counts the jobs of a role, or nil if there is none.
+func (t *Table[J]) towards(name role.Name, parent *line[J]) *line[J] {
+	known := 0
+	if parent != t.root {
+		if parent.role == name {
+			return &t.nodes[name].own
+		}
+		known = len(parent.role) + len("/")
 	}
 
-	l.role = name
-	t.lines[name] = l
-	return l
+	next, _, _ := strings.Cut(string(name[known:]), "/")
+	if n := t.nodes[name[:known+len(next)]]; n != nil {
+		return &n.all
+	}
+	return nil
 }
 
-// lengthen changes the number of waiting jobs in l.
-func (t *Table[J]) lengthen(l *line[J], by int) {
-	if l.waiting == 0 {
-		t.waitingRoles++
+// nodeFor returns the node of a role, and makes it if necessary.
+func (t *Table[J]) nodeFor(name role.Name) *node[J] {
+	if n := t.nodes[name]; n != nil {
+		return n
 	}
-	l.waiting += by
-	t.waitingJobs += by
-	if l.waiting == 0 {
-		t.waitingRoles--
+	if t.root == nil {
+		t.root = &line[J]{}
+		t.nodes = map[role.Name]*node[J]{}
 	}
 
-	if len(l.expendable) > 0 {
-		t.longest.fix(l)
+	parent := t.root
+	if above, has := name.Parent(); has {
+		parent = &t.nodeFor(above).all
 	}
+
+	n := t.emptyNode()
+	n.all.role, n.all.parent = name, parent
+	n.own.role, n.own.parent = name, &n.all
+	t.nodes[name] = n
+	return n
 }
 
-func (l *line[J]) position() *int { return &l.index }
+func (t *Table[J]) emptyNode() *node[J] {
+	if last := len(t.spare) - 1; last >= 0 {
+		n := t.spare[last]
+		t.spare = t.spare[:last]
+		return n
+	}
 
-func (l *line[J]) givesWayBefore(other *line[J]) bool {
-	return cmp.Or(l.waiting-other.waiting, cmp.Compare(l.role, other.role)) > 0
+	n := &node[J]{}
+	n.all.longest = n.one[:0]
+	return n
+}
+
+// prune forgets a role and those above it, as far as they have no jobs.
+func (t *Table[J]) prune(all *line[J]) {
+	for ; all != t.root && all.jobs == 0; all = all.parent {
+		if len(t.spare) < mostSpare {
+			t.spare = append(t.spare, t.nodes[all.role])
+		}
+		delete(t.nodes, all.role)
+	}
 }
 
 func (e *Entry[J]) position() *int { return &e.index }

@@ -12,7 +12,9 @@ func (r *ranking) teams() []*team { return r.memory[r.unused:] }
 
 // fill replaces the teams by list, without the teams that are left out.
 func (r *ranking) fill(list []*team, leftOut func(*team) bool) {
-	r.memory, r.unused = slices.DeleteFunc(append(r.memory[:0], list...), leftOut), 0
+	old := r.memory
+	r.memory, r.unused = slices.DeleteFunc(append(old[:0], list...), leftOut), 0
+	clear(old[min(len(list), len(old)):]) // or dropped teams would stay in memory
 }
 
 // locate returns the place of t. A team whose job has just started or ended is usually near the end, and the teams there

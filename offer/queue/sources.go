@@ -47,7 +47,7 @@ func (h *stopSearch) findSources(q *Queue, j *job) {
 		}
 		from.share = q.shareWith(mine, j.demand(), 1)
 		h.steps += len(mine.parent.kids) / 16
-		for _, side := range mine.parent.kids {
+		for side := range mine.parent.activeKids {
 			if side == mine || !h.mayGive(side, &from, j) {
 				continue
 			}

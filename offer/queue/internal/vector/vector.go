@@ -59,6 +59,16 @@ func (v Vec) Holds(needs Vec) bool {
 	return true
 }
 
+// IsZero reports whether all amounts are 0.
+func (v Vec) IsZero() bool {
+	for _, amount := range v {
+		if amount != 0 {
+			return false
+		}
+	}
+	return true
+}
+
 // Times returns amount × n, at most Huge.
 func Times(amount int64, n int) int64 {
 	if hi, lo := bits.Mul64(uint64(amount), uint64(n)); hi == 0 && lo < Huge {
@@ -155,6 +165,16 @@ func (s *Set) Join(t Set) {
 
 // All yields the numbers of s. The loop may remove them.
 func (s Set) All(yield func(int) bool) { s.Outside(nil)(yield) }
+
+// NextMissing returns the least number from i on that s does not have.
+func (s Set) NextMissing(i int) int {
+	for ; i>>6 < len(s); i = (i | 63) + 1 {
+		if missing := ^s[i>>6] >> (i & 63); missing != 0 {
+			return i + bits.TrailingZeros64(missing)
+		}
+	}
+	return i
+}
 
 // Meets reports whether s and t have a number in common.
 func (s Set) Meets(t Set) bool {

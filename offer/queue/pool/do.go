@@ -29,8 +29,9 @@ func (p *Pool) Do(ctx context.Context, j queue.Job, f func(ctx context.Context, 
 	if ctx.Err() != nil {
 		return errorOf(ctx)
 	}
-	k := &job{byDo: true}
-	attempt, w, err := p.letWait(ctx, k, func(now offer.Time) error { return p.submit(now, k, &j) })
+
+	k, w := newCall()
+	attempt, err := p.letWait(ctx, k, w, func(now offer.Time) error { return p.submit(now, k, &j) })
 	if err != nil {
 		return err
 	}
@@ -54,7 +55,8 @@ func (p *Pool) Do(ctx context.Context, j queue.Job, f func(ctx context.Context, 
 			}
 		}
 		failure := err
-		attempt, w, err = p.letWait(ctx, k, func(now offer.Time) error {
+		w = new(waiter)
+		attempt, err = p.letWait(ctx, k, w, func(now offer.Time) error {
 			if k.cause == nil || p.jobs[k.id] != k || p.ending(k) == queue.Cancelled {
 				return failure
 			}
@@ -67,21 +69,40 @@ func (p *Pool) Do(ctx context.Context, j queue.Job, f func(ctx context.Context, 
 	}
 }
 
-// letWait calls enter, which lets j wait. It returns the context of the next attempt, and the waiter that gets its start.
-func (p *Pool) letWait(ctx context.Context, j *job, enter func(now offer.Time) error) (context.Context, *waiter, error) {
-	w := newWaiter()
+// newCall returns the job of a call of Do, and its first waiter. They share one allocation.
+func newCall() (*job, *waiter) {
+	var call struct {
+		job     job
+		first   waiter
+		waiters [1]*waiter
+	}
+
+	call.job.byDo = true
+	call.job.waiters = call.waiters[:0]
+	return &call.job, &call.first
+}
+
+// letWait calls enter, which lets j wait. It returns the context of the next attempt. w gets its start.
+func (p *Pool) letWait(ctx context.Context, j *job, w *waiter, enter func(now offer.Time) error) (context.Context, error) {
 	attempt, cancel := context.WithCancelCause(ctx)
-	err := p.change(func(now offer.Time) error {
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	err := p.changeLocked(func(now offer.Time) error {
 		err := enter(now)
 		if err == nil {
-			j.ctx, j.cancel, j.waiters = attempt, cancel, append(j.waiters, w)
+			j.ctx, j.cancel = attempt, cancel
+			j.waiters = append(j.waiters, w)
 		}
 		return err
 	})
+
 	if err != nil {
 		cancel(nil)
+	} else if !w.answered {
+		w.wake = make(chan struct{})
 	}
-	return attempt, w, err
+	return attempt, err
 }
 
 // end removes the job of a call of Do that returns, unless it is gone already.

@@ -55,6 +55,7 @@ func (p *Pool) submit(now offer.Time, j *job, spec *queue.Job) error {
 		}
 	}
 
+	p.watchOverflow()
 	var displaced *job
 	if p.isFullFor(spec) {
 		var found bool
@@ -113,7 +114,7 @@ func (p *Pool) Cancel(id queue.JobID) error {
 func (p *Pool) remove(now offer.Time, j *job) {
 	_ = p.queue.Cancel(now, j.id)
 	delete(p.jobs, j.id)
-	p.overflow.Remove(&j.entry)
+	p.uncount(j)
 	p.endAttempt(now, j)
 	j.failWaiters(nil)
 }

@@ -12,17 +12,25 @@ import (
 
 // waiter is a call that waits for a start. It gets exactly one answer.
 type waiter struct {
-	answered chan struct{}
+	answered bool
+	wake     chan struct{} // is closed by the answer. nil: that came before the call gave up the lock
 	start    queue.Start
 	one      [1]offer.AgentID // memory for start.On
 	err      error
 }
 
-func newWaiter() *waiter { return &waiter{answered: make(chan struct{})} }
+func newWaiter() *waiter { return &waiter{wake: make(chan struct{})} }
 
 func (w *waiter) fail(err error) {
 	w.err = err
-	close(w.answered)
+	w.answer()
+}
+
+func (w *waiter) answer() {
+	w.answered = true
+	if w.wake != nil {
+		close(w.wake)
+	}
 }
 
 // handOut answers w with the start of j.
@@ -30,7 +38,7 @@ func (j *job) handOut(w *waiter, member int) {
 	j.held = true
 	w.start = clone(j.start, w.one[:0])
 	w.start.Member = member
-	close(w.answered)
+	w.answer()
 }
 
 // whole returns the queue.Start.Member of a start that stands for all members of j.
@@ -43,17 +51,19 @@ func (j *job) whole() int {
 
 // await waits for the answer of w. If ctx ends first, it calls withdraw under the lock.
 func (p *Pool) await(ctx context.Context, w *waiter, withdraw func(now offer.Time)) (queue.Start, error) {
-	if ctx.Done() == nil {
-		<-w.answered // much cheaper than a select
+	if w.wake == nil {
 		return w.start, w.err
 	}
+	if ctx.Done() == nil {
+		<-w.wake // much cheaper than a select
+		return w.start, w.err
+	}
+
 	select {
-	case <-w.answered:
+	case <-w.wake:
 	case <-ctx.Done():
 		_ = p.change(func(now offer.Time) error {
-			select {
-			case <-w.answered:
-			default:
+			if !w.answered {
 				w.fail(errorOf(ctx))
 				withdraw(now)
 			}

@@ -12,6 +12,21 @@ import (
 
 const defaultMaxJobs = 10_000_000
 
+// mostUncounted bounds the pause of watchOverflow.
+const mostUncounted = 4096
+
+// watchOverflow begins to count the jobs by role, if there are many. Most pools are never full, and save that time.
+func (p *Pool) watchOverflow() {
+	if p.overflow != nil || len(p.jobs) < min(p.maxJobs, mostUncounted) {
+		return
+	}
+
+	p.overflow = new(giveway.Table[*job])
+	for _, j := range p.jobs { // any order: the table sorts them
+		p.recount(j)
+	}
+}
+
 // isFullFor reports whether there is no place for a new job. If its id or its role is wrong, the queue has the better error.
 func (p *Pool) isFullFor(spec *queue.Job) bool {
 	return len(p.jobs) >= p.maxJobs && p.jobs[spec.ID] == nil && spec.Role != ""
@@ -37,6 +52,10 @@ func (p *Pool) describe(j *job, spec *queue.Job) {
 
 // recount records whether j waits or runs.
 func (p *Pool) recount(j *job) {
+	if p.overflow == nil {
+		return
+	}
+
 	state := giveway.Waiting
 	if j.runs() {
 		state = giveway.Running
@@ -45,4 +64,13 @@ func (p *Pool) recount(j *job) {
 	}
 
 	p.overflow.Set(&j.entry, j.role, giveway.Job[*job]{Owner: j, State: state, Priority: j.priority, Number: j.submission})
+}
+
+// uncount is called when j has left the pool.
+func (p *Pool) uncount(j *job) {
+	if len(p.jobs) == 0 {
+		p.overflow = nil
+	} else if p.overflow != nil {
+		p.overflow.Remove(&j.entry)
+	}
 }

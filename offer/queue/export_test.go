@@ -15,7 +15,9 @@ func (q *Queue) HasLead(r role.Name) bool {
 // ForgetRecentWork forgets it, as a restart does.
 func (q *Queue) ForgetRecentWork() {
 	q.root.eachBelow(func(t *team) bool {
-		t.work.kids.CloseAll(crowdRoles{q})
+		if t.work.kids != nil {
+			t.work.kids.CloseAll(crowdRoles{q})
+		}
 		for _, kid := range slices.SortedFunc(slices.Values(t.kids), compareNames) {
 			q.workChanged(kid)
 		}

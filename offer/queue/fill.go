@@ -73,7 +73,9 @@ func (q *Queue) wasteLeast(a *query, count int, isNew func(*agent) bool) []slot 
 		}
 	} else {
 		for t := a.leaf.parent; t != nil && (t != q.root || !s.owned); t = t.parent {
-			t.agents[a.view].each(a.narrowest(), a.demand.needs(), visit)
+			if t.agents != nil {
+				t.agents[a.view].each(a.narrowest(), a.demand.needs(), visit)
+			}
 		}
 	}
 	if wide {

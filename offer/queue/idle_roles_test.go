@@ -2,6 +2,7 @@ package queue
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"runtime"
 	"slices"
 	"testing"
@@ -118,5 +119,41 @@ func TestMemoryReturnsAfterACrowd(t *testing.T) {
 
 	kept := slices.DeleteFunc(teams, func(p weak.Pointer[team]) bool { return p.Value() == nil })
 	require.LessOrEqual(t, len(c.leaves), 2*defaultMaxRoles)
-	require.Less(t, len(kept), len(c.teams)+100)
+	require.Less(t, len(kept), max(len(c.teams), usualTeams)+100)
+}
+
+// A fork has no spare teams, and has let no role rest yet. Neither may change a decision.
+func TestPropertyRolesComeAndGoAsInAFork(t *testing.T) {
+	random := long.Rand(t)
+
+	for range long.Or(t, 100, 4) {
+		cfg := Config{MaxRoles: 3 + random.IntN(8), HalfLife: time.Duration(random.IntN(2)) * time.Minute}
+		cfg.Reclaim = Reclaim(random.IntN(2)) * ForShares
+		q := newCounter(t, cfg).Queue
+		require.NoError(t, q.UpdateAgent(0, "server", resource.MustParse("cpus:6;mem:6")))
+
+		for range 15 {
+			fork, seed := q.Fork(), random.Uint64()
+			require.Equal(t, playVisitors(fork, seed), playVisitors(q, seed), "%+v", cfg)
+			require.NoError(t, q.Check())
+		}
+	}
+}
+
+// playVisitors lets random jobs come and go, and returns the decisions.
+func playVisitors(q *Queue, seed uint64) []Batch {
+	random := rand.New(rand.NewPCG(seed, 0))
+	decisions := make([]Batch, 30)
+
+	for i := range decisions {
+		now := q.now.Add(time.Second)
+		id := JobID(fmt.Sprint(random.IntN(12)))
+		name := role.Name(fmt.Sprint([]string{"", "1/", "2/", "2/3/"}[random.IntN(4)], random.IntN(9)))
+		needs := resource.MustParse(fmt.Sprintf("cpus:%d;mem:%d", 1+random.IntN(3), random.IntN(4)))
+
+		_ = q.Cancel(now, id)                                    // it may not exist
+		_ = q.Submit(now, Job{ID: id, Role: name, Needs: needs}) // MaxRoles may refuse it
+		q.Poll(now, &decisions[i])
+	}
+	return decisions
 }

@@ -49,6 +49,12 @@ type entry struct {
 
 // addEntries adds an agent to the indexes.
 func (q *Queue) addEntries(g *agent) {
+	for _, t := range g.owners {
+		if t.agents == nil {
+			t.agents = new([views]index)
+		}
+	}
+
 	for v := range views {
 		if v == askingAgents && !q.cfg.Pull || g.active == (v == allAgents) {
 			continue

@@ -56,6 +56,10 @@ func (y *yields) renew(taker JobID) {
 
 // forget removes a job that has ended or changed.
 func (y *yields) forget(id JobID) {
+	if len(y.to) == 0 { // saves time
+		return
+	}
+
 	for victim := range y.from[id] { // any order: it changes maps
 		y.to.remove(victim, id)
 		y.renew(victim)

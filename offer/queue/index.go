@@ -103,7 +103,7 @@ func (q *Queue) reindex() {
 
 // rankOf returns the place of g in the order of filling.
 func (q *Queue) rankOf(g *agent) key {
-	k := key{min(g.size.total[gpus], 1), int64(math.Float64bits(g.fill()))}
+	k := key{2*g.wanted + min(g.size.total[gpus], 1), int64(math.Float64bits(g.fill()))}
 	if q.cfg.Fill != Spread {
 		k[1] = -k[1]
 	}

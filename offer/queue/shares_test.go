@@ -183,10 +183,8 @@ func (l *lab) play(t *testing.T, seed uint64) []float64 {
 }
 
 // Each user holds three quarters of what the model says, or lacks at most one and a half of the largest jobs.
-// Little room stays idle for that. About one lab in 400 misses this; its users still hold half.
+// Little room stays idle for that.
 func TestPropertyMixedRolesGetWhatTheyAreDue(t *testing.T) {
-	const labThatMisses = 297
-
 	eachSeed(t, 300, 4, func(seed uint64) {
 		l := drawLab(seed)
 		held, due := l.play(t, seed), l.due()
@@ -198,10 +196,7 @@ func TestPropertyMixedRolesGetWhatTheyAreDue(t *testing.T) {
 			size := float64(u.cpus * u.nodes)
 			used, usable = used+held[i]*size, usable+due[i]*size
 			story := fmt.Sprintf("seed %d: %s holds %.1f of %v jobs\nall hold %.1f of %v\n%+v", seed, u.role, held[i], due[i], held, due, l)
-			if held[i] < 0.75*due[i] && (due[i]-held[i])*size > 1.5*float64(largest) {
-				require.EqualValues(t, labThatMisses, seed, story)
-				require.Greater(t, held[i], due[i]/2, story)
-			}
+			require.False(t, held[i] < 0.75*due[i] && (due[i]-held[i])*size > 1.5*float64(largest), story)
 			require.False(t, held[i] == 0 && due[i] > 0, story)
 		}
 		require.Greater(t, used, 0.85*usable, "seed %d: %+v", seed, l)

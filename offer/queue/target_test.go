@@ -54,6 +54,23 @@ func TestLargeJobsGetTheirPartOfAQuota(t *testing.T) {
 	}
 }
 
+// Three equal teams share 64 cpus. One can use only half of the agents. It gets its third, whichever half that is.
+func TestATeamOfOneRackGetsItsShare(t *testing.T) {
+	for _, rack := range [][]offer.AgentID{{"n1", "n2", "n3", "n4"}, {"n5", "n6", "n7", "n8"}} {
+		f := newFloor(t, queue.Config{}, slices.Repeat([]string{"cpus:8"}, 8)...)
+		r, sum := rand.New(rand.NewPCG(1, 2)), 0
+		for minute := range 2000 {
+			f.keepBusy(r, 30, "bound", 1, func(j *queue.Job) { j.Hosts = rack })
+			f.keepBusy(r, 30, "free1", 2)
+			f.keepBusy(r, 30, "free2", 2)
+			f.pass(time.Minute)
+			sum += minute / 1000 * f.cpus("bound")
+		}
+
+		require.InDelta(t, 64./3, float64(sum)/1000, 2, "on %v", rack)
+	}
+}
+
 func TestExplainSaysWhatARoleIsDue(t *testing.T) {
 	f := newFloor(t, queue.Config{}, slices.Repeat([]string{"cpus:2"}, 10)...)
 	f.add(1, "small", 1, time.Minute)

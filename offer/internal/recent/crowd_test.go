@@ -56,23 +56,28 @@ func TestPropertyWeightsHoldInCrowds(t *testing.T) {
 				return
 			}
 
-			// docs/roles.md: large jobs with few suitable agents can miss the fifth. The queue does, if each tenant has just one cpu.
-			_, isQueue := w.engine.(*onQueue)
-			isTight := 2*perClass == agents*cpus && classes[0][0].cpus != classes[1][0].cpus
-			tolerance := .2
-			if isQueue && hasOutsiders && isTight {
-				tolerance = .3
-			}
-
 			for _, class := range classes {
 				due := all * class[0].weight / weights
-				require.InEpsilon(w, due, workOf(class), tolerance, story)
+				require.InEpsilon(w, due, workOf(class), .2, story)
 				for _, one := range class {
 					require.Greater(w, one.work, due/float64(perClass)/2, story)
 				}
 			}
 		})
 	}
+}
+
+// The light tenants have the larger jobs.
+func TestARichTenantElsewhereDoesNotTurnWeightsAround(t *testing.T) {
+	w := newQueueWorld(t, queue.Config{})
+	shared := w.addAgents(2, 2)
+	light := w.add(2, tenant{weight: 2, cpus: 2, callers: 6, hosts: shared})
+	heavy := w.add(2, tenant{weight: 5, callers: 6, hosts: shared})
+	w.add(1, tenant{cpus: 32, takes: 10 * time.Minute, callers: 6, hosts: w.addAgents(1, 64)})
+
+	w.play(200)
+	w.play(1000)
+	require.InEpsilon(t, 5./2, workOf(heavy)/workOf(light), .2)
 }
 
 // roundDown returns the cpus of each class, if each tenant has its part in whole jobs. isStuck says that some cpus are left, but too few

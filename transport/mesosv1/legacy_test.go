@@ -293,3 +293,24 @@ func prometheusText(t *testing.T, url string) string {
 	require.NoError(t, err)
 	return string(text)
 }
+
+func TestLegacyQuotaKeepsALimitOfZero(t *testing.T) {
+	const (
+		oneCPU  = `{"name":"cpus","type":"SCALAR","scalar":{"value":1}}`
+		noCPUs  = `{"name":"cpus","type":"SCALAR","scalar":{"value":0}}`
+		noGPUs  = `{"name":"gpus","type":"SCALAR","scalar":{"value":0}}`
+		noPorts = `{"name":"ports","type":"RANGES","ranges":{"range":[]}}`
+	)
+
+	c := newCluster(t, "cpus:8", mesosv1.Options{})
+	for want, entries := range map[string][]string{
+		`{"cpus":{"value":1},"gpus":{"value":0}}`: {noGPUs, oneCPU, noGPUs},
+		`{"gpus":{"value":0}}`:                    {noGPUs},
+		`{"cpus":{"value":2}}`:                    {oneCPU, noCPUs, oneCPU, noPorts},
+	} {
+		body := `{"role":"app","force":true,"guarantee":[` + strings.Join(entries, ",") + `]}`
+		requireStatus(t, 200, "", request(t, "POST", c.URL+"/quota", body))
+		require.Contains(t, document(t, "GET", c.URL+"/quota", ""), `"limits":`+want)
+		requireStatus(t, 200, "", request(t, "DELETE", c.URL+"/quota/app", ""))
+	}
+}

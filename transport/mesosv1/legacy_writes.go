@@ -23,28 +23,49 @@ func putWeights(l *legacyRequest) (msg.OperatorCall, error) {
 	return msg.UpdateWeights{Weights: weights}, err
 }
 
-// postQuota reads a guarantee for a role without quota. The guarantee is also the limit.
+// postQuota reads a guarantee for a role without quota. The guarantee is also the limit, even if it is 0.
 func postQuota(l *legacyRequest) (msg.OperatorCall, error) {
 	var c quota.Config
 	var guarantee resource.Resources
+	var names []string
 	var force bool
 	err := wire.Decode(l.body, func(o *wire.Object) {
 		o.Only("role", "guarantee", "force")
 		wire.Text(o, "role", &c.Role, wire.Must)
 		o.Get("guarantee", wire.Must)
 		wire.Resources(o, "guarantee", &guarantee)
+		names = scalarNames(o, "guarantee")
 		wire.Flag(o, "force", &force)
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	var limits []resource.Quantity
 	c.Guarantees = guarantee.Quantities()
 	for name, amount := range c.Guarantees.All() {
 		limits = append(limits, resource.Quantity{Name: name, Amount: amount})
 	}
+	for _, name := range names {
+		if c.Guarantees.Get(name) == 0 {
+			limits = append(limits, resource.Quantity{Name: name})
+		}
+	}
+
 	c.Limits, err = resource.NewLimits(limits...)
 	return msg.UpdateQuota{Configs: []quota.Config{c}, Force: force, Present: new(false)}, err
+}
+
+// scalarNames returns the name of each scalar in a list of resources, once. It includes amounts of 0, which resource.Resources drops.
+func scalarNames(o *wire.Object, field string) (names []string) {
+	wire.List(o, field, &names, func(o *wire.Object, name *string) {
+		if o.Get("scalar", wire.May) != nil {
+			wire.Text(o, "name", name, wire.Must)
+		}
+	})
+
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" })
 }
 
 // deleteQuota removes the quota of the role in the path.

@@ -52,7 +52,8 @@ type FactProber interface {
 }
 
 // CgroupLimits has the lowest limits of the process's control groups and all groups above them. 0 means no limit.
-// On Linux, [System] counts the affinity of the process as a limit of CPUs, too.
+// On Linux, [System] counts the affinity of the process as a limit of CPUs, too. It counts the MemTotal of /proc/meminfo as a limit
+// if the host has more.
 type CgroupLimits struct {
 	CPUs        resource.Scalar // thousandths of a processor
 	MemoryBytes uint64

@@ -59,7 +59,7 @@ func (l linux) DiskBytes(_ context.Context, path string) (uint64, error) {
 func (l linux) GPUs(context.Context) (int, error) { return l.files.nvidiaGPUs() }
 
 // CgroupLimits also counts the affinity, because taskset, systemd and batch systems bind a process without a control group.
-func (l linux) CgroupLimits(context.Context) (CgroupLimits, error) {
+func (l linux) CgroupLimits(ctx context.Context) (CgroupLimits, error) {
 	limits, err := l.files.cgroupLimits()
 	if err != nil {
 		return CgroupLimits{}, err
@@ -68,7 +68,29 @@ func (l linux) CgroupLimits(context.Context) (CgroupLimits, error) {
 	if online, _ := l.files.onlineCPUs(); l.allowedCPUs < online {
 		limits.cpus(uint64(l.allowedCPUs) * 1000)
 	}
+
+	// A system container, as of LXC, may not see the group that limits it. Then only /proc/meminfo shows the limit.
+	allowed, _ := l.MemoryBytes(ctx)
+	if limits.MemoryBytes > 0 {
+		allowed = min(allowed, limits.MemoryBytes)
+	}
+	if shown := l.files.memTotal(); shown > 0 && shown < allowed {
+		limits.MemoryBytes = shown
+	}
 	return limits, nil
+}
+
+// memTotal returns the MemTotal of /proc/meminfo in bytes, or 0 if it is unknown.
+func (p procFS) memTotal() uint64 {
+	text, _ := p.read("proc/meminfo")
+
+	var kibibytes uint64
+	if _, err := fmt.Sscanf(text, "MemTotal: %d kB", &kibibytes); err != nil {
+		return 0
+	}
+
+	total, _ := product(kibibytes, 1024)
+	return total
 }
 
 func (l linux) Facts(context.Context) []Fact { return hostFacts(l.files.kernelRelease) }

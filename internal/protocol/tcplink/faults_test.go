@@ -74,6 +74,11 @@ func TestTheServerLogsItsOwnFaultsOnceAMinute(t *testing.T) {
 	own := &cannotSign.Certificates[0]
 	own.PrivateKey = brokenKey{own.PrivateKey.(crypto.Signer)}
 
+	checksConnection := good.Clone()
+	checksConnection.VerifyConnection = func(tls.ConnectionState) error { return errDenied }
+	checksPeer := good.Clone()
+	checksPeer.VerifyPeerCertificate = func([][]byte, [][]*x509.Certificate) error { return errDenied }
+
 	for _, c := range []struct {
 		server *tls.Config
 		cause  string
@@ -85,6 +90,9 @@ func TestTheServerLogsItsOwnFaultsOnceAMinute(t *testing.T) {
 		{choosing(&tls.Config{Certificates: good.Certificates}, nil), "no ClientCAs"},
 		{choosing(nil, nil), "no ClientCAs"},
 		{cannotSign, "permission denied"},
+		{checksConnection, "VerifyConnection: permission denied"},
+		{choosing(checksConnection, nil), "VerifyConnection: permission denied"},
+		{checksPeer, "VerifyPeerCertificate: permission denied"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			port := make(pipes)
@@ -102,8 +110,11 @@ func TestTheServerLogsItsOwnFaultsOnceAMinute(t *testing.T) {
 
 func TestStrangersAreNotLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		server := ofSecret(t, oldSecret)
+		server.VerifyConnection = func(tls.ConnectionState) error { return errDenied }
+
 		port := make(pipes)
-		logged := serveLogged(t, port, ofSecret(t, oldSecret))
+		logged := serveLogged(t, port, server)
 
 		port.dial().Close()
 		_, _ = port.dial().Write([]byte("GET / HTTP/1.1\r\n\r\n"))

@@ -182,7 +182,10 @@ type (
 func walk(t *testing.T, each eachStep, end atEnd) {
 	accepted := map[string]int{}
 	rapid.Check(t, func(t *rapid.T) { walkOnce(t, accepted, each, end) })
-	require.Len(t, accepted, 5, "every kind of operation was accepted at least once: %v", accepted)
+
+	if !testing.Short() { // with -short, rapid draws too few cases for that
+		require.Len(t, accepted, 5, "every kind of operation was accepted at least once: %v", accepted)
+	}
 }
 
 func walkOnce(t *rapid.T, accepted map[string]int, each eachStep, end atEnd) {

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -316,6 +317,11 @@ func TestCodecGolden(t *testing.T) {
 			require.NoError(t, err)
 		} else {
 			in, err := msg.UnmarshalInput(b)
+			exceedsInt := err != nil && strings.Contains(err.Error(), "up to 32 bits")
+			if exceedsInt && strconv.IntSize == 32 {
+				continue
+			}
+
 			require.NoError(t, err, "%s", b)
 			typ = reflect.TypeOf(in)
 			got, err = msg.MarshalInput(in)

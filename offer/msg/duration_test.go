@@ -34,6 +34,7 @@ func TestTimesDoNotWrap(t *testing.T) {
 		require.Equal(t, offer.Time(sum), offer.Time(a).Add(time.Duration(b)))
 		require.Equal(t, time.Duration(sum), msg.Sum(time.Duration(a), time.Duration(b)))
 		if a >= 0 && b >= 0 {
+			b = min(b, math.MaxInt)
 			product := clamped(new(big.Int).Mul(big.NewInt(a), big.NewInt(b)))
 			require.Equal(t, time.Duration(product), msg.Times(time.Duration(a), int(b)))
 		}

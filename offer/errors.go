@@ -19,6 +19,6 @@ var (
 	ErrVolumeInUse      = errors.New("offer: the volume is in use")
 	ErrClusterTotal     = errors.New("offer: the cluster's total of a name would exceed 2^53 thousandths")
 	ErrTooMany          = errors.New("offer: bound reached: raise it in Bounds or remove what is no longer used")
-	ErrNestedQuota      = errors.New("offer: these rules know quota of top-level roles only")
+	ErrNestedQuota      = errors.New("offer: these rules know quota of top-level roles only: use DefaultRules(V2), or --offer-rules v2")
 	ErrInconsistent     = errors.New("offer: counters do not agree with the ledgers")
 )

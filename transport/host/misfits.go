@@ -3,15 +3,20 @@ package host
 import (
 	"context"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
 )
 
 // This file warns of tasks that wait in vain. A scheduler sees those that fit no offer of an idle agent. But a hinted task that is larger
 // than every agent gets no offer, so only the master sees it.
+//
+// If a hint lacks something, the task may still start on a trial offer. Then the warning comes with that start.
 
 const (
 	misfitPatience = time.Minute // before a warning, and between two of them
@@ -19,12 +24,61 @@ const (
 	mostMisfits    = 64          // kinds of tasks in that time
 )
 
-// misfits decides when to warn of each kind of task. Only the node's goroutine uses it, except for any.
+// misfits decides when to warn of each kind of task. Only the node's goroutine uses it, except for any and hinted.
 type misfits struct {
 	warnAt     map[string]offer.Time
 	quietUntil offer.Time
 	forgetAt   offer.Time
 	any        atomic.Bool // warnAt is not empty
+
+	hinted         hintedUnits
+	byHint         map[string]misfit // the kinds of warnAt that did not fit into what their hint asked for
+	hintQuietUntil offer.Time
+}
+
+// misfit is a task that did not fit into an offer.
+type misfit struct {
+	unit    resource.Quantities // of the hint, if the offer had that much; else empty
+	details []any               // for the log
+}
+
+// hintedUnits has the first unit of each hint that cuts all offers, for up to mostMisfits roles.
+type hintedUnits struct {
+	mu     sync.Mutex
+	byRole map[role.Name]resource.Quantities
+}
+
+func (u *hintedUnits) set(r role.Name, h *offer.Hint) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+
+	delete(u.byRole, r)
+	if h == nil || h.Uncut || h.Leftovers || len(u.byRole) >= mostMisfits {
+		return
+	}
+
+	if u.byRole == nil {
+		u.byRole = map[role.Name]resource.Quantities{}
+	}
+	u.byRole[r] = h.Unit
+	if len(h.Shapes) > 0 {
+		u.byRole[r] = h.Shapes[0].Unit
+	}
+}
+
+func (u *hintedUnits) of(r role.Name) resource.Quantities {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+
+	return u.byRole[r]
+}
+
+func (d *hostDriver) SetHint(r role.Name, h *offer.Hint) error {
+	err := d.Driver.SetHint(r, h)
+	if err == nil {
+		d.node.misfits.hinted.set(r, h)
+	}
+	return err
 }
 
 // note records that a kind of task does not fit, and reports whether to warn now.
@@ -36,6 +90,7 @@ func (m *misfits) note(now offer.Time, kind string) bool {
 	}
 	if !known && now >= m.forgetAt { // nobody says when a task is given up
 		m.warnAt, m.forgetAt = map[string]offer.Time{}, now.Add(misfitMemory)
+		m.byHint = map[string]misfit{}
 	}
 	if !known && len(m.warnAt) < mostMisfits {
 		m.warnAt[kind] = now.Add(misfitPatience)
@@ -50,22 +105,52 @@ func (d *hostDriver) NoteMisfit(task msg.TaskID, needs, lacks string, o msg.Offe
 	if !n.log.Enabled(context.Background(), slog.LevelWarn) {
 		return
 	}
-	n.misfits.any.Store(true) // the task may fit the next offer of the same callback
+
+	m := &n.misfits
+	found := misfit{details: []any{"task", task, "needs", needs, "lacks", lacks, "offered", o.Resources.String(), "host", o.Hostname, "role", o.Role}}
+	if unit := m.hinted.of(o.Role); o.Resources.ContainsQuantities(unit) {
+		found.unit = unit
+	}
+
+	m.any.Store(true) // the task may fit the next offer of the same callback
 	n.push(item{do: func() {
-		if n.misfits.note(n.now, needs) && n.warns() {
-			n.log.Warn("a task keeps fitting no offer, although an agent is idle; check the agents' size and the role's quota, "+
-				"and that a hint includes the task's ports, new volumes and executor",
-				"task", task, "needs", needs, "lacks", lacks, "offered", o.Resources.String(), "host", o.Hostname, "role", o.Role)
+		if m.note(n.now, needs) {
+			n.warnOfMisfit(found)
+		}
+		if _, known := m.warnAt[needs]; known && !found.unit.IsEmpty() {
+			m.byHint[needs] = found
 		}
 	}})
 }
 
-func (d *hostDriver) NoteFit(needs string) {
-	m := &d.node.misfits
-	d.node.push(item{do: func() {
+func (d *hostDriver) NoteFit(needs string, r role.Name) {
+	n, m := d.node, &d.node.misfits
+	unit := m.hinted.of(r)
+
+	n.push(item{do: func() {
+		if found, known := m.byHint[needs]; known && found.unit.Equal(unit) { // else a new hint has mended it
+			n.warnOfMisfit(found)
+		}
+
+		delete(m.byHint, needs)
 		delete(m.warnAt, needs)
 		m.any.Store(len(m.warnAt) > 0)
 	}})
+}
+
+func (n *SchedulerNode) warnOfMisfit(found misfit) {
+	if !found.unit.IsEmpty() {
+		m := &n.misfits
+		if n.now < m.hintQuietUntil {
+			return
+		}
+		m.hintQuietUntil = n.now.Add(misfitMemory)
+	}
+
+	if n.warns() {
+		n.log.Warn("a task keeps fitting no offer, although an agent is idle; check the agents' size and the role's quota, "+
+			"and that a hint includes the task's ports, new volumes and executor", found.details...)
+	}
 }
 
 func (d *hostDriver) HasMisfits() bool { return d.node.misfits.any.Load() }

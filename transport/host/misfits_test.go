@@ -61,9 +61,9 @@ func TestTaskThatKeepsFittingNoOfferIsLoggedOnce(t *testing.T) {
 	}{
 		"too large":             {insisting: insisting{needs: large}, says: "lacks=cpus:2 "},
 		"too large, with hint":  {insisting: insisting{needs: large, hints: true}, says: "worker-4 has only cpus:4"},
-		"hint without port":     {insisting: insisting{needs: small, hints: true, port: true}, says: "lacks=ports:1 "},
-		"hint without executor": {insisting: insisting{needs: small, hints: true, executor: "mem:32"}, says: "lacks=mem:32 "},
-		"hint without disk":     {insisting: insisting{needs: small, hints: true, volumes: []framework.Volume{{ID: "v", MiB: 7}}}, says: "lacks=disk:7 "},
+		"hint without port":     {insisting: insisting{needs: small, hints: true, port: true}, says: "lacks=ports:1 ", runs: time.Minute},
+		"hint without executor": {insisting: insisting{needs: small, hints: true, executor: "mem:32"}, says: "lacks=mem:32 ", runs: time.Minute},
+		"hint without disk":     {insisting: insisting{needs: small, hints: true, volumes: []framework.Volume{{ID: "v", MiB: 7}}}, says: "lacks=disk:7 ", runs: time.Minute},
 		"no such volume":        {insisting: insisting{needs: small, volumes: []framework.Volume{{ID: "v"}}}, says: `lacks="volume v"`},
 		"no such port":          {insisting: insisting{needs: small + ";ports:[80-80]"}, says: "lacks=ports:[80-80] "},
 		"busy":                  {insisting: insisting{needs: "cpus:3;mem:64"}, runs: time.Hour},

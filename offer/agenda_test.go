@@ -10,6 +10,7 @@ import (
 
 	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
 )
@@ -65,8 +66,39 @@ func TestSkipsChangeNoOfferInBusyClusters(t *testing.T) {
 	}
 }
 
-// playBusy returns the digest of the offers. With an odd seed, limits leave most agents free.
+// The same holds for clients in a round of trial offers. Their units are wrong, or they ask for leftovers. Forks go on with the rounds.
+func TestSkipsChangeNoOfferInRounds(t *testing.T) {
+	defer func(was bool) { *noSkips = was }(*noSkips)
+
+	spoil := func(p *pinned, u *pinnedUser) {
+		p.limits = true // for the forks
+		p.latency = []time.Duration{50 * time.Millisecond, 3 * time.Second}[p.random.IntN(2)]
+		u.hint.Leftovers = p.random.IntN(6) == 0
+
+		switch unit, off := &u.hint.Shapes[0].Unit, resource.MustParse("cpus:0.1;mem:32").Quantities(); p.random.IntN(3) {
+		case 0:
+			*unit = unit.Sub(off)
+		case 1:
+			*unit = unit.Add(off)
+		}
+	}
+
+	length := time.Duration(long.Or(t, 20, 7)) * time.Second
+	for seed := range uint64(long.OrMore(t, 100, long.Or(t, 8, 2))) {
+		*noSkips = true
+		plain := playBusyWith(t, seed, length, spoil)
+
+		*noSkips = false
+		require.Equal(t, plain, playBusyWith(t, seed, length, spoil), "seed %d", seed)
+	}
+}
+
 func playBusy(t *testing.T, seed uint64) uint64 {
+	return playBusyWith(t, seed, time.Duration(long.Or(t, 10, 4))*time.Second, func(*pinned, *pinnedUser) {})
+}
+
+// playBusyWith returns the digest of the offers. With an odd seed, limits leave most agents free.
+func playBusyWith(t *testing.T, seed uint64, length time.Duration, change func(*pinned, *pinnedUser)) uint64 {
 	w := newWorld(t, offer.Config{Seed: seed, Rules: offer.DefaultRules(offer.V2)})
 	p := &pinned{world: w, digest: fnv.New64a(), hints: true, users: map[offer.FrameworkID]*pinnedUser{}}
 	p.latency = 50 * time.Millisecond
@@ -84,10 +116,10 @@ func playBusy(t *testing.T, seed uint64) uint64 {
 	for i := range 12 {
 		u := p.newUser(offer.FrameworkID(fmt.Sprint("f", i)), teams[i%len(teams)])
 		u.lasts = p.between(time.Second, 5*time.Second)
+		change(p, u)
 		p.after(time.Duration(i)*200*time.Millisecond, func() { p.join(u) })
 	}
 
-	length := time.Duration(long.Or(t, 10, 4)) * time.Second
 	for at := time.Duration(0); at < length; at += 200 * time.Millisecond {
 		p.after(at, func() { p.ok(p.a.Check()) })
 	}

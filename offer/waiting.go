@@ -26,6 +26,17 @@ func (c *client) waits() int {
 	return wait.sum()
 }
 
+// firstUnoffered returns the first shape with a task that has no offer, and fits into room on g; or nil.
+func (c *client) firstUnoffered(g *agent, room resource.Resources) *shape {
+	wait := c.waiting(nil)
+	for i := range c.shapes {
+		if s := &c.shapes[i]; wait[i] > 0 && room.ContainsQuantities(s.Unit) && s.allows(g) {
+			return s
+		}
+	}
+	return nil
+}
+
 // notCounted returns the tasks of c that are in no counted offer, or in the offer but.
 func (c *client) notCounted(but *offer) (wait tasks) {
 	for i := range c.shapes {

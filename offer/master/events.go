@@ -285,6 +285,8 @@ func rescindWord(r offer.RescindReason) string {
 		return "the framework gave up the role"
 	case offer.RescindVolume:
 		return "a volume in it is to be destroyed"
+	case offer.RescindTrial:
+		return "it was a trial, and another framework has work"
 	}
 	return fmt.Sprintf("reason %d", r)
 }

@@ -1,0 +1,204 @@
+package offer
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer/internal/amount"
+)
+
+// This file protects other clients from trial offers. These may hold a whole idle cluster. So they go back when a rival has work, but only
+// if their client keeps them. A slow scheduler may be about to launch on them, and would lose these tasks. rounds.go has the overview.
+
+const (
+	slowAnswer  = 15 * time.Second // if a client can answer much faster, it has kept an older offer
+	activeTime  = 2 * time.Minute  // after a launch, a client may soon have more work
+	heldPerFree = 3                // see leaveRoom
+)
+
+// pace says how long a client takes to answer.
+type pace struct {
+	known             bool // it has answered an offer, or has let one expire
+	shortest, longest time.Duration
+	latest            time.Duration // it has held its last offer for so long, with or without an answer
+}
+
+func (p *pace) answered(after time.Duration) {
+	if !p.known || after < p.shortest {
+		p.shortest = after
+	}
+	p.longest = max(p.longest, after)
+	p.latest = after
+	p.known = true
+}
+
+func (p *pace) lapsed(after time.Duration) {
+	p.latest = after
+	p.known = true
+}
+
+// usual returns the time within which an answer is likely.
+func (p *pace) usual() time.Duration {
+	if !p.known {
+		return longestRound
+	}
+	return max(leastKept, 2*p.shortest, min(2*p.longest, slowAnswer))
+}
+
+func (r *rounds) isKept(o *offer) bool { return r.a.now.Sub(o.made) >= r.of(o.client).pace.usual() }
+
+// endCycle takes trial offers back for the clients that have just shown work, or after a full cycle for all that have some.
+func (r *rounds) endCycle(full bool) {
+	if r == nil {
+		return
+	}
+
+	rivals := r.asking
+	if full {
+		rivals = r.a.order.ListedClients()
+	}
+	if len(r.trials) > 0 {
+		r.recall(rivals)
+	}
+
+	clear(r.fresh)
+	clear(r.asking)
+}
+
+func (r *rounds) recall(rivals amount.Set) {
+	var kept []OfferID
+	for i := range rivals.All() {
+		if !r.a.order.IsListed(i) || r.lackOf(r.a.clients.list[i]) == 0 {
+			continue
+		}
+
+		if kept == nil {
+			kept = slices.DeleteFunc(slices.Sorted(maps.Keys(r.trials)), func(id OfferID) bool { return !r.mayRecall(r.a.offers.get(id)) })
+		}
+		r.recallFor(r.a.clients.list[i], kept)
+	}
+}
+
+// lackOf returns for how many tasks c seems to lack room.
+func (r *rounds) lackOf(c *client) int {
+	switch x := r.of(c); {
+	case c.isCut() && (x.hasWork || x.misses == 0):
+		return c.waits()
+	case x.hasWork && c.mayHaveTasks() && len(c.offers) == 0:
+		return amount.MostUnits
+	}
+	return 0
+}
+
+// mayRecall reports whether o is open and kept, and its client would have its fair share without it.
+func (r *rounds) mayRecall(o *offer) bool {
+	return o != nil && r.isKept(o) && r.a.order.CanSpare(o.client.index, &o.b.All)
+}
+
+// recallFor takes back the offers of ids that the rival needs, as long as their clients are richer.
+func (r *rounds) recallFor(rival *client, ids []OfferID) {
+	a := r.a
+	lack := r.lackOf(rival)
+	for _, id := range ids {
+		o := a.offers.get(id)
+		if lack <= 0 {
+			return
+		}
+		if !r.mayRecall(o) || o.client == rival || !(keeperBooks{a}).IsRicher(o.client.index, rival.index) {
+			continue
+		}
+
+		if tasks := r.tasksInstead(rival, o); tasks > 0 {
+			lack -= tasks
+			r.noteShown(o)
+			a.rescind(o, RescindTrial)
+		}
+	}
+}
+
+// tasksInstead returns for how many tasks the rival could be offered room if o went back. Without a hint, that is 1 at most.
+func (r *rounds) tasksInstead(rival *client, o *offer) int {
+	a, g := r.a, o.agent
+	if r.avoids(rival.index, g.index) {
+		return 0
+	}
+
+	free := g.free
+	room := free.Res.Add(o.b.Res.NonShared())
+
+	tasks, p := 1, purpose{}
+	if rival.isCut() {
+		s := rival.firstUnoffered(g, room)
+		if s == nil {
+			return 0
+		}
+
+		tasks = unitsIn(room, s.Unit)
+		if s.isGang() {
+			tasks = s.membersIn(room)
+			p.job = job{s, s.Members}
+		}
+	}
+
+	pretend := func(free *amount.Bundle, sign int) {
+		g.free = free
+		a.quota.Consume(o.client.role.index, &o.b.Unres, -sign)
+		amount.Add(&a.quota.Free, &o.b.Unres, sign)
+	}
+	pretend(a.sizes.Bundle(room), 1)
+	defer pretend(free, -1)
+
+	cy := a.question()
+	cy.stage = fairShare
+	if cy.look(rival, g, p).gate != 0 {
+		return 0
+	}
+	return tasks
+}
+
+// leaveRoom cuts v if it reaches into the last quarter of the idle room, c is slow, and trial offers have never helped it. Such offers
+// cannot go back at once, so the next task of an active rival would wait. It leaves half of v, and room for that rival's last launch.
+func (r *rounds) leaveRoom(c *client, v *verdict) {
+	a := r.a
+	x := r.of(c)
+	last := r.launches.ofOther(c.index)
+	if x.helped || x.pace.latest < leastKept || a.now >= last.activeUntil {
+		return
+	}
+
+	offered := a.order.Offered(c.index).View()
+	more := v.Unres.Get(cpus)
+	if offered.Get(cpus)+more <= heldPerFree*(a.quota.Free.Get(cpus)-more) {
+		return
+	}
+
+	most := amount.Less(&v.Unres, &last.used.Unres)
+	for i := range most.Len() {
+		most.Set(i, min(most.Get(i), v.Unres.Get(i)/2))
+	}
+	r.cutTo(v, &most)
+}
+
+// lastLaunches has the last launch of the two clients that have launched last, the latest first.
+type lastLaunches [2]lastLaunch
+
+type lastLaunch struct {
+	client      int32
+	used        *amount.Bundle
+	activeUntil Time
+}
+
+func (l *lastLaunches) add(client int32, used *amount.Bundle, now Time) {
+	if l[0].client != client {
+		l[1] = l[0]
+	}
+	l[0] = lastLaunch{client, used, now.Add(activeTime)}
+}
+
+func (l *lastLaunches) ofOther(client int32) lastLaunch {
+	if l[0].client == client {
+		return l[1]
+	}
+	return l[0]
+}

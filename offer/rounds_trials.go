@@ -1,0 +1,303 @@
+package offer
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer/internal/amount"
+	"github.com/proffer-go/proffer/offer/internal/next"
+	"github.com/proffer-go/proffer/resource"
+)
+
+// This file makes the trial offers of a cycle. rounds.go has the overview.
+
+// trial says whether a look is for a trial offer, and for which kind.
+type trial uint8
+
+const (
+	noTrial     trial = iota
+	trialInTurn       // it comes before richer clients, so it is cut to the fair share
+	trialOfRest       // no other client has taken the room
+)
+
+func (t trial) purpose() purpose { return purpose{joining: joinAlways, uncapped: true, trial: t} }
+
+// offerInTurn comes before the stage for fair shares.
+func (r *rounds) offerInTurn(cy *cycle) { r.eachAgent(cy, trialInTurn, r.tryInTurn) }
+
+// offerRests makes the last offers of a cycle.
+func (r *rounds) offerRests(cy *cycle) { r.eachAgent(cy, trialOfRest, r.tryRest) }
+
+// eachAgent calls try for each agent of the cycle that some rounds have yet to show, with the clients of these rounds.
+func (r *rounds) eachAgent(cy *cycle, t trial, try func(*cycle, *agent, amount.Set)) {
+	if !r.mayOffer() || r.open.Len() == 0 || cy.agenda.count == 0 {
+		return
+	}
+
+	a := r.a
+	anyFresh := r.fresh.Len() > 0
+	cy.stage = fairShare
+	cy.listChosen()
+	cy.list = slices.DeleteFunc(cy.list, func(g *agent) bool { return !anyFresh && !a.sched.marked.Has(g.index) || a.isUsedUp(g) })
+	cy.arrange(cy.packs())
+
+	var clients amount.Set
+	for _, g := range cy.list {
+		clients = append(clients[:0], r.open...)
+		if !a.sched.marked.Has(g.index) {
+			clients.Keep(r.fresh)
+		}
+		for i := range clients.All() {
+			if !r.mayShow(a.clients.list[i], g, t) {
+				clients.Drop(i)
+			}
+		}
+
+		if clients.Len() > 0 {
+			try(cy, g, clients)
+			cy.flush()
+		}
+	}
+}
+
+// mayShow reports whether the round of c has a reason to show it g. It is much faster than a look.
+func (r *rounds) mayShow(c *client, g *agent, t trial) bool {
+	x := r.of(c)
+	if shown := x.shown[g.index]; shown != nil && (shown == g.free || shown.Res.Contains(g.free.Res)) {
+		return false
+	}
+
+	switch {
+	case x.doubt == mayNeedLess && !c.lacksSmallerRoom(g, t):
+		return false
+	case x.doubt == keepsOffers && t == trialInTurn && !r.a.order.IsSated(c.index): // the stage serves it
+		return false
+	}
+	return c.mayUse(g) && r.maySuffice(c, g, g.free) && !r.a.refusals.RefusesItself(g.index, c.index, g.free)
+}
+
+// mayUse reports whether the hint of c does not rule out g.
+func (c *client) mayUse(g *agent) bool {
+	for i := range c.shapes {
+		if s := &c.shapes[i]; s.Count > 0 && s.allows(g) {
+			return true
+		}
+	}
+	return c.hint == nil || c.wantsUnlisted()
+}
+
+// lacksSmallerRoom reports whether tasks of c have no offer, and g has too little free for each of its units.
+func (c *client) lacksSmallerRoom(g *agent, t trial) bool {
+	switch {
+	case !c.isCut() || c.fitsUnit(g, g.free.Res):
+		return false
+	case c.hint.Leftovers:
+		return t == trialInTurn && c.wantsLeftovers() // it gets the rests anyway
+	}
+	return c.waits() > 0
+}
+
+// fitsUnit reports whether a hinted task of c, or a member of a gang, fits into room on g.
+func (c *client) fitsUnit(g *agent, room resource.Resources) bool {
+	for i := range c.shapes {
+		if s := &c.shapes[i]; s.Count > 0 && room.ContainsQuantities(s.Unit) && s.allows(g) {
+			return true
+		}
+	}
+	return false
+}
+
+// maySuffice reports whether a task of c may fit into b and its open offers of g. A client that keeps smaller offers would fill its
+// share with them.
+func (r *rounds) maySuffice(c *client, g *agent, b *amount.Bundle) bool {
+	if !c.isCut() || c.hint.Leftovers {
+		return true
+	}
+
+	room := b.Res
+	for _, o := range g.offers {
+		if o.client == c {
+			room = room.Add(o.b.Res)
+		}
+	}
+	return c.fitsUnit(g, room) || r.hasTooLargeUnit(c) && amount.NearlyContains(room, c.shapes[0].Unit)
+}
+
+// tryInTurn offers g to the first of these clients, unless a poorer client takes it. Above its fair share, that client gets only
+// what would go to a richer one.
+func (r *rounds) tryInTurn(cy *cycle, g *agent, clients amount.Set) {
+	a := r.a
+	first, v := r.firstTaker(cy, g, clients, trialInTurn)
+	if first == nil {
+		return
+	}
+
+	hadTurn, _ := a.refusals.Turns(g.index, g.free)
+	var reached, isNext bool
+	a.order.Ask(&next.Who{Cycle: cy.number, Agent: g.hash}, func(i int32) (more bool) {
+		if i == first.index {
+			reached = true
+			isNext = a.order.IsBelowFairShare(i)
+			return !isNext
+		}
+		if hadTurn.Has(i) || !r.wouldTake(cy, a.clients.list[i], g) {
+			return true
+		}
+
+		isNext = reached
+		return false
+	})
+
+	if isNext {
+		r.give(cy, first, g, &v, trialInTurn)
+	}
+}
+
+// wouldTake reports whether c seems to have work, and the stage would offer it a part of g.
+func (r *rounds) wouldTake(cy *cycle, c *client, g *agent) bool {
+	if !r.of(c).hasWork && r.open.Has(c.index) {
+		return false
+	}
+	return cy.look(c, g, purpose{uncapped: r.a.order.IsWorking(c.index)}).gate == 0
+}
+
+// tryRest offers the rest of g to the first of these clients.
+func (r *rounds) tryRest(cy *cycle, g *agent, clients amount.Set) {
+	if first, v := r.firstTaker(cy, g, clients, trialOfRest); first != nil {
+		r.give(cy, first, g, &v, trialOfRest)
+	}
+}
+
+// firstTaker returns the first of these clients whose trial offer of g passes all gates, or nil.
+func (r *rounds) firstTaker(cy *cycle, g *agent, clients amount.Set, t trial) (first *client, v verdict) {
+	r.a.order.Ask(&next.Who{Cycle: cy.number, Agent: g.hash, Among: clients}, func(i int32) (more bool) {
+		c := r.a.clients.list[i]
+		v = cy.look(c, g, t.purpose())
+		if v.gate == 0 {
+			first = c
+			return false
+		}
+
+		if v.rationed {
+			r.of(c).rationed = true
+		}
+		return true
+	})
+	return first, v
+}
+
+func (r *rounds) give(cy *cycle, c *client, g *agent, v *verdict, t trial) {
+	room := g.free
+	p := t.purpose()
+	if piece := cy.pieceOf(c, g, p); piece != nil {
+		room = r.a.sizes.Bundle(room.Res.Add(piece.b.Res.NonShared()))
+	}
+
+	cy.give(c, g, v, p)
+	if o := cy.pieceOf(c, g, p); !r.isTrial(o) {
+		r.trials[o.id] = room
+	}
+}
+
+// fit ends the look for a trial offer. It takes the place of the gates for the hint and for refusals.
+func (r *rounds) fit(cy *cycle, c *client, g *agent, v *verdict, t trial) {
+	a := r.a
+	if t == trialOfRest {
+		r.leaveRoom(c, v)
+	} else if c.isCut() {
+		r.cutToShare(c, v)
+	}
+	cy.sparePortsUncut(c, g, v)
+
+	piece := cy.pieceOf(c, g, t.purpose())
+	hasOtherTerms := piece != nil && piece.job != nil
+	switch {
+	case hasOtherTerms, !a.passesMinimum(c, g, v.Bundle), !r.maySuffice(c, g, v.Bundle):
+		v.gate = GateHint
+	case t == trialInTurn && v.All.Get(cpus) == 0:
+		v.gate = GateHint
+	case a.refusals.RefusesItself(g.index, c.index, v.Bundle):
+		v.gate = GateRefused
+	}
+}
+
+// cutToShare cuts the names that the hint has to what c lacks of its fair share. It leaves two units, because one may be too small.
+func (r *rounds) cutToShare(c *client, v *verdict) {
+	a := r.a
+	var unit amount.Vec
+	for i := range c.shapes {
+		amount.Raise(&unit, new(a.sizes.Scalars(c.shapes[i].Unit)))
+	}
+
+	most := a.order.BelowFairShare(c.index)
+	for i := range a.sizes.Len() {
+		least := v.Unres.Get(i)
+		if q := unit.Get(i); q > 0 {
+			least = int64(a.wholeUp(a.sizes.Name(i), resource.Scalar(2*min(q, least))))
+		}
+		most.Set(i, max(most.Get(i), least))
+	}
+
+	r.cutTo(v, &most)
+}
+
+// cutTo cuts the unreserved scalars of v.
+func (r *rounds) cutTo(v *verdict, most *amount.Vec) {
+	if !most.Contains(&v.Unres) {
+		cut := r.a.sizes.Shrink(v.Res.Filter(amount.Rationed), most)
+		v.cutTo(r.a.sizes.Bundle(cut.Add(v.Res.Filter(amount.Unrationed))))
+	}
+}
+
+// passesClaim reports whether a trial offer may have the room that is kept on g. Fair shares rest on hints, too. So the room that c needs
+// may be kept for a richer client, or for a unit of its own that is too large.
+func (r *rounds) passesClaim(cy *cycle, c *client, g *agent) bool {
+	a := r.a
+	index, ready, kept := a.keeper.ClaimOn(g.index)
+	if !kept {
+		return false
+	}
+
+	owner := a.clients.list[index]
+	if owner == c {
+		// With several shapes, its small tasks would take the room that grows for its large ones.
+		return c.hasOneKindOfTask() || ready && r.of(c).doubt == wrongHint
+	}
+
+	canSpareIt := owner.listed() && !cy.wantsGuarantee(owner) && (ready || !a.order.IsBelowFairShare(index))
+	return canSpareIt && keeperBooks{a}.IsRicher(index, c.index)
+}
+
+// explain corrects the verdict of the ordinary gates for a client with rounds.
+func (r *rounds) explain(c *client, g *agent, ordinary Verdict) Verdict {
+	mayPass := slices.Contains([]Gate{0, GateHint, GateCap, GateKept, GateRefused, GateBackoff, GateTurn}, ordinary.Gate)
+	if !r.mayOffer() || !mayPass || r.of(c).doubt == trusted || !c.mayUse(g) {
+		return ordinary
+	}
+
+	x := r.of(c)
+	cy := r.a.question()
+	cy.stage = fairShare
+	if r.open.Has(c.index) && r.mayShow(c, g, trialOfRest) {
+		if v := cy.look(c, g, trialOfRest.purpose()); v.gate == 0 {
+			found := r.a.explainCycle(c, g, v.Res)
+			if found.Gate == 0 {
+				found.Reason += " as a trial, because " + doubtReasons[x.doubt]
+			}
+			return found
+		}
+	}
+
+	if ordinary.Gate != 0 && x.doubt != mayNeedLess {
+		wait := max(x.began.Add(x.length).Sub(r.a.now), 0).Round(time.Second)
+		ordinary.Reason += fmt.Sprintf("; %s, so a round of trial offers begins in %s", doubtReasons[x.doubt], wait)
+	}
+	return ordinary
+}
+
+var doubtReasons = [...]string{
+	wrongHint:   "it leaves room unused that its hint asks for",
+	mayNeedLess: "its tasks may need less than its hint says",
+	keepsOffers: "it keeps offers",
+}

@@ -80,6 +80,17 @@ func TestARichTenantElsewhereDoesNotTurnWeightsAround(t *testing.T) {
 	require.InEpsilon(t, 5./2, workOf(heavy)/workOf(light), .2)
 }
 
+func TestJobsForMostOfTheSeatsGetTurnsAmongFewTenants(t *testing.T) {
+	w := newQueueWorld(t, queue.Config{})
+	w.addAgents(1, 8)
+	six := w.add(1, tenant{cpus: 6, callers: 4})
+	four := w.add(1, tenant{cpus: 4, callers: 6})
+
+	w.play(100)
+	w.play(600)
+	require.InDelta(t, .5, workOf(six)/(workOf(six)+workOf(four)), .2)
+}
+
 // roundDown returns the cpus of each class, if each tenant has its part in whole jobs. isStuck says that some cpus are left, but too few
 // for the larger job. To round its tenant up would then push another one below its part.
 func roundDown(classes [2][]*tenant, cpus int) (floors [2]int, isStuck bool) {

@@ -13,7 +13,8 @@ func (r *ranking) teams() []*team { return r.memory[r.unused:] }
 // fill replaces the teams by list, without the teams that are left out.
 func (r *ranking) fill(list []*team, leftOut func(*team) bool) {
 	old := r.memory
-	r.memory, r.unused = slices.DeleteFunc(append(old[:0], list...), leftOut), 0
+	r.memory = slices.DeleteFunc(append(old[:0], list...), leftOut)
+	r.unused = 0
 	clear(old[min(len(list), len(old)):]) // or dropped teams would stay in memory
 }
 

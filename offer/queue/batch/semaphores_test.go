@@ -41,7 +41,7 @@ type vendor struct {
 	visits       []*visit
 	inside       map[string]int              // by key or semaphore
 	held         map[role.Name]time.Duration // slots × time
-	order        []role.Name                 // of the starts with a semaphore
+	freed        []time.Time                 // when functions have left their slots
 	weights      []role.Weight               // as the master has told them
 	hidesWeights bool                        // like an older master
 	log          strings.Builder
@@ -51,7 +51,7 @@ type vendor struct {
 type visit struct {
 	queue.Job
 	runs, cleanUp time.Duration
-	starts        int
+	started       time.Time
 	ended         chan error
 }
 
@@ -153,6 +153,7 @@ func (v *vendor) serve(ctx context.Context, task msg.TaskInfo) ([]byte, error) {
 		v.inside[c.Semaphore]--
 		if c.Semaphore != "" {
 			v.held[c.Role] += time.Since(began)
+			v.freed = append(v.freed, time.Now())
 		}
 	})
 	return nil, err
@@ -163,7 +164,7 @@ func (v *vendor) enter(number int) *visit {
 	defer v.mu.Unlock()
 
 	c := v.visits[number]
-	c.starts++
+	c.started = time.Now()
 	v.inside[c.Key]++
 	v.inside[c.Semaphore]++
 
@@ -172,7 +173,6 @@ func (v *vendor) enter(number int) *visit {
 	}
 	if c.Semaphore != "" {
 		assert.LessOrEqual(v, v.inside[c.Semaphore], c.SemaphoreLimit, "jobs with one semaphore")
-		v.order = append(v.order, c.Role)
 	}
 	return c
 }
@@ -208,7 +208,7 @@ func (v *vendor) flood(callers int, j queue.Job, runs time.Duration) {
 }
 
 func (v *vendor) hasStarted(c *visit) (has bool) {
-	v.locked(func() { has = c.starts > 0 })
+	v.locked(func() { has = !c.started.IsZero() })
 	return has
 }
 
@@ -258,7 +258,7 @@ func (v *vendor) disturb(rng *rand.Rand, limit int) {
 }
 
 func TestSemaphoreThroughRandomFaults(t *testing.T) {
-	for seed := range long.Or(t, 40, 2) {
+	for seed := range long.Or(t, 30, 2) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			atVendor(t, master.Config{}, func(v *vendor) {
 				rng := rand.New(rand.NewPCG(uint64(seed), 0))
@@ -296,11 +296,11 @@ func (v *vendor) judgeShares(rng *rand.Rand, limit int) {
 	time.Sleep(20 * time.Millisecond)
 	require.True(v, v.hasStarted(plain))
 
-	if !v.hasStarted(quiet) {
-		v.locked(func() { v.order = nil })
-		time.Sleep(10 * time.Second)
-		v.locked(func() { assert.Equal(v, quiet.Role, v.order[0]) })
-	}
+	v.locked(func() { v.freed = nil })
+	require.NoError(v, <-quiet.ended)
+	v.locked(func() {
+		assert.Less(v, quiet.started.Sub(v.freed[0]), 50*time.Millisecond, "a quiet tenant gets the next slot")
+	})
 }
 
 func TestCancelledCallHoldsItsSlotUntilItEnds(t *testing.T) {

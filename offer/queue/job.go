@@ -77,6 +77,7 @@ type Job struct {
 	//   - Each queue or scheduler counts by itself, as for keys. So two servers allow twice as many jobs.
 	//   - A worker that is cut off may still run a job that counts as lost.
 	//   - The first role of a burst may take all slots that are free.
+	//   - Room may be kept for a job that has found none at its turn, even while others hold all slots.
 	//   - While 256 different kinds of a role's jobs find no room, its other kinds wait, too.
 	Semaphore string `json:",omitempty"`
 	// SemaphoreLimit is the number of slots, 1 or more. The value of the last job that was submitted or updated holds for all jobs.

@@ -87,7 +87,8 @@ func (g *lobby) admit(j *job) {
 
 // shape returns a text that is equal for the jobs of a role that fit into the same room.
 func (j *job) shape() string {
-	d, c := j.demand(), j.class
+	d := j.demand()
+	c := j.class
 
 	text := append(make([]byte, 0, 64), byte(c.gpus))
 	text = strconv.AppendBool(text, c.apart)

@@ -21,7 +21,8 @@ func (r *roster[T]) remove(e *entry[T]) {
 		return
 	}
 
-	list, last := *r, len(*r)-1
+	list := *r
+	last := len(list) - 1
 	list[last].index = e.index
 	list[e.index] = list[last]
 	list[last] = nil

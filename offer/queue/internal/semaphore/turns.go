@@ -78,7 +78,8 @@ func (s *semaphore[J]) deal() {
 }
 
 func (s *semaphore[J]) giveTurn(l *line[J]) {
-	kind, wait := looseTurn, s.patienceWith(l)
+	kind := looseTurn
+	wait := s.patienceWith(l)
 	switch {
 	case l.insists():
 		kind = keptTurn

@@ -19,11 +19,11 @@ import (
 )
 
 const (
-	release     = "43c7a708"
+	release     = "fc389331"
 	crashStatus = 3 // of testdata/program, after a bad job
 )
 
-// Real processes are upgraded and then rolled back, with their directories, while a job runs. That leads through all four mixes.
+// Real processes are upgraded and then rolled back, with their directories, while a job with a key runs. That leads through all four mixes.
 func TestReleasedAndNewProcessesWorkTogether(t *testing.T) {
 	long.Only(t, "builds the release")
 	t.Parallel()
@@ -46,9 +46,11 @@ func TestReleasedAndNewProcessesWorkTogether(t *testing.T) {
 				s.deployBesideAJob(next.server, next.workers, fmt.Sprint("row-", i))
 				s.serveTenants()
 
-				if next != (mix{released, released}) {
-					s.call("ann", "common", "labels")
-					s.expect("labels")
+				s.call("ann", "common", "labels")
+				s.expect("labels")
+
+				if next.server == current {
+					s.restartBesideAKey(fmt.Sprint("row-again-", i))
 				}
 			}
 		})
@@ -190,8 +192,31 @@ func (s *mixedService) deployBesideAJob(server, workers, row string) {
 		s.expect(row + " has started")
 	}
 
-	require.NoError(s.t, os.WriteFile(filepath.Join(s.dir, row), nil, 0o600))
+	s.finish(row)
 	s.expect(row)
+}
+
+func (s *mixedService) finish(row string) {
+	require.NoError(s.t, os.WriteFile(filepath.Join(s.dir, row), nil, 0o600))
+}
+
+// restartBesideAKey gives a new server a job whose key an old job holds, and does not submit the old one again.
+func (s *mixedService) restartBesideAKey(row string) {
+	s.call("ann", "mail", row)
+	s.expect(row + " has started")
+
+	s.deploy(s.children["server"].program, "server")
+	s.call("ann", "mail", "after-"+row)
+
+	// Jobs with another key go on. Meanwhile the new job would have started, too.
+	s.finish("other")
+	for range 3 {
+		s.call("ann", "mail", "after-other")
+		s.expect("after-other")
+	}
+
+	s.finish(row)
+	s.expect("after-" + row)
 }
 
 // serveTenants calls each function, beside a job that crashes its worker. The tenants are more than an agent's report lists.

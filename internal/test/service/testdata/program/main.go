@@ -93,6 +93,10 @@ func call(jobs *batch.Scheduler, tenant, function, input string) {
 	job := queue.Job{Role: role.Name(tenant), Needs: resource.MustParse("cpus:1;mem:32")}
 	if strings.HasPrefix(input, "row-") {
 		job.ID = queue.JobID(input)
+		job.Key = input
+	}
+	if row, ok := strings.CutPrefix(input, "after-"); ok {
+		job.Key = row
 	}
 
 	task := msg.TaskInfo{Executor: &msg.ExecutorInfo{ID: msg.ExecutorID(function)}, Data: []byte(input)}
@@ -140,7 +144,8 @@ func dial(ctx context.Context, _ msg.Node) (stream.Stream, error) {
 	return stream.Framed(conn), err
 }
 
-// work returns its input. The input "row-N" prints a line, and waits for a file with that name.
+// work returns its input. The input "row-N" prints a line, and waits for a file with that name. The input "after-row-N" has the same
+// key, and fails without that file.
 func work(ctx context.Context, task msg.TaskInfo) ([]byte, error) {
 	switch input := string(task.Data); {
 	case input == "crash":
@@ -150,6 +155,10 @@ func work(ctx context.Context, task msg.TaskInfo) ([]byte, error) {
 			if label.Value == nil {
 				return nil, fmt.Errorf("the label %s has no value", label.Key)
 			}
+		}
+	case strings.HasPrefix(input, "after-"):
+		if _, err := os.Stat(strings.TrimPrefix(input, "after-")); err != nil {
+			return nil, errors.New("it runs beside another job with its key")
 		}
 	case strings.HasPrefix(input, "row-"):
 		fmt.Println(input, "has started")

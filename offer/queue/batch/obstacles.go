@@ -206,7 +206,7 @@ func (obs *obstacles) of(j *job) obstacle {
 	if len(obs.byShape) == 0 {
 		return obstacle{}
 	}
-	return obs.byShape[hintedShape{j.Role, j.shapeID()}]
+	return obs.ofShape(hintedShape{j.Role, j.shapeID()})
 }
 
 // nextCheck returns when warnOfObstacles must be called again.

@@ -62,6 +62,7 @@ func (s *Scheduler) update(t msg.TaskStatus) {
 	case s.delayed.has(m) && (hasResult(m.pending) || m.wasTurnedAway(m.pending)) && !hasResult(t):
 		// The task has ended, whatever happens to its agent now.
 	case mayRun(t):
+		s.lines.executors.runs(m, t.Executor)
 		m.unwatched = false
 		m.heard = m.heard || t.State != msg.TaskStaging // the master says that before the agent has the task
 		delete(s.delayed.members, m.id)

@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -30,12 +31,12 @@ const mostIdleVariants = 8
 // executorFor returns the executor with which j starts on an offer: its own, or a variant.
 func (vs *variants) executorFor(j *job, on *msg.Offer) msg.ExecutorInfo {
 	own, there := *j.task.Executor, vs.byAgent[on.Agent]
-	if there == nil && !j.needsVariant {
+	if there == nil && j.variant == "" {
 		return own
 	}
 
 	variant := variantOf(own, on.Attributes)
-	if j.needsVariant {
+	if j.variant != "" {
 		return variant
 	}
 	if _, runs := there.members[variant.ID]; runs {
@@ -43,6 +44,16 @@ func (vs *variants) executorFor(j *job, on *msg.Offer) msg.ExecutorInfo {
 	}
 	return own
 }
+
+// useVariant is called when an agent runs the executor of j with another description.
+func (j *job) useVariant() {
+	if e := j.task.Executor; e != nil {
+		j.variant = variantOf(*e, resource.Attributes{}).ID
+	}
+}
+
+// executorID returns the id of the executor that j waits for. j has one.
+func (j *job) executorID() msg.ExecutorID { return cmp.Or(j.variant, j.task.Executor.ID) }
 
 // variantOf returns e with an id that only equal descriptions get, also from later schedulers. The worker finds the function by the Name.
 func variantOf(e msg.ExecutorInfo, worker resource.Attributes) msg.ExecutorInfo {

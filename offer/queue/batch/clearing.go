@@ -1,0 +1,272 @@
+package batch
+
+import (
+	"cmp"
+	"fmt"
+	"hash/fnv"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/resource"
+)
+
+// clearing stops jobs for an urgent job that also needs room of other roles.
+//
+// The queue stops jobs only if the urgent one then fits. The master keeps no room for it, because its own role's long jobs are in the
+// way. So each waits for the other. After a while the line goes first: it stops its lower jobs on one agent, which the master can then keep.
+//
+// Stops lose work. So the line first asks the master which agents are large enough, and it tries only a few times for each job.
+// It does not help a gang that needs several agents.
+type clearing struct {
+	urgent  *job       // nil: none waits
+	since   offer.Time // it has been the first job since then
+	next    offer.Time // of the next step
+	cleared *agent     // by the latest try
+
+	questions []offer.Shape // for Hint.Held: could it ever start on this agent? The best agent is first
+	asked     int           // the agents of earlier questions
+}
+
+const (
+	clearingDelay = 5 * time.Second  // in which the job may start in the usual ways
+	answerTime    = 4 * time.Second  // in which a master names obstacles
+	clearingPause = 30 * time.Second // after the first try; it doubles
+	mostTries     = 3
+	mostQuestions = 8
+)
+
+// clear follows the hint of l, because it reads its listing.
+func (s *Scheduler) clear(l *line) {
+	asked := l.clearing.questions
+	s.stepClearing(l)
+
+	if !sameIDs(asked, l.clearing.questions) {
+		l.recheckHint()
+		l.sendHint()
+	}
+}
+
+// stepClearing takes the next step for the first job of l, if that is urgent.
+func (s *Scheduler) stepClearing(l *line) {
+	c := &l.clearing
+	if urgent := s.urgentJob(l); urgent != c.urgent {
+		*c = clearing{urgent: urgent, since: s.now, next: s.now.Add(clearingDelay)}
+	}
+	if c.urgent == nil || c.urgent.clearings == mostTries {
+		return
+	}
+
+	switch {
+	case s.now < c.next:
+	case l.stopAt != 0: // the queue has found stops that suffice
+		c.next = s.now.Add(clearingDelay)
+	case c.questions == nil:
+		c.ask(l)
+	case c.urgent.slot != nil && !c.urgent.slot.MayStart(): // no stop frees a slot of its semaphore
+		c.questions = nil
+		c.rest(s.now)
+	default:
+		s.stopForUrgent(c.decide(l))
+	}
+	l.wakeAt(c.next)
+}
+
+// urgentJob returns the first job of l that could ever start, if clearing may help it.
+func (s *Scheduler) urgentJob(l *line) *job {
+	if s.cfg.Queue.Reclaim == 0 {
+		return nil
+	}
+	if masterHelps := l.all.roomIsKept && s.standing != nil && s.host != nil; !masterHelps {
+		return nil
+	}
+
+	for _, sh := range l.listing.first {
+		switch j, waits := sh.jobs.Min(); {
+		case !waits:
+		case j.Priority <= l.lowest:
+			return nil
+		case j.Apart && j.Count > 1, sh.isSuspect(), s.obstacles.of(j).isLasting():
+		case !s.host.Framework().Preemptible(): // the master names no obstacles to a borrower
+			return j
+		}
+	}
+	return nil
+}
+
+// ask prepares the questions about the next few agents.
+func (c *clearing) ask(l *line) {
+	plans := c.plans(l)
+	if c.asked >= len(plans) {
+		c.asked = 0
+	}
+	plans = plans[c.asked:min(c.asked+mostQuestions, len(plans))]
+	c.asked += len(plans)
+
+	if len(plans) == 0 {
+		c.rest(l.now)
+		return
+	}
+
+	for _, p := range plans {
+		c.questions = append(c.questions, c.questionAbout(p.agent))
+	}
+	c.next = l.now.Add(answerTime)
+}
+
+// rest plans the next questions. They get rarer while the job waits.
+func (c *clearing) rest(now offer.Time) { c.next = now.Add(max(clearingDelay, now.Sub(c.since)/4)) }
+
+// decide returns the jobs to stop on the best agent that the master has named no obstacle for.
+func (c *clearing) decide(l *line) []*job {
+	questions := c.questions
+	c.questions = nil
+	c.rest(l.now)
+
+	for _, q := range questions {
+		g := l.agents[q.Hosts[0]]
+		if g == nil || l.obstacles.byShape[hintedShape{l.role, q.ID}].cause != nil {
+			continue
+		}
+
+		if victims := c.planFor(g).victims; len(victims) > 0 {
+			c.next = l.now.Add(clearingPause << c.urgent.clearings)
+			c.urgent.clearings++
+			c.cleared = g
+			c.asked = 0
+			return victims
+		}
+	}
+	return nil
+}
+
+func (s *Scheduler) stopForUrgent(victims []*job) {
+	for _, j := range victims {
+		j.attempt.stopped = true
+		s.kill(j.attempt)
+	}
+}
+
+// stopPlan has the jobs that would be stopped on an agent.
+type stopPlan struct {
+	agent   *agent
+	victims []*job
+	gap     float64 // the parts of its needs that the urgent job then still lacks, summed
+}
+
+// plans returns the agents where stops would help, the best first.
+func (c *clearing) plans(l *line) (plans []stopPlan) {
+	sh := l.shapes[c.urgent.shape]
+	for _, g := range l.agents { // any order: the list is sorted
+		if !sh.allows(g) || g.goesDown(l.now, c.urgent.Takes) {
+			continue
+		}
+
+		if slices.ContainsFunc(g.sortedJobs(), func(j *job) bool { return j.attempt.stopped }) {
+			return nil // the room of earlier stops is not free yet
+		}
+		if p := c.planFor(g); len(p.victims) > 0 {
+			plans = append(plans, p)
+		}
+	}
+
+	slices.SortFunc(plans, func(x, y stopPlan) int {
+		return cmp.Or(cmp.Compare(x.gap, y.gap), cmp.Compare(x.agent.spec.ID, y.agent.spec.ID))
+	})
+	return plans
+}
+
+// planFor chooses the victims for a start on g. If stops there were in vain, the role's jobs on other agents probably use up its share.
+func (c *clearing) planFor(g *agent) stopPlan {
+	needs := times(c.urgent.taskSize(), c.urgent.Count)
+	victims, lacks := c.choose(g.sortedJobs(), needs, func(j *job) resource.Quantities { return j.tasksOn(g) })
+
+	if g == c.cleared {
+		var more []*job
+		elsewhere := slices.DeleteFunc(slices.Collect(maps.Keys(g.line.ranAs)), func(j *job) bool { return g.jobs[j] })
+		more, lacks = c.choose(elsewhere, lacks, func(j *job) resource.Quantities { return times(j.taskSize(), j.Count) })
+		victims = append(victims, more...)
+	}
+
+	p := stopPlan{agent: g, victims: victims}
+	for name, amount := range lacks.All() {
+		isCommon := slices.Contains([]string{"cpus", "mem", "disk", "ports"}, name)
+		if !isCommon && amount == needs.Get(name) {
+			return stopPlan{} // it waits for a gpu or the like, which no victim holds
+		}
+		p.gap += float64(amount) / float64(needs.Get(name))
+	}
+	return p
+}
+
+// choose returns the jobs to stop for some needs, and the needs that remain. It takes the lowest priority first, and then the latest job.
+func (c *clearing) choose(jobs []*job, lacks resource.Quantities, frees func(*job) resource.Quantities) ([]*job, resource.Quantities) {
+	slices.SortFunc(jobs, jobOrder)
+
+	var victims []*job
+	for _, j := range slices.Backward(jobs) {
+		if c.urgent.size.Get("cpus") > 0 && lacks.Get("cpus") == 0 { // many more stops might free only a little memory
+			break
+		}
+
+		if less := lacks.Sub(frees(j)); c.mayStop(j) && !less.Equal(lacks) {
+			victims = append(victims, j)
+			lacks = less
+		}
+	}
+	return victims, lacks
+}
+
+// mayStop follows the queue's rules for queue.ForPriority.
+func (c *clearing) mayStop(j *job) bool {
+	isOldEnough := j.line.now.Sub(j.attempt.since) >= j.line.all.cfg.MinRun
+	isLower := j.Role == c.urgent.Role && j.Priority < c.urgent.Priority
+	return isLower && isOldEnough && !j.Protected && !j.attempt.killed
+}
+
+// questionAbout describes the urgent job together with the jobs that would stay on g. A job counts as staying if it has run during the
+// whole wait. The jobs of other frameworks are unknown.
+func (c *clearing) questionAbout(g *agent) offer.Shape {
+	q := hintFor(c.urgent)
+	q.Count, q.Members = 1, 0
+	q.Hosts = []offer.AgentID{g.spec.ID}
+	q.Unit = q.Unit.Add(times(c.urgent.taskSize(), c.urgent.Count-1))
+
+	isNeeded := func(name string, _ resource.Scalar) bool { return q.Unit.Get(name) > 0 }
+	for _, l := range g.line.all.byRole { // any order
+		there := l.agents[g.spec.ID]
+		if there == nil {
+			continue
+		}
+
+		for j := range there.jobs { // any order
+			if stays := j.service || j.attempt.since <= c.since; stays && !c.mayStop(j) {
+				q.Unit = q.Unit.Add(j.tasksOn(there).Filter(isNeeded))
+			}
+		}
+	}
+
+	sum := fnv.New32a()
+	_, _ = fmt.Fprint(sum, c.urgent.shape, q.Hosts, q.Unit) // a hash never fails
+	q.ID = 2 + 2*int64(sum.Sum32())                         // those of jobs are odd
+	return q
+}
+
+// taskSize returns the size of a member without its executor.
+func (j *job) taskSize() resource.Quantities {
+	if j.task.Executor == nil {
+		return j.size
+	}
+	return j.size.Sub(amountsOf(j.task.Executor.Resources))
+}
+
+// tasksOn returns what the members of a running job hold on g.
+func (j *job) tasksOn(g *agent) (sum resource.Quantities) {
+	for _, m := range j.attempt.members {
+		if m.agent == g && !m.ended {
+			sum = sum.Add(j.taskSize())
+		}
+	}
+	return sum
+}

@@ -1,0 +1,94 @@
+package batch_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/offer/offertest"
+	"github.com/proffer-go/proffer/offer/queue"
+)
+
+func endless(o *order) { o.runs = 100 * time.Hour }
+
+func tiedTo(worker int) func(*order) { return func(o *order) { o.Constraints = onWorker(worker) } }
+
+func urgentFourCPUs(o *order) {
+	o.Priority, o.runs = 5, time.Second
+	o.add("cpus:3")
+}
+
+// Ann has three long jobs on one worker, and one on the other. Bob has the rest. Then she has an urgent job for a whole worker.
+func TestUrgentJobNeedsStopsAndARivalsCPU(t *testing.T) {
+	const whole, small = "cpus:4;mem:1024", "cpus:3;mem:1024"
+	type changes = []func(*order)
+
+	for name, want := range map[string]struct {
+		first             string // the size of the first worker
+		ownFramework      bool   // of bob
+		minRun            time.Duration
+		low, rival, large changes
+		starts            bool
+		stopped           int
+	}{
+		"one framework":             {first: whole, starts: true, stopped: 3},
+		"two frameworks":            {first: whole, ownFramework: true, starts: true, stopped: 3},
+		"tied to the second worker": {first: whole, large: changes{tiedTo(1)}, starts: true, stopped: 4},
+		"the first is too small":    {first: small, ownFramework: true, starts: true, stopped: 4},
+		"both are too small":        {first: whole, large: changes{func(o *order) { o.add("cpus:1") }}},
+		"protected":                 {first: whole, low: changes{func(o *order) { o.Protected = true }}},
+		"too young":                 {first: whole, minRun: time.Hour},
+		"the rival stays":           {first: whole, rival: changes{endless}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newContest(t, 1, offertest.WithAgents(1, want.first), offertest.WithAgents(1, whole))
+			jobs := c.scheduler(queue.Config{Reclaim: queue.ForPriority, MinRun: want.minRun}, "ann", "bob")
+			for _, worker := range []int{0, 0, 0, 1} {
+				c.submit(jobs, "ann", append(want.low, endless, tiedTo(worker))...)
+			}
+			c.Advance(time.Second)
+			low := c.Tasks()
+
+			rival := jobs
+			if want.ownFramework {
+				rival = c.scheduler(queue.Config{}, "bob")
+			}
+			c.backlog(rival, "bob", 12, want.rival...)
+			c.Advance(10 * time.Second)
+
+			urgent := c.submit(jobs, "ann", append(want.large, urgentFourCPUs)...)
+			for c.Elapsed() < 3*time.Minute && !urgent.ended {
+				c.Advance(10 * time.Second)
+			}
+			require.Equal(t, want.starts, urgent.ended, jobs.Explain(urgent.ID))
+			require.Equal(t, want.stopped, c.endedOf(low))
+		})
+	}
+}
+
+func (c *contest) endedOf(tasks []*offertest.Task) int {
+	ended := len(tasks)
+	for _, running := range c.Tasks() {
+		for _, k := range tasks {
+			if k.Info.ID == running.Info.ID {
+				ended--
+			}
+		}
+	}
+	return ended
+}
+
+// The scheduler cannot see that the jobs of another framework never end.
+func TestStopsInVainAreFew(t *testing.T) {
+	c := newContest(t, 1, offertest.WithAgents(1, "cpus:4;mem:1024"))
+	c.submit(c.scheduler(queue.Config{}, "bob"), "bob", endless)
+	jobs := c.scheduler(forPriority, "ann")
+	low := c.submit(jobs, "ann", endless)
+	c.Advance(time.Hour)
+
+	c.submit(jobs, "ann", urgentFourCPUs)
+	c.Advance(20 * time.Minute)
+	require.LessOrEqual(t, len(low.starts), 4)
+	require.Len(t, c.Tasks(), 2, "the stopped job runs again")
+}

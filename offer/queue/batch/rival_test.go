@@ -29,6 +29,7 @@ type feature struct {
 	prepare func(*contest)
 	drains  time.Duration // the time that it takes to get many whole workers
 	excuse  string        // the documented reason for which the tenant may get less than its part
+	least   float64       // the percentage that it exceeds even so
 	quick   int           // so many stages are part of the default run
 }
 
@@ -77,9 +78,13 @@ var features = map[string]feature{
 		use:    func(o *order, by caller) { o.Hosts = []offer.AgentID{by.all[0], offer.AgentID(workerName(by.worker))} },
 		excuse: "Job.Hosts: beside an id, a name gets only room that no other tenant waits for",
 	},
-	"gang on a host": {fields: "Job.Count Job.Hosts", drains: 40 * time.Second, use: func(o *order, by caller) {
-		o.Count, o.Hosts = 2, []offer.AgentID{by.workerID()}
-	}},
+	"gang on a host": {
+		fields: "Job.Count Job.Hosts",
+		use:    func(o *order, by caller) { o.Count, o.Hosts = 2, []offer.AgentID{by.workerID()} },
+		drains: 40 * time.Second,
+		excuse: "package batch: more than 32 kinds of gangs that are tied to different workers",
+		least:  50,
+	},
 
 	"small executor":     {fields: "TaskInfo.Executor", quick: 1, use: withExecutor("resident", "mem:512")},
 	"large executor":     {fields: "TaskInfo.Executor", quick: 1, use: withExecutor("resident", "mem:4500")},
@@ -222,7 +227,7 @@ func (s stage) play(t *testing.T, f feature) {
 	ann, bob := 100*used["ann"]/float64(slots), 100*used["bob"]/float64(slots)
 	t.Logf("ann has %.0f %% of the cpus, and bob %.0f %%", ann, bob)
 
-	require.Positive(t, ann)
+	require.Greater(t, ann, f.least)
 	if f.excuse == "" {
 		require.InEpsilon(t, 75, ann, 0.2)
 	}

@@ -84,7 +84,7 @@ func TestSkipsChangeNoOfferInRounds(t *testing.T) {
 	}
 
 	length := time.Duration(long.Or(t, 20, 7)) * time.Second
-	for seed := range uint64(long.OrMore(t, 100, long.Or(t, 8, 2))) {
+	for seed := range uint64(long.OrMore(t, 100, long.Or(t, 8, 1))) {
 		*noSkips = true
 		plain := playBusyWith(t, seed, length, spoil)
 

@@ -1,6 +1,7 @@
 package offer
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -26,7 +27,7 @@ import (
 //   - A client with a true hint and no Leftovers has no round while it launches on each offer.
 //   - A trial offer passes all gates but the hint's sizes, the cap, the backoff and some kept room. A poorer client still comes first.
 //   - A trial offer goes back early only for a rival that has work, and never within the time that its client usually needs to answer.
-//   - Rounds without a launch become rare, so hopeless and idle clients stay cheap.
+//   - Rounds without a launch become rare, and share one budget. So hopeless and idle clients stay cheap.
 //   - Trial offers are made outside the stages, and their looks leave no notes. So the shortcuts of skip.go need not know them.
 //
 // The tests of internal/test/starve guard these, and compare random clusters with the rules of Mesos. For the last one, see
@@ -36,6 +37,8 @@ const (
 	firstRound   = 2 * time.Second // each further one is twice as long
 	longestRound = time.Minute
 	holdFactor   = 8 // a client that holds its offers in vain pauses between rounds, so that it holds them for one part in so many
+
+	pricePerAgent = 10 * time.Millisecond // so the rounds without a launch show about a hundred agents in a second
 )
 
 // rounds owns all state of the fall-back. It is nil under rules without one, and then ignores all events.
@@ -47,8 +50,9 @@ type rounds struct {
 	fresh  amount.Set // those that look at unchanged agents in the next cycle, too
 	asking amount.Set // the clients that have shown work since the last cycle
 
-	trials   map[OfferID]*amount.Bundle // the open trial offers, each with the free room that it was cut from
-	launches lastLaunches
+	trials    map[OfferID]*amount.Bundle // the open trial offers, each with the free room that it was cut from
+	launches  lastLaunches
+	paidUntil Time // see payForRound
 }
 
 // roundsOf is the record of one client.
@@ -81,7 +85,7 @@ func (r *rounds) clone(fork *Allocator) *rounds {
 	}
 
 	made := &rounds{
-		a: fork, clients: slices.Clone(r.clients), trials: maps.Clone(r.trials), launches: r.launches,
+		a: fork, clients: slices.Clone(r.clients), trials: maps.Clone(r.trials), launches: r.launches, paidUntil: r.paidUntil,
 		open: slices.Clone(r.open), fresh: slices.Clone(r.fresh), asking: slices.Clone(r.asking),
 	}
 	for i := range made.clients {
@@ -104,31 +108,62 @@ func (r *rounds) review() {
 		return
 	}
 
+	var doubted []*client
 	for i := range r.a.order.ListedClients().All() {
-		r.reviewClient(r.a.clients.list[i])
+		c := r.a.clients.list[i]
+		r.renewDoubt(c)
+		if r.of(c).doubt != trusted {
+			doubted = append(doubted, c)
+		}
+	}
+
+	slices.SortStableFunc(doubted, func(c, d *client) int { return cmp.Compare(r.of(c).began, r.of(d).began) }) // for the budget
+	for _, c := range doubted {
+		r.renewRound(c)
 	}
 }
 
-func (r *rounds) reviewClient(c *client) {
+func (r *rounds) renewDoubt(c *client) {
 	x := r.of(c)
-	now := r.a.now
 	x.doubt = r.doubtOf(c)
+	if x.doubt == trusted {
+		r.open.Drop(c.index)
+	}
 	if x.misses == 0 {
 		r.endCorrection(c)
 	}
+}
 
-	if x.doubt != trusted && now.Sub(x.began) >= x.length {
+// renewRound begins, resumes or ends the round of c, which is not trusted.
+func (r *rounds) renewRound(c *client) {
+	x := r.of(c)
+	now := r.a.now
+
+	isFruitful := x.helped && x.length <= firstRound
+	if now.Sub(x.began) >= x.length && (isFruitful || r.payForRound()) {
 		x.beginRound(now)
 		r.fresh.Add(c.index)
 	}
 
 	switch {
-	case x.doubt == trusted || now.Sub(x.began) >= longestRound:
+	case x.length == 0 || now.Sub(x.began) >= longestRound:
 		r.open.Drop(c.index)
 	case !r.open.Has(c.index):
 		r.open.Add(c.index)
 		r.fresh.Add(c.index)
 	}
+}
+
+// payForRound reports whether the budget allows a round now, and then charges it. All clients share that budget. Otherwise rounds
+// would cost agents times clients.
+func (r *rounds) payForRound() bool {
+	now := r.a.now
+	if r.paidUntil > now.Add(firstRound) {
+		return false
+	}
+
+	r.paidUntil = max(r.paidUntil, now).Add(time.Duration(r.a.agents.len()) * pricePerAgent)
+	return true
 }
 
 func (x *roundsOf) beginRound(now Time) {
@@ -277,8 +312,9 @@ func (r *rounds) leftUnused(o *offer) {
 
 	// Until the next review, a slow client could get the same wrong offer again, and keep that, too.
 	isNewlyWrong := r.of(c).doubt == trusted && c.hint != nil && r.keepsMissing(c)
-	if isNewlyWrong && c.listed() && r.mayOffer() {
-		r.reviewClient(c)
+	if isNewlyWrong && c.listed() && c.mayHaveTasks() && r.mayOffer() {
+		r.of(c).doubt = wrongHint
+		r.renewRound(c)
 		r.a.requestFor(c)
 	}
 }

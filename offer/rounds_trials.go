@@ -36,11 +36,8 @@ func (r *rounds) eachAgent(cy *cycle, t trial, try func(*cycle, *agent, amount.S
 	}
 
 	a := r.a
-	anyFresh := r.fresh.Len() > 0
 	cy.stage = fairShare
-	cy.listChosen()
-	cy.list = slices.DeleteFunc(cy.list, func(g *agent) bool { return !anyFresh && !a.sched.marked.Has(g.index) || a.isUsedUp(g) })
-	cy.arrange(cy.packs())
+	r.listAgents(cy)
 
 	var clients amount.Set
 	for _, g := range cy.list {
@@ -59,6 +56,23 @@ func (r *rounds) eachAgent(cy *cycle, t trial, try func(*cycle, *agent, amount.S
 			cy.flush()
 		}
 	}
+}
+
+// listAgents lists the agents of the cycle in their order: the changed ones, or all if a client is fresh.
+func (r *rounds) listAgents(cy *cycle) {
+	a := r.a
+	agents := a.sched.marked
+	if r.fresh.Len() > 0 {
+		agents = cy.agenda.chosen
+	}
+
+	cy.list = cy.list[:0]
+	for i := range agents.All() {
+		if cy.agenda.chosen.Has(i) && !a.isUsedUp(a.agents.list[i]) {
+			cy.list = append(cy.list, a.agents.list[i])
+		}
+	}
+	cy.arrange(len(cy.list) > 1 && cy.packs())
 }
 
 // mayShow reports whether the round of c has a reason to show it g. It is much faster than a look.
@@ -156,7 +170,7 @@ func (r *rounds) tryInTurn(cy *cycle, g *agent, clients amount.Set) {
 
 // wouldTake reports whether c seems to have work, and the stage would offer it a part of g.
 func (r *rounds) wouldTake(cy *cycle, c *client, g *agent) bool {
-	if !r.of(c).hasWork && r.open.Has(c.index) {
+	if !r.of(c).hasWork && r.of(c).doubt != trusted {
 		return false
 	}
 	return cy.look(c, g, purpose{uncapped: r.a.order.IsWorking(c.index)}).gate == 0
@@ -291,7 +305,7 @@ func (r *rounds) explain(c *client, g *agent, ordinary Verdict) Verdict {
 
 	if ordinary.Gate != 0 && x.doubt != mayNeedLess {
 		wait := max(x.began.Add(x.length).Sub(r.a.now), 0).Round(time.Second)
-		ordinary.Reason += fmt.Sprintf("; %s, so a round of trial offers begins in %s", doubtReasons[x.doubt], wait)
+		ordinary.Reason += fmt.Sprintf("; %s, so a round of trial offers begins in %s at the earliest", doubtReasons[x.doubt], wait)
 	}
 	return ordinary
 }

@@ -101,13 +101,20 @@ func (f *framework) offered(o offer.Offer) {
 
 		f.kept = append(f.kept, o)
 		f.place()
-		f.c.after(f.keeps, func() {
-			if f.forget(o.ID) && f.isOpen(o) {
-				_, err := f.c.a.Answer(f.c.now, offer.Reply{RefuseFor: f.refuses}, o.ID)
-				f.c.ok(err)
-			}
-		})
+		if f.keeps == 0 {
+			f.decline(o)
+		} else {
+			f.c.after(f.keeps, func() { f.decline(o) })
+		}
 	})
+}
+
+// decline declines o, unless it has ended.
+func (f *framework) decline(o offer.Offer) {
+	if f.forget(o.ID) && f.isOpen(o) {
+		_, err := f.c.a.Answer(f.c.now, offer.Reply{RefuseFor: f.refuses}, o.ID)
+		f.c.ok(err)
+	}
 }
 
 func (f *framework) isOpen(o offer.Offer) bool {

@@ -233,6 +233,24 @@ func TestRoundsInVainBecomeRare(t *testing.T) {
 	}
 }
 
+func TestRoundsOfManyClientsShareABudget(t *testing.T) {
+	const agents, seconds = 100, 10
+	c, trials := underV2(t, agents), 0
+	slow := hopeless
+	slow.delay = 500 * time.Millisecond
+
+	for range 20 {
+		c.add(slow).watch = func(o offer.Offer) {
+			if isUncut(o) {
+				trials++
+			}
+		}
+	}
+
+	c.run(seconds * time.Second)
+	require.InDelta(t, 100*seconds, trials, 30*seconds)
+}
+
 func TestExplainKnowsTheRounds(t *testing.T) {
 	c := underV2(t, 1)
 	f := c.add(hopeless)
@@ -246,12 +264,12 @@ func TestExplainKnowsTheRounds(t *testing.T) {
 	require.True(t, verdict.Offer.Equal(total))
 }
 
-// BenchmarkInVain plays three minutes of 1,000 agents with 50 frameworks that launch nothing.
+// BenchmarkInVain plays a minute of 1,000 agents with 50 frameworks that launch nothing.
 func BenchmarkInVain(b *testing.B) {
 	one := hopeless
 	one.delay = 200 * time.Millisecond
-	many := hopeless
-	many.tasks = endless
+	many := one
+	many.tasks = 100
 
 	for name, h := range map[string]habits{"idle": {}, "slow": {delay: 2 * time.Second}, "hoarders": hoarder, "one": one, "many": many} {
 		b.Run(name, func(b *testing.B) {
@@ -260,7 +278,7 @@ func BenchmarkInVain(b *testing.B) {
 				for range 50 {
 					c.add(h)
 				}
-				c.run(3 * time.Minute)
+				c.run(time.Minute)
 				b.ReportMetric(float64(c.a.Stats().Offers), "offers")
 			}
 		})

@@ -125,6 +125,10 @@ func (c *client) fitsUnit(g *agent, room resource.Resources) bool {
 // maySuffice reports whether a task of c may fit into b and its open offers of g. A client that keeps smaller offers would fill its
 // share with them.
 func (r *rounds) maySuffice(c *client, g *agent, b *amount.Bundle) bool {
+	if !c.isCut() && c.latest != nil {
+		const oneCPU = 1000 // its latest launch may have had many tasks
+		return b.All.Get(cpus) >= min(c.latest.All.Get(cpus), oneCPU)
+	}
 	if !c.isCut() || c.hint.Leftovers {
 		return true
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/proffer-go/proffer/offer/internal/take"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
-	"github.com/proffer-go/proffer/role"
 )
 
 // misfitLog is a driver that warns of tasks that keep fitting no offer. The driver of package host is one. Tasks count as equal if their
@@ -17,7 +16,7 @@ type misfitLog interface {
 	// NoteMisfit says that an offer of an idle agent was declined, because it lacks something that a task needs.
 	NoteMisfit(task msg.TaskID, needs, lacks string, o msg.Offer)
 	// NoteFit says that a task has fitted. It is needed only while HasMisfits.
-	NoteFit(needs string, r role.Name)
+	NoteFit(needs string, o msg.Offer)
 	HasMisfits() bool
 }
 
@@ -34,7 +33,7 @@ type demand struct {
 func (p *Planner) noteLaunch(d demand, err error) {
 	switch log, ok := p.driver.(misfitLog); {
 	case ok && err == nil && log.HasMisfits():
-		log.NoteFit(d.String(), p.offer.Role)
+		log.NoteFit(d.String(), p.offer)
 	case ok && err == errNoRoom && p.misfit == nil && p.offer.Idle && p.offer.TimeLimit == 0:
 		d.volumes = slices.Clone(d.volumes)
 		p.misfit = new(d)

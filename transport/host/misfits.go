@@ -42,10 +42,10 @@ type misfit struct {
 	details []any               // for the log
 }
 
-// hintedUnits has the first unit of each hint that cuts all offers, for up to mostMisfits roles.
+// hintedUnits has the first shape of each hint that cuts all offers, for up to mostMisfits roles.
 type hintedUnits struct {
 	mu     sync.Mutex
-	byRole map[role.Name]resource.Quantities
+	byRole map[role.Name]offer.Shape
 }
 
 func (u *hintedUnits) set(r role.Name, h *offer.Hint) {
@@ -58,15 +58,15 @@ func (u *hintedUnits) set(r role.Name, h *offer.Hint) {
 	}
 
 	if u.byRole == nil {
-		u.byRole = map[role.Name]resource.Quantities{}
+		u.byRole = map[role.Name]offer.Shape{}
 	}
-	u.byRole[r] = h.Unit
+	u.byRole[r] = offer.Shape{Unit: h.Unit, Count: h.Count}
 	if len(h.Shapes) > 0 {
-		u.byRole[r] = h.Shapes[0].Unit
+		u.byRole[r] = h.Shapes[0]
 	}
 }
 
-func (u *hintedUnits) of(r role.Name) resource.Quantities {
+func (u *hintedUnits) of(r role.Name) offer.Shape {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 
@@ -108,8 +108,9 @@ func (d *hostDriver) NoteMisfit(task msg.TaskID, needs, lacks string, o msg.Offe
 
 	m := &n.misfits
 	found := misfit{details: []any{"task", task, "needs", needs, "lacks", lacks, "offered", o.Resources.String(), "host", o.Hostname, "role", o.Role}}
-	if unit := m.hinted.of(o.Role); o.Resources.ContainsQuantities(unit) {
-		found.unit = unit
+	hinted := m.hinted.of(o.Role)
+	if o.Resources.ContainsQuantities(hinted.Unit) {
+		found.unit = hinted.Unit
 	}
 
 	m.any.Store(true) // the task may fit the next offer of the same callback
@@ -117,18 +118,22 @@ func (d *hostDriver) NoteMisfit(task msg.TaskID, needs, lacks string, o msg.Offe
 		if m.note(n.now, needs) {
 			n.warnOfMisfit(found)
 		}
-		if _, known := m.warnAt[needs]; known && !found.unit.IsEmpty() {
+
+		delete(m.byHint, needs) // if an uncut offer lacks it, too, then the agent is the cause
+		if _, known := m.warnAt[needs]; known && !found.unit.IsEmpty() && !exceedsHint(o, hinted) {
 			m.byHint[needs] = found
 		}
 	}})
 }
 
-func (d *hostDriver) NoteFit(needs string, r role.Name) {
+func (d *hostDriver) NoteFit(needs string, o msg.Offer) {
 	n, m := d.node, &d.node.misfits
-	unit := m.hinted.of(r)
+	hinted := m.hinted.of(o.Role)
 
 	n.push(item{do: func() {
-		if found, known := m.byHint[needs]; known && found.unit.Equal(unit) { // else a new hint has mended it
+		found, known := m.byHint[needs]
+		isSameHint := known && found.unit.Equal(hinted.Unit)
+		if isSameHint && exceedsHint(o, hinted) { // else the task has only needed another agent
 			n.warnOfMisfit(found)
 		}
 
@@ -136,6 +141,20 @@ func (d *hostDriver) NoteFit(needs string, r role.Name) {
 		delete(m.warnAt, needs)
 		m.any.Store(len(m.warnAt) > 0)
 	}})
+}
+
+// exceedsHint reports whether o has more than an offer that is cut to the tasks of s.
+func exceedsHint(o msg.Offer, s offer.Shape) bool {
+	room := o.Resources.SubSaturating(o.Resources.PersistentVolumes())
+	for name, has := range room.Quantities().All() {
+		switch unit := s.Unit.Get(name); {
+		case unit > 0 && (has%unit > 0 || int64(has/unit) > int64(s.Count)):
+			return true
+		case unit == 0 && name != "cpus" && name != "mem": // each offer has these two
+			return true
+		}
+	}
+	return false
 }
 
 func (n *SchedulerNode) warnOfMisfit(found misfit) {

@@ -69,6 +69,7 @@ func TestTaskThatKeepsFittingNoOfferIsLoggedOnce(t *testing.T) {
 		"busy":                  {insisting: insisting{needs: "cpus:3;mem:64"}, runs: time.Hour},
 		"busy, with hint":       {insisting: insisting{needs: "cpus:3;mem:64", hints: true}, runs: time.Hour},
 		"fits another agent":    {insisting: insisting{needs: large}, runs: 30 * time.Second, agents: []int{8}},
+		"another agent's port":  {insisting: insisting{needs: small + ";ports:[8-8]", hints: true}, runs: 30 * time.Second, agents: []int{8}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var text strings.Builder
@@ -92,7 +93,8 @@ func TestTaskThatKeepsFittingNoOfferIsLoggedOnce(t *testing.T) {
 				})
 				synctest.Wait()
 				for _, cpus := range append(c.agents, 4) {
-					info := msg.AgentInfo{Hostname: fmt.Sprint("worker-", cpus), Resources: resource.MustParse(fmt.Sprint("mem:999;disk:99;ports:[1-9];cpus:", cpus))}
+					total := fmt.Sprintf("mem:999;disk:99;cpus:%d;ports:[%[1]d-%d]", cpus, cpus+3)
+					info := msg.AgentInfo{Hostname: fmt.Sprint("worker-", cpus), Resources: resource.MustParse(total)}
 					nodes.Go(func() { _ = host.RunAgent(ctx, network, agent.Config{Info: info}, host.Executors{"work": work}, log) })
 				}
 				require.NoError(t, host.RunScheduler(ctx, network, msg.FrameworkInfo{Roles: []role.Name{"web"}}, &c.insisting, log))

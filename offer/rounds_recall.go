@@ -157,13 +157,14 @@ func (r *rounds) tasksInstead(rival *client, o *offer) int {
 	return tasks
 }
 
-// leaveRoom cuts v if it reaches into the last quarter of the idle room, c is slow, and trial offers have never helped it. Such offers
+// leaveRoom cuts v if it reaches into the last quarter of the idle room, c is slow, and will probably not use g. Such offers
 // cannot go back at once, so the next task of an active rival would wait. It leaves half of v, and room for that rival's last launch.
-func (r *rounds) leaveRoom(c *client, v *verdict) {
+func (r *rounds) leaveRoom(c *client, g *agent, v *verdict) {
 	a := r.a
 	x := r.of(c)
 	last := r.launches.ofOther(c.index)
-	if x.helped || x.pace.latest < leastKept || a.now >= last.activeUntil {
+	isPicky := x.doubt == wrongHint && len(c.uses) > 0 && c.uses[g.index] == nil
+	if x.helped && !isPicky || x.pace.latest < leastKept || a.now >= last.activeUntil {
 		return
 	}
 

@@ -222,7 +222,7 @@ func (r *rounds) give(cy *cycle, c *client, g *agent, v *verdict, t trial) {
 func (r *rounds) fit(cy *cycle, c *client, g *agent, v *verdict, t trial) {
 	a := r.a
 	if t == trialOfRest {
-		r.leaveRoom(c, v)
+		r.leaveRoom(c, g, v)
 	} else if c.isCut() {
 		r.cutToShare(c, v)
 	}

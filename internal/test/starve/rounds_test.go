@@ -219,6 +219,23 @@ func TestSlowIdleFrameworkDelaysNoLightRival(t *testing.T) {
 	}
 }
 
+// Each launch on its one host earns it another round over all agents.
+func TestSlowPickyFrameworkDelaysNoLightRival(t *testing.T) {
+	c := underV2(t, 10)
+	c.add(habits{tasks: 8, replaces: true, task: small, unit: small, hosts: []int{3}, lasts: 20 * time.Second, delay: 5 * time.Second})
+	rival := c.add(habits{task: small, unit: small, lasts: time.Second})
+	c.run(0)
+
+	late := 0
+	for range 40 {
+		rival.submit(1)
+		c.run(100 * time.Millisecond)
+		late += rival.tasks
+		c.run(17 * time.Second)
+	}
+	require.Zero(t, late)
+}
+
 func TestRoundsInVainBecomeRare(t *testing.T) {
 	const agents, minutes = 4, 10
 	for _, h := range []habits{hopeless, hoarder} {

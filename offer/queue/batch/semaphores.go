@@ -99,7 +99,8 @@ func (s *Scheduler) settleMisses(l *line) bool {
 
 // stopsInVain returns a job that would have no slot after these stops, or nil.
 func (s *Scheduler) stopsInVain(stops []queue.Stop) *job {
-	seen, wanted := map[*job]bool{}, map[string]int{}
+	var withTurn, others []*job
+	seen := map[*job]bool{}
 	for _, stop := range stops {
 		j := s.jobs[stop.For]
 		if j.slot == nil || j.attempt != nil || seen[j] {
@@ -107,6 +108,16 @@ func (s *Scheduler) stopsInVain(stops []queue.Stop) *job {
 		}
 
 		seen[j] = true
+		if j.slot.HasTurn() {
+			withTurn = append(withTurn, j)
+		} else {
+			others = append(others, j)
+		}
+	}
+
+	// Jobs with a turn count first. After a miss they would get it back at once, and the polls would never end.
+	wanted := map[string]int{}
+	for _, j := range append(withTurn, others...) {
 		wanted[j.slot.name]++
 		if !j.slot.MayStart() || wanted[j.slot.name] > j.slot.FreeSlots() {
 			return j

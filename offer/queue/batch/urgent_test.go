@@ -92,3 +92,21 @@ func TestStopsInVainAreFew(t *testing.T) {
 	require.LessOrEqual(t, len(low.starts), 4)
 	require.Len(t, c.Tasks(), 2, "the stopped job runs again")
 }
+
+func TestTwoKindsOfUrgentJobsShareOneSlot(t *testing.T) {
+	c := newContest(t, 1, offertest.WithAgents(1, "cpus:4;mem:1024"))
+	jobs := c.scheduler(forPriority, "ann")
+	c.backlog(jobs, "ann", 4, endless)
+	c.Advance(time.Second)
+
+	urgent := func(o *order) {
+		o.Priority = 5
+		o.Semaphore, o.SemaphoreLimit = "vendor", 1
+	}
+	first := c.submit(jobs, "ann", urgent)
+	second := c.submit(jobs, "ann", urgent, func(o *order) { o.add("mem:1") })
+
+	c.Advance(time.Minute)
+	require.True(t, first.ended, jobs.Explain(first.ID))
+	require.True(t, second.ended, jobs.Explain(second.ID))
+}

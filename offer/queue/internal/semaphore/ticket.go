@@ -92,6 +92,9 @@ func (t *Ticket[J]) MayStart() bool {
 	return t.state == open && t.leaf.of.hasSlotFor(t.line)
 }
 
+// HasTurn reports whether a free slot is meant for this job.
+func (t *Ticket[J]) HasTurn() bool { return t.state == open && t.line.turns > 0 }
+
 // Miss closes a waiting job at once, because it has found room but may not start.
 func (t *Ticket[J]) Miss() {
 	if t.state == open {

@@ -112,7 +112,16 @@ func (c *clearing) ask(l *line) {
 	for _, p := range plans {
 		c.questions = append(c.questions, c.questionAbout(p.agent))
 	}
+	c.questions = append(c.questions, controlFor(c.questions[0]))
 	c.next = l.now.Add(answerTime)
+}
+
+// controlFor returns a last question that must get an obstacle. Otherwise the silence about the others proves nothing: the master is too
+// old, or late, or has cut its list.
+func controlFor(q offer.Shape) offer.Shape {
+	q.ID = -q.ID
+	q.Hosts = []offer.AgentID{"no-such-agent"}
+	return q
 }
 
 // rest plans the next questions. They get rarer while the job waits.
@@ -124,9 +133,14 @@ func (c *clearing) decide(l *line) []*job {
 	c.questions = nil
 	c.rest(l.now)
 
+	hasObstacle := func(q offer.Shape) bool { return l.obstacles.byShape[hintedShape{l.role, q.ID}].cause != nil }
+	if control := questions[len(questions)-1]; !hasObstacle(control) {
+		return nil
+	}
+
 	for _, q := range questions {
 		g := l.agents[q.Hosts[0]]
-		if g == nil || l.obstacles.byShape[hintedShape{l.role, q.ID}].cause != nil {
+		if g == nil || hasObstacle(q) {
 			continue
 		}
 
@@ -181,6 +195,9 @@ func (c *clearing) plans(l *line) (plans []stopPlan) {
 func (c *clearing) planFor(g *agent) stopPlan {
 	needs := times(c.urgent.taskSize(), c.urgent.Count)
 	victims, lacks := c.choose(g.sortedJobs(), needs, func(j *job) resource.Quantities { return j.tasksOn(g) })
+	if !c.freesScarceRoom(g, victims, needs) {
+		return stopPlan{}
+	}
 
 	if g == c.cleared {
 		var more []*job
@@ -198,6 +215,17 @@ func (c *clearing) planFor(g *agent) stopPlan {
 		p.gap += float64(amount) / float64(needs.Get(name))
 	}
 	return p
+}
+
+// freesScarceRoom reports whether the victims hold something that g lacks. Room that the line has lately declined there counts as free.
+func (c *clearing) freesScarceRoom(g *agent, victims []*job, needs resource.Quantities) bool {
+	isRecent := g.answered >= c.since && g.line.now.Sub(g.answered) < declinedLifetime
+	if !isRecent || len(victims) == 0 {
+		return true
+	}
+
+	scarce := needs.Sub(g.declined)
+	return slices.ContainsFunc(victims, func(j *job) bool { return !scarce.Sub(j.tasksOn(g)).Equal(scarce) })
 }
 
 // choose returns the jobs to stop for some needs, and the needs that remain. It takes the lowest priority first, and then the latest job.

@@ -6,8 +6,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
 	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/offer/queue/batch"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
 )
 
 func endless(o *order) { o.runs = 100 * time.Hour }
@@ -109,4 +114,41 @@ func TestTwoKindsOfUrgentJobsShareOneSlot(t *testing.T) {
 	c.Advance(time.Minute)
 	require.True(t, first.ended, jobs.Explain(first.ID))
 	require.True(t, second.ended, jobs.Explain(second.ID))
+}
+
+// unanswered is a scheduler whose master names no obstacles.
+type unanswered struct{ *batch.Scheduler }
+
+func (s unanswered) StandingChanged(d framework.Driver, told msg.Standing) {
+	told.Obstacles = nil
+	s.Scheduler.StandingChanged(d, told)
+}
+
+func TestNoStopsWithoutAnAnswerOfTheMaster(t *testing.T) {
+	c := newContest(t, 1, offertest.WithAgents(1, "cpus:2;mem:1024"))
+	jobs, err := batch.New(batch.Config{Now: c.Now, Queue: forPriority})
+	require.NoError(t, err)
+	c.Scheduler(msg.FrameworkInfo{Name: "ann", Roles: []role.Name{"ann"}}, unanswered{jobs})
+
+	c.submit(jobs, "ann", endless)
+	c.Advance(time.Second)
+	low := c.Tasks()
+
+	c.submit(jobs, "ann", urgentFourCPUs)
+	c.Advance(time.Minute)
+	require.Zero(t, c.endedOf(low))
+}
+
+// The urgent job lacks only memory, and the low one holds none.
+func TestNoStopsForRoomThatIsFree(t *testing.T) {
+	c := newContest(t, 1, offertest.WithAgents(1, "cpus:8;mem:1024"))
+	jobs := c.scheduler(forPriority, "ann")
+	c.submit(jobs, "ann", endless, func(o *order) { o.Needs = resource.MustParse("cpus:1") })
+	c.submit(c.scheduler(queue.Config{}, "bob"), "bob", endless, func(o *order) { o.add("mem:800") })
+	c.Advance(5 * time.Second)
+	running := c.Tasks()
+
+	c.submit(jobs, "ann", urgentFourCPUs, func(o *order) { o.add("mem:400") })
+	c.Advance(5 * time.Minute)
+	require.Zero(t, c.endedOf(running))
 }

@@ -98,6 +98,25 @@ func TestSubmittedJobWaitsForAWorkerThatItNeedsAnyway(t *testing.T) {
 	}
 }
 
+func TestPatienceOfSubmitWithNamesAndIDs(t *testing.T) {
+	inYard(t, proffer.Config{}, func(y *yard) {
+		y.submits = true
+		y.workerWith("mop", "small", "cpus:1")
+		y.workerWith("mop", "large", "cpus:4")
+		small, large := agentNamed(y.T, y.server, "small"), agentNamed(y.T, y.server, "large")
+
+		y.run(queue.Job{ID: "by-id", Role: "ann", Hosts: []offer.AgentID{large, "small"}}, "cpus:2", 0)
+		y.run(queue.Job{ID: "by-name", Role: "ann", Hosts: []offer.AgentID{small, "large"}}, "cpus:2", 0)
+		y.run(queue.Job{ID: "neither", Role: "ann", Hosts: []offer.AgentID{small, "video"}}, "cpus:2", 0)
+
+		time.Sleep(125 * time.Second)
+		require.True(y, y.hasEnded("by-id"))
+		require.True(y, y.hasEnded("by-name"))
+		require.False(y, y.hasEnded("neither"))
+		require.NotContains(y, y.logged(), "a job cannot start")
+	})
+}
+
 // There are more kinds of jobs than a hint has places.
 func TestPatienceOfSubmitBeginsWhenAWorkerWouldFit(t *testing.T) {
 	const kinds = 70

@@ -63,6 +63,8 @@ func (l *line) describeShape(sh *shape) offer.Shape {
 // add adds whole, which describes sh, or else its parts.
 func (d *description) add(sh *shape, whole offer.Shape, warm []offer.AgentID) {
 	first, _ := sh.jobs.Min()
+	d.judged = append(d.judged, first.describeMixedHosts()...)
+
 	parts := first.line.all.executors.split(whole, first, warm)
 	d.hasParts = d.hasParts || parts != nil
 

@@ -38,6 +38,25 @@ func (j *job) resolveHosts() {
 // leftovers to find the named workers.
 func (j *job) hasMixedHosts() bool { return len(j.hostIDs) > 0 }
 
+// describeMixedHosts returns one shape for the ids of j, and one for its names, if no worker has its function. The master then says whether
+// that is all it lacks.
+func (j *job) describeMixedHosts() []offer.Shape {
+	if !j.hasMixedHosts() || j.function == nil || j.line.all.functions.coverage.of(j.function) != noWorker {
+		return nil
+	}
+
+	byID := hintFor(j)
+	byID.Count = j.Count
+
+	isID := func(c offer.Constraint) bool { return c.Name == agentAttribute && c.Is == offer.Equals }
+	hasID := func(g offer.ConstraintGroup) bool { return slices.ContainsFunc(g.Attributes, isID) }
+	byName := byID
+	byName.Constraints, byName.Hosts, _ = forMaster(slices.DeleteFunc(slices.Clone(j.Constraints), hasID))
+
+	byID.ID, byName.ID = partIDs(j.shapeHash())
+	return []offer.Shape{byID, byName}
+}
+
 // withoutNamesAsIDs leaves out the groups that no agent of a master can meet, unless there are no others.
 func withoutNamesAsIDs(groups []offer.ConstraintGroup) []offer.ConstraintGroup {
 	isNameAsID := func(c offer.Constraint) bool {

@@ -116,7 +116,10 @@ func (j *job) shapeID() int64 {
 	if j.task.Executor == nil || j.hasMixedHosts() {
 		return 0
 	}
+	return j.shapeHash()
+}
 
+func (j *job) shapeHash() int64 {
 	const exactInJSON = 53 // bits
 	sum := fnv.New64a()
 	_, _ = io.WriteString(sum, j.shape) // a hash never fails
@@ -181,7 +184,19 @@ func (obs *obstacles) takeNote(key hintedShape, note string) {
 
 // lacksOnlyFunction reports whether j would fit on the present workers if they were empty, and had its function.
 func (obs *obstacles) lacksOnlyFunction(j *job) (fits, isKnown bool) {
-	key := hintedShape{j.Role, j.shapeID()}
+	if !j.hasMixedHosts() {
+		return obs.noteOn(hintedShape{j.Role, j.shapeID()})
+	}
+
+	byID, byName := partIDs(j.shapeHash()) // see describeMixedHosts
+	if fits, _ = obs.noteOn(hintedShape{j.Role, byID}); fits {
+		return true, true
+	}
+	return obs.noteOn(hintedShape{j.Role, byName})
+}
+
+// noteOn is lacksOnlyFunction for one shape.
+func (obs *obstacles) noteOn(key hintedShape) (fits, isKnown bool) {
 	if fits, isKnown = obs.wouldFit[key]; isKnown {
 		return fits, true
 	}

@@ -114,10 +114,25 @@ func (r *rounds) isForNextTask(o *offer) bool {
 		s := &o.client.shapes[i]
 		if s.Count > 0 && s.allows(o.agent) && o.agent.total.Res.ContainsQuantities(s.Unit) {
 			isWhole := !s.isGang() || o.job == s.kind
-			return isWhole && !o.lent && o.b.Res.ContainsQuantities(s.Unit)
+			return isWhole && !o.lent && o.b.Res.ContainsQuantities(s.Unit) && s.findsNamedIn(o.b.Res)
 		}
 	}
 	return false
+}
+
+// findsNamedIn reports whether room has the fixed ports and the volumes of s. Other tasks may hold them.
+func (s *shape) findsNamedIn(room resource.Resources) bool {
+	for _, id := range s.Volumes {
+		if !amount.HasVolume(room, id) {
+			return false
+		}
+	}
+	if len(s.Ports) == 0 {
+		return true
+	}
+
+	_, tasks := s.fixedPortsIn(room)
+	return tasks > 0
 }
 
 // judgeLaunch counts a launch for or against the description of its client.

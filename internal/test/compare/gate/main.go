@@ -1,7 +1,7 @@
-//go:build unix && !race
+//go:build unix
 
 // Gate gives the same requests to pool's Do and to the queue set of Kubernetes's API Priority and Fairness, and prints the table of
-// BENCHMARKS.md. It is not built with the race detector, which would spoil its figures and compile much of Kubernetes again.
+// BENCHMARKS.md.
 //
 //	go run -C internal/test/compare ./gate [-only REGEXP] [-runs N] [-jobs N] [-time DURATION]
 package main

@@ -154,7 +154,7 @@ func (in *Inspector) hasOtherWorkers(f *msg.FrameworkInfo, r role.Name, s offer.
 	}
 
 	isAboutRoom := gate == offer.GateTooLittle || gate == offer.GateCutTooSmall || gate == offer.GateStripped
-	allows := filterOf(s)
+	allows := in.filterOf(s)
 	admits := in.settingsOf(f, r)
 	lacking := max(s.Members, 1)
 

@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -48,6 +49,7 @@ type Inspector struct {
 
 	surveys          map[surveyKey]*survey
 	verdicts         map[verdictKey]offer.Verdict // with one of commonGates
+	lastMatch        cachedMatch
 	looks, gateLooks int
 	goodFor          time.Duration
 }
@@ -274,7 +276,7 @@ func (in *Inspector) survey(f offer.FrameworkID, r role.Name, s offer.Shape) *su
 
 func (in *Inspector) countWorkers(owner role.Name, s offer.Shape) *survey {
 	found := &survey{}
-	allows := filterOf(s)
+	allows := in.filterOf(s)
 	for i := range in.workers {
 		if w := &in.workers[i]; allows(w.Spec) {
 			found.add(w, owner, s)
@@ -286,12 +288,12 @@ func (in *Inspector) countWorkers(owner role.Name, s offer.Shape) *survey {
 }
 
 // filterOf returns a test for the agents that a shape allows. It ignores Avoid, because the scheduler knows why it avoids an agent.
-func filterOf(s offer.Shape) func(offer.AgentSpec) bool {
+func (in *Inspector) filterOf(s offer.Shape) func(offer.AgentSpec) bool {
 	if len(s.Constraints)+len(s.Hosts)+len(s.Volumes) == 0 {
 		return func(offer.AgentSpec) bool { return true }
 	}
 
-	match, _ := offer.NewMatch(s.Constraints) // the allocator has accepted them
+	match := in.lastMatch.of(s.Constraints)
 	hosts := slices.Sorted(slices.Values(s.Hosts))
 
 	return func(agent offer.AgentSpec) bool {
@@ -302,6 +304,20 @@ func filterOf(s offer.Shape) func(offer.AgentSpec) bool {
 		isMatched := len(s.Constraints) == 0 || match.Allows(agent)
 		return isNamed && isMatched && !slices.ContainsFunc(s.Volumes, lacksVolume)
 	}
+}
+
+// cachedMatch saves compiling the same constraints for each size of job.
+type cachedMatch struct {
+	groups []offer.ConstraintGroup
+	match  offer.Match
+}
+
+func (c *cachedMatch) of(groups []offer.ConstraintGroup) offer.Match {
+	if !reflect.DeepEqual(c.groups, groups) {
+		c.groups = groups
+		c.match, _ = offer.NewMatch(groups) // the allocator has accepted them
+	}
+	return c.match
 }
 
 func hasVolume(total resource.Resources, id string) bool {

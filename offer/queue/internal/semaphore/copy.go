@@ -74,7 +74,7 @@ func (c Copier[J]) team(from, to *team[J]) {
 	}
 	from.group.CopyTo(&to.group, c.account)
 
-	for shape, l := range from.lines { // any order, likewise
+	for shape, l := range from.lines { // any order: each line is copied by itself
 		c.line(l, to.lineFor(shape))
 	}
 }

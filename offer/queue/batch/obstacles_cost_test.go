@@ -22,7 +22,7 @@ type declinesAll struct{ framework.NopScheduler }
 
 func (declinesAll) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
-		_ = d.Decline(msg.Filters{}, o.ID)
+		_ = framework.Plan(d, o).Answer()
 	}
 }
 

@@ -46,6 +46,12 @@ func (cy *cycle) keptRoomShrank(g int32) {
 		x.missesOne = true
 	}
 	idle.Drop(g)
+
+	// Which roles wait for quota depends on the shortcuts. So an agent that is in the cycle only for their sake waits for the next one.
+	isOnlyForQuota := cy.freshOnly && cy.newWork.Len() == 0 && !cy.a.sched.marked.Has(g)
+	if isOnlyForQuota && cy.a.rules.areV2() {
+		x.chosen.Drop(g)
+	}
 }
 
 // pass makes a stage. It visits the agents of the cycle once, in their order.
@@ -196,7 +202,7 @@ func (cy *cycle) visitList() (reached int) {
 		if cy.isDone() {
 			break
 		}
-		if over && !cy.mustVisit(g) {
+		if over && !cy.mustVisit(g) || !x.chosen.Has(g.index) {
 			continue
 		}
 

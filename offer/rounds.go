@@ -27,7 +27,7 @@ import (
 //   - A client with a true hint and no Leftovers has no round while it launches on each offer.
 //   - A trial offer passes all gates but the hint's sizes, the cap, the backoff and some kept room. A poorer client still comes first.
 //   - A trial offer goes back early only for a rival that has work, and never within the time that its client usually needs to answer.
-//   - Rounds without a launch become rare, and share one budget. So hopeless and idle clients stay cheap.
+//   - Rounds without a launch become rare, and share a budget. So hopeless and idle clients stay cheap.
 //   - Trial offers are made outside the stages, and their looks leave no notes. So the shortcuts of skip.go need not know them.
 //
 // The tests of internal/test/starve guard these, and compare random clusters with the rules of Mesos. For the last one, see
@@ -52,7 +52,7 @@ type rounds struct {
 
 	trials    map[OfferID]*amount.Bundle // the open trial offers, each with the free room that it was cut from
 	launches  lastLaunches
-	paidUntil Time // see payForRound
+	paidUntil [doubts]Time // see payForRound
 }
 
 // roundsOf is the record of one client.
@@ -140,7 +140,7 @@ func (r *rounds) renewRound(c *client) {
 	now := r.a.now
 
 	isFruitful := x.helped && x.length <= firstRound
-	if now.Sub(x.began) >= x.length && (isFruitful || r.payForRound()) {
+	if now.Sub(x.began) >= x.length && (isFruitful || r.payForRound(x.doubt)) {
 		x.beginRound(now)
 		r.fresh.Add(c.index)
 	}
@@ -154,15 +154,15 @@ func (r *rounds) renewRound(c *client) {
 	}
 }
 
-// payForRound reports whether the budget allows a round now, and then charges it. All clients share that budget. Otherwise rounds
-// would cost agents times clients.
-func (r *rounds) payForRound() bool {
+// payForRound reports whether the budget allows a round now, and then charges it. All clients with one doubt share a budget.
+// Otherwise rounds would cost agents times clients. With one budget for all, idle clients would delay those with a wrong hint.
+func (r *rounds) payForRound(d doubt) bool {
 	now := r.a.now
-	if r.paidUntil > now.Add(firstRound) {
+	if r.paidUntil[d] > now.Add(firstRound) {
 		return false
 	}
 
-	r.paidUntil = max(r.paidUntil, now).Add(time.Duration(r.a.agents.len()) * pricePerAgent)
+	r.paidUntil[d] = max(r.paidUntil[d], now).Add(time.Duration(r.a.agents.len()) * pricePerAgent)
 	return true
 }
 

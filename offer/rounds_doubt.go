@@ -18,6 +18,8 @@ const (
 	wrongHint         // it leaves room unused that its hint asks for
 	mayNeedLess       // its tasks may fit where no unit does: it asks for Leftovers, or its unit is too large
 	keepsOffers       // it has no hint, and the offers that it keeps may fill its cap
+	mayBePicky        // it has no hint, and may need the very agents on which room is kept for others
+	doubts            // their number
 )
 
 const (
@@ -28,10 +30,11 @@ const (
 
 // evidence has what the answers of a client say against its hint, or against the cap.
 type evidence struct {
-	misses  int  // the answers that contradict them, less the launches that agree with them
-	since   Time // when the offer of the first one was made
-	smaller int  // launches of less than a unit
-	waited  bool // it lacked room at the last review, too
+	misses   int  // the answers that contradict them, less the launches that agree with them
+	since    Time // when the offer of the first one was made
+	smaller  int  // launches of less than a unit
+	declined bool // it has left an offer unused
+	waited   bool // it lacked room at the last review, too
 }
 
 func (e *evidence) miss(offered Time) {
@@ -52,18 +55,23 @@ func (e *evidence) forgetKinds(helped bool) {
 // doubtOf is called once in each review.
 func (r *rounds) doubtOf(c *client) doubt {
 	x := r.of(c)
+	if !c.mayHaveTasks() {
+		x.waited = false
+		return trusted
+	}
+
 	waited := x.waited
 	x.waited = c.wantsLeftovers() || r.hasTooLargeUnit(c)
 
 	switch {
-	case !c.mayHaveTasks():
-		return trusted
 	case c.hint != nil && r.keepsMissing(c):
 		return wrongHint
 	case waited && x.waited:
 		return mayNeedLess
 	case !c.isCut() && r.a.order.Listed > 1 && (r.keepsMissing(c) || r.keepsOffersAtCap(c)):
 		return keepsOffers
+	case c.hint == nil && x.declined && r.a.order.IsBelowFairShare(c.index):
+		return mayBePicky
 	}
 	return trusted
 }
@@ -95,6 +103,8 @@ func (r *rounds) hasTooLargeUnit(c *client) bool {
 func (r *rounds) judgeUnused(o *offer) {
 	c := o.client
 	x := r.of(o.client)
+	x.declined = true
+
 	switch {
 	case c.hint != nil:
 		if r.isForNextTask(o) {

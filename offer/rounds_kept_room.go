@@ -19,7 +19,7 @@ type correction struct {
 	avoidedUntil Time       // until then
 }
 
-const avoidTime = 2 * longestRound
+const avoidTime = 4 * longestRound // after the last agent was added
 
 // hasOneKindOfTask reports whether the hint of c has one shape, which is no gang.
 func (c *client) hasOneKindOfTask() bool { return len(c.shapes) == 1 && !c.shapes[0].isGang() }
@@ -37,6 +37,18 @@ func (r *rounds) avoids(client, agent int32) bool {
 	return r != nil && r.clients[client].avoided.Has(agent) && r.a.now < r.clients[client].avoidedUntil
 }
 
+// fillsItself reports whether a client holds so much of an agent that no further task fits. By a unit that omits an executor, one
+// would, and room would be kept there for ever.
+func (r *rounds) fillsItself(client, agent int32) bool {
+	if r == nil || r.clients[client].doubt != wrongHint {
+		return false
+	}
+
+	c, g := r.a.clients.list[client], r.a.agents.list[agent]
+	own := c.uses[agent]
+	return own != nil && c.hasOneKindOfTask() && !c.fitsUnit(g, g.total.Res.SubSaturating(own.b.Res))
+}
+
 // correctAfterUnused is called when o stays unused.
 func (r *rounds) correctAfterUnused(o *offer) {
 	c := o.client
@@ -52,15 +64,24 @@ func (r *rounds) correctAfterUnused(o *offer) {
 
 	if more := r.justAbove(c, kept, o.b.Res); !more.Equal(kept) {
 		r.keepFor(c, more)
-		return
+		r.a.keeper.Excuse(c.index)
+	} else if c.uses[o.agent.index] == nil && !r.avoids(c.index, o.agent.index) {
+		r.avoid(c, o.agent)
+		r.a.keeper.Excuse(c.index)
 	}
+}
 
+// avoid sends the keeper on to other agents than g. When no large one is left, the hinted unit may suffice on a small one.
+func (r *rounds) avoid(c *client, g *agent) {
+	x := r.of(c)
 	if r.a.now >= x.avoidedUntil {
 		x.avoided = nil
-		x.avoidedUntil = r.a.now.Add(avoidTime)
 	}
-	if c.uses[o.agent.index] == nil {
-		x.avoided.Add(o.agent.index)
+	x.avoided.Add(g.index)
+	x.avoidedUntil = r.a.now.Add(avoidTime)
+
+	if x.larger != nil && !r.fitsSomeAgent(c, x.larger.Unit) {
+		r.keepFor(c, c.shapes[0].Unit)
 	}
 }
 
@@ -79,16 +100,16 @@ func (r *rounds) justAbove(c *client, kept resource.Quantities, room resource.Re
 		}
 
 		more := kept.Add(resource.SumQuantities(resource.Quantity{Name: name, Amount: had - kept.Get(name) + unit/8}))
-		if r.fitsSomeAgent(s, more) {
+		if r.fitsSomeAgent(c, more) {
 			kept = more
 		}
 	}
 	return kept
 }
 
-func (r *rounds) fitsSomeAgent(s *shape, unit resource.Quantities) bool {
+func (r *rounds) fitsSomeAgent(c *client, unit resource.Quantities) bool {
 	for g := range r.a.agents.all() {
-		if g.total.Res.ContainsQuantities(unit) && s.allows(g) {
+		if g.total.Res.ContainsQuantities(unit) && c.shapes[0].allows(g) && !r.avoids(c.index, g.index) {
 			return true
 		}
 	}

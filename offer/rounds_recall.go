@@ -163,7 +163,7 @@ func (r *rounds) leaveRoom(c *client, g *agent, v *verdict) {
 	a := r.a
 	x := r.of(c)
 	last := r.launches.ofOther(c.index)
-	isPicky := x.doubt == wrongHint && len(c.uses) > 0 && c.uses[g.index] == nil
+	isPicky := x.doubt == wrongHint && c.uses[g.index] == nil && (len(c.uses) > 0 || x.avoided.Len() > 0)
 	if x.helped && !isPicky || x.pace.latest < leastKept || a.now >= last.activeUntil {
 		return
 	}

@@ -82,13 +82,31 @@ func (r *rounds) mayShow(c *client, g *agent, t trial) bool {
 		return false
 	}
 
-	switch {
-	case x.doubt == mayNeedLess && !c.lacksSmallerRoom(g, t):
-		return false
-	case x.doubt == keepsOffers && t == trialInTurn && !r.a.order.IsSated(c.index): // the stage serves it
-		return false
+	return r.mayHelp(c, g, t) && c.mayUse(g) && r.maySuffice(c, g, g.free) && !r.a.refusals.RefusesItself(g.index, c.index, g.free)
+}
+
+// briefHold is the longest time for which a client without a hint may have held its last offer, to be shown the kept room of others.
+const briefHold = 5 * time.Second
+
+// mayHelp reports whether such a trial offer of g may give c what the stages withhold.
+func (r *rounds) mayHelp(c *client, g *agent, t trial) bool {
+	switch x := r.of(c); x.doubt {
+	case mayNeedLess:
+		return c.lacksSmallerRoom(g, t)
+	case keepsOffers:
+		return t == trialOfRest || r.a.order.IsSated(c.index) || x.pace.latest <= briefHold && r.isKeptUnseen(c, g)
+	case mayBePicky:
+		return t == trialInTurn && r.isKeptUnseen(c, g)
+	default: // a slow client that has found its agents would only leave the others idle again
+		isSlowAndServed := x.pace.latest >= leastKept && len(c.uses) > 0
+		return !isSlowAndServed || !r.avoids(c.index, g.index)
 	}
-	return c.mayUse(g) && r.maySuffice(c, g, g.free) && !r.a.refusals.RefusesItself(g.index, c.index, g.free)
+}
+
+// isKeptUnseen reports whether room on g is kept for another client, and c has not refused so much there of late.
+func (r *rounds) isKeptUnseen(c *client, g *agent) bool {
+	owner, _, kept := r.a.keeper.ClaimOn(g.index)
+	return kept && owner != c.index && !r.a.refusals.Refuses(g.index, c.index, g.free)
 }
 
 // mayUse reports whether the hint of c does not rule out g.
@@ -143,7 +161,7 @@ func (r *rounds) maySuffice(c *client, g *agent, b *amount.Bundle) bool {
 }
 
 // tryInTurn offers g to the first of these clients, unless a poorer client takes it. Above its fair share, that client gets only
-// what would go to a richer one.
+// what would go to a richer one, or to itself with a wrong cut.
 func (r *rounds) tryInTurn(cy *cycle, g *agent, clients amount.Set) {
 	a := r.a
 	first, v := r.firstTaker(cy, g, clients, trialInTurn)
@@ -152,14 +170,19 @@ func (r *rounds) tryInTurn(cy *cycle, g *agent, clients amount.Set) {
 	}
 
 	hadTurn, _ := a.refusals.Turns(g.index, g.free)
+	isBelowShare := a.order.IsBelowFairShare(first.index)
 	var reached, isNext bool
 	a.order.Ask(&next.Who{Cycle: cy.number, Agent: g.hash}, func(i int32) (more bool) {
 		if i == first.index {
 			reached = true
-			isNext = a.order.IsBelowFairShare(i)
+			isNext = isBelowShare || r.wouldGetWrongCut(cy, first, g)
 			return !isNext
 		}
-		if hadTurn.Has(i) || !r.wouldTake(cy, a.clients.list[i], g) {
+
+		// A poorer client may only seem idle. So it never loses its turn to one that has its share.
+		other := a.clients.list[i]
+		isIgnored := r.seemsIdle(other) && (isBelowShare || reached)
+		if isIgnored || hadTurn.Has(i) || !r.wouldTake(cy, other, g) {
 			return true
 		}
 
@@ -172,11 +195,20 @@ func (r *rounds) tryInTurn(cy *cycle, g *agent, clients amount.Set) {
 	}
 }
 
-// wouldTake reports whether c seems to have work, and the stage would offer it a part of g.
+// seemsIdle reports whether c has shown no work since it has contradicted its hint or the cap.
+func (r *rounds) seemsIdle(c *client) bool {
+	x := r.of(c)
+	return !x.hasWork && x.doubt != trusted && x.doubt != mayBePicky
+}
+
+// wouldGetWrongCut reports whether the stage would cut a part of g for c, by a hint that its launches have disproved.
+func (r *rounds) wouldGetWrongCut(cy *cycle, c *client, g *agent) bool {
+	x := r.of(c)
+	return x.doubt == wrongHint && x.helped && cy.look(c, g, purpose{}).gate == 0
+}
+
+// wouldTake reports whether the stage would offer c a part of g.
 func (r *rounds) wouldTake(cy *cycle, c *client, g *agent) bool {
-	if !r.of(c).hasWork && r.of(c).doubt != trusted {
-		return false
-	}
 	return cy.look(c, g, purpose{uncapped: r.a.order.IsWorking(c.index)}).gate == 0
 }
 
@@ -297,8 +329,12 @@ func (r *rounds) explain(c *client, g *agent, ordinary Verdict) Verdict {
 	x := r.of(c)
 	cy := r.a.question()
 	cy.stage = fairShare
-	if r.open.Has(c.index) && r.mayShow(c, g, trialOfRest) {
-		if v := cy.look(c, g, trialOfRest.purpose()); v.gate == 0 {
+	t := trialOfRest
+	if x.doubt == mayBePicky {
+		t = trialInTurn
+	}
+	if r.open.Has(c.index) && r.mayShow(c, g, t) {
+		if v := cy.look(c, g, t.purpose()); v.gate == 0 {
 			found := r.a.explainCycle(c, g, v.Res)
 			if found.Gate == 0 {
 				found.Reason += " as a trial, because " + doubtReasons[x.doubt]
@@ -307,7 +343,8 @@ func (r *rounds) explain(c *client, g *agent, ordinary Verdict) Verdict {
 		}
 	}
 
-	if ordinary.Gate != 0 && x.doubt != mayNeedLess {
+	awaitsRound := x.doubt == wrongHint || x.doubt == keepsOffers
+	if ordinary.Gate != 0 && awaitsRound {
 		wait := max(x.began.Add(x.length).Sub(r.a.now), 0).Round(time.Second)
 		ordinary.Reason += fmt.Sprintf("; %s, so a round of trial offers begins in %s at the earliest", doubtReasons[x.doubt], wait)
 	}
@@ -318,4 +355,5 @@ var doubtReasons = [...]string{
 	wrongHint:   "it leaves room unused that its hint asks for",
 	mayNeedLess: "its tasks may need less than its hint says",
 	keepsOffers: "it keeps offers",
+	mayBePicky:  "it has no hint, and may need room that is kept for others",
 }

@@ -234,3 +234,18 @@ func (f *framework) end(where offer.Allocation) {
 		f.submit(1)
 	}
 }
+
+// shareOf returns the dominant share of its tasks and of the offers that it keeps.
+func (f *framework) shareOf(total resource.Resources) (share float64) {
+	for _, name := range []string{"cpus", "mem"} {
+		var held resource.Scalar
+		for _, o := range f.kept {
+			held += o.Resources.Quantity(name)
+		}
+		for _, tasks := range f.running {
+			held += resource.Scalar(tasks) * f.needs.Quantity(name)
+		}
+		share = max(share, held.Float()/total.Quantity(name).Float())
+	}
+	return share
+}

@@ -17,6 +17,7 @@ import (
 
 var (
 	stories = flag.Int("stories", 0, "play so many random stories")
+	plays   = flag.Int("plays", 5, "play a bad story so often")
 	strict  = flag.Bool("strict", false, "also judge the exceptions of the manual")
 	show    = flag.Int("show", -1, "print the offers and launches of this story under V2")
 )
@@ -26,26 +27,64 @@ const storyTime = 10 * time.Minute
 // A story fails if V2 gives a framework less than half of both its fair share and what the rules of Mesos give it.
 func TestV2StarvesNobodyWhomMesosServes(t *testing.T) {
 	for seed := range max(*stories, *show+1, long.Or(t, 100, 5)) {
-		if *show >= 0 && seed != *show {
-			continue
-		}
-
-		s := newStory(uint64(seed))
-		var mesos []int
-		for i, got := range s.play(t, v2) {
-			fair := s.fairTasks(i)
-			if 2*got >= fair || s.isException(i) && !*strict {
-				continue
-			}
-
-			if mesos == nil {
-				mesos = s.play(t, offer.StrictDRF())
-			}
-			if 2*got < mesos[i] {
-				t.Errorf("story %d: f%d has launched %d tasks; under Mesos's rules %d, and its fair share is %d\n%s", seed, i, got, mesos[i], fair, s)
-			}
+		if *show < 0 || seed == *show {
+			t.Run(fmt.Sprint(seed), newStory(uint64(seed)).judge)
 		}
 	}
+}
+
+func TestStoriesWithARareCause(t *testing.T) {
+	long.Only(t, "each story has thousands of tasks")
+	for cause, seed := range map[string]uint64{
+		"no hint, and its only host is kept for a rival":    297,
+		"the same with slow answers":                        462,
+		"a richer rival has trial offers":                   414,
+		"its host is the last one on which room is kept":    353,
+		"its host is smaller than the corrected unit":       930,
+		"its own executor fills the agent that is kept":     665,
+		"above its share, it keeps offers without its port": 576,
+	} {
+		t.Run(cause, newStory(seed).judge)
+	}
+}
+
+// judge repeats a bad story with other run times and orders of agents, and compares the sums. Under both rules, one lucky
+// offer can win an agent for good.
+func (s story) judge(t *testing.T) {
+	t.Parallel()
+
+	ours, mesos := make([]outcome, len(s.frameworks)), make([]outcome, len(s.frameworks))
+	var suspects []int
+	for i := range s.frameworks {
+		suspects = append(suspects, i)
+	}
+
+	for played := 1; played <= *plays; played++ {
+		s.play(t, v2, played, ours)
+		suspects = slices.DeleteFunc(suspects, func(i int) bool {
+			return 2*ours[i].launched >= played*s.fairTasks(i) || !*strict && s.isException(i, ours[i].held/float64(played))
+		})
+		if len(suspects) == 0 {
+			return
+		}
+
+		s.play(t, offer.StrictDRF(), played, mesos)
+		suspects = slices.DeleteFunc(suspects, func(i int) bool { return 2*ours[i].launched >= mesos[i].launched })
+		if len(suspects) == 0 {
+			return
+		}
+	}
+
+	for _, i := range suspects {
+		t.Errorf("story %d: f%d has launched %d tasks; under Mesos's rules %d, and its fair share is %d\n%s",
+			s.seed, i, ours[i].launched, mesos[i].launched, *plays*s.fairTasks(i), s)
+	}
+}
+
+// outcome has the sums of one framework over all plays.
+type outcome struct {
+	launched int
+	held     float64 // its mean dominant share, with its open offers
 }
 
 type story struct {
@@ -151,56 +190,77 @@ func (h *habits) addHint(random *rand.Rand) {
 	h.stale = random.IntN(4) == 0
 }
 
-// play returns how many tasks each framework has launched.
-func (s story) play(t *testing.T, rules offer.Rules) (launched []int) {
-	c := newCluster(t, offer.Config{Seed: s.seed, Rules: rules}, s.agents...)
-	c.verbose = *show >= 0 && rules.Hints
+// play plays the story for the nth time, and adds to the outcomes.
+func (s story) play(t *testing.T, rules offer.Rules, nth int, sums []outcome) {
+	c := newCluster(t, offer.Config{Seed: s.seed + uint64(nth-1)<<32, Rules: rules}, s.agents...)
+	c.verbose = *show >= 0 && rules.Hints && nth == 1
 
 	var list []*framework
 	for _, h := range s.frameworks {
 		list = append(list, c.add(h))
 	}
+
+	const step = 5 * time.Second
+	total := s.total()
+	for at := step; at <= storyTime; at += step {
+		c.after(at, func() {
+			for i, f := range list {
+				sums[i].held += f.shareOf(total) * float64(step) / float64(storyTime-f.joins)
+			}
+		})
+	}
 	c.run(storyTime)
 
-	for _, f := range list {
-		launched = append(launched, f.launched)
+	for i, f := range list {
+		sums[i].launched += f.launched
 	}
-	return launched
 }
 
-// isException reports whether the promise of docs/allocator.md excepts framework i. Beside an endless rival, it keeps useless offers
-// until they expire, or it has larger tasks and does not name their hosts.
-func (s story) isException(i int) bool {
-	h := s.frameworks[i]
-	cpus := func(h habits) resource.Scalar { return resource.MustParse(h.task).Quantity("cpus") }
+func (s story) total() resource.Resources { return resource.MustParse(strings.Join(s.agents, ";")) }
 
-	return slices.ContainsFunc(s.rivalsOf(i), func(rival habits) bool {
-		return rival.tasks == endless && (h.keeps >= time.Minute || h.hosts != nil && cpus(h) > cpus(rival))
-	})
+// isException reports whether the promise of docs/allocator.md excepts framework i, which has held this mean share.
+func (s story) isException(i int, held float64) bool {
+	h := s.frameworks[i]
+	suitsUnit, suitsAll := false, true
+	for g, text := range s.agents {
+		total := resource.MustParse(text)
+		if h.hosts == nil || slices.Contains(h.hosts, g) {
+			suitsUnit = suitsUnit || total.Contains(resource.MustParse(h.unit))
+		}
+		suitsAll = suitsAll && total.Contains(resource.MustParse(h.task).Add(resource.MustParse(h.executor)))
+	}
+
+	isFull := slices.ContainsFunc(s.rivalsOf(i), func(rival habits) bool { return rival.tasks == endless })
+	keepsItsShare := h.keeps > 0 && held >= s.partOf(i)/2
+	needsUnknownRoom := h.unit == "" && (h.members > 1 || !suitsAll)
+	return !suitsUnit || isFull && (keepsItsShare || needsUnknownRoom)
 }
 
 func (s story) rivalsOf(i int) []habits { return slices.Delete(slices.Clone(s.frameworks), i, i+1) }
 
-// fairTasks returns how many tasks framework i could launch in its weighted part of the cluster. Only whole jobs count, and only
-// frameworks with lasting work are rivals.
+// partOf returns the weighted part of framework i. Only frameworks with lasting work are rivals.
+func (s story) partOf(i int) float64 {
+	weights := s.frameworks[i].weight
+	for _, rival := range s.rivalsOf(i) {
+		if rival.tasks == endless || rival.replaces {
+			weights += rival.weight
+		}
+	}
+	return s.frameworks[i].weight / weights
+}
+
+// fairTasks returns how many tasks framework i could launch in its part of the cluster. Only whole jobs count.
 func (s story) fairTasks(i int) int {
 	h := s.frameworks[i]
 	if h.tasks == 0 {
 		return 0
 	}
 
-	weights := h.weight
-	for _, rival := range s.rivalsOf(i) {
-		if rival.tasks == endless || rival.replaces {
-			weights += rival.weight
-		}
-	}
-
-	total := resource.MustParse(strings.Join(s.agents, ";"))
+	total := s.total()
 	task := resource.MustParse(h.task).Add(resource.MustParse(h.executor))
 	atOnce := h.tasks
 	for _, name := range []string{"cpus", "mem"} {
-		atOnce = min(atOnce, int(h.weight/weights*total.Quantity(name).Float()/task.Quantity(name).Float()))
+		atOnce = min(atOnce, int(s.partOf(i)*total.Quantity(name).Float()/task.Quantity(name).Float()))
 	}
 	atOnce -= atOnce % max(h.members, 1)
 

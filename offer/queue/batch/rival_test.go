@@ -13,12 +13,14 @@ import (
 
 	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/offer/queue/batch"
 	"github.com/proffer-go/proffer/reservation"
 	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
 )
 
 // feature is one way to use some fields of a job or its task.
@@ -230,5 +232,42 @@ func (s stage) play(t *testing.T, f feature) {
 	require.Greater(t, ann, f.least)
 	if f.excuse == "" {
 		require.InEpsilon(t, 75, ann, 0.2)
+	}
+}
+
+// portWatcher counts offers. Its jobs need no ports, so only a trial offer has some.
+type portWatcher struct {
+	*batch.Scheduler
+	offers, trials int
+}
+
+func (w *portWatcher) ResourceOffers(d framework.Driver, offers []msg.Offer) {
+	for _, o := range offers {
+		w.offers++
+		if o.Resources.Quantity("ports") > 0 {
+			w.trials++
+		}
+	}
+	w.Scheduler.ResourceOffers(d, offers)
+}
+
+func TestPlainJobsGetNoTrialOffers(t *testing.T) {
+	for _, rivalCallers := range []int{0, 32} {
+		c := newContest(t, 3, offertest.WithAgents(4, "cpus:4;mem:8192;ports:[8000-8099]"))
+		c.backlog(c.scheduler(queue.Config{}, "bob"), "bob", rivalCallers)
+
+		jobs, err := batch.New(batch.Config{Now: c.Now, Ended: c.ended})
+		require.NoError(t, err)
+		watcher := &portWatcher{Scheduler: jobs}
+		c.Scheduler(msg.FrameworkInfo{Name: "ann", Roles: []role.Name{"ann"}}, watcher)
+
+		for i := range 12 {
+			c.backlog(jobs, "ann", 1, func(o *order) { o.add(fmt.Sprint("cpus:", i%4)) })
+			c.play(5 * time.Second)
+		}
+		c.play(time.Minute)
+
+		require.Greater(t, watcher.offers, 20)
+		require.Zero(t, watcher.trials)
 	}
 }

@@ -239,9 +239,14 @@ func (r *rounds) hinted(c *client, old []shape) {
 		return
 	}
 
+	x := r.of(c)
+	if lackedHint := x.doubt == keepsOffers || x.doubt == mayBePicky; lackedHint && c.isCut() {
+		x.doubt = trusted
+		r.open.Drop(c.index)
+	}
+
 	sameKinds := slices.EqualFunc(old, c.shapes, func(s, t shape) bool { return s.kind == t.kind })
 	if !sameKinds {
-		x := r.of(c)
 		x.forgetKinds(x.helped)
 		x.correction = correction{}
 	}

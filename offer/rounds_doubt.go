@@ -164,7 +164,7 @@ func (r *rounds) judgeLaunch(offers []*offer, used *amount.Bundle, onTrial bool)
 	}
 }
 
-// isAsHinted reports whether used is what the hint would have cut from these offers.
+// isAsHinted reports whether the hint would have cut exactly used from these offers.
 func (r *rounds) isAsHinted(offers []*offer, used *amount.Bundle) bool {
 	var pool resource.Resources
 	for _, o := range offers {

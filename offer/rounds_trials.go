@@ -12,7 +12,7 @@ import (
 
 // This file makes the trial offers of a cycle. rounds.go has the overview.
 
-// trial says whether a look is for a trial offer, and for which kind.
+// trial says whether a look is for a trial offer, and names its kind.
 type trial uint8
 
 const (
@@ -85,7 +85,7 @@ func (r *rounds) mayShow(c *client, g *agent, t trial) bool {
 	return r.mayHelp(c, g, t) && c.mayUse(g) && r.maySuffice(c, g, g.free) && !r.a.refusals.RefusesItself(g.index, c.index, g.free)
 }
 
-// briefHold is the longest time for which a client without a hint may have held its last offer, to be shown the kept room of others.
+// briefHold spares the owners of kept room. A client without a hint gets no extra trials there if it has held its last offer longer.
 const briefHold = 5 * time.Second
 
 // mayHelp reports whether such a trial offer of g may give c what the stages withhold.

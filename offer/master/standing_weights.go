@@ -59,7 +59,7 @@ func (m *Machine) readableWeights(info msg.FrameworkInfo) (list []role.Weight) {
 	return list
 }
 
-// weightedRoles returns those of the roles and their ancestors whose weight is not 1, sorted.
+// weightedRoles returns each role or ancestor whose weight is not 1, sorted.
 func weightedRoles(roles []role.Name, weights role.Weights) (names []role.Name) {
 	for _, own := range roles {
 		for name, ok := own, true; ok; name, ok = name.Parent() {

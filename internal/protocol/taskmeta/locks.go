@@ -38,7 +38,7 @@ func IsLock(l resource.Label) bool {
 	return isOwn && l.Value != nil && len(*l.Value) == digestLength
 }
 
-// AddTo returns labels with those of the locks. It does not change the slice.
+// AddTo returns labels, and one more for each lock. It does not change the slice.
 func (locks Locks) AddTo(labels []resource.Label) []resource.Label {
 	if locks.Key != "" {
 		labels = append(slices.Clip(labels), resource.Label{Key: keyLabel, Value: new(locks.Key)})

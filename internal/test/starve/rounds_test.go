@@ -116,6 +116,20 @@ func TestHintIsTrustedAgain(t *testing.T) {
 	c.run(time.Minute)
 }
 
+func TestFirstHintEndsTheRoundAtOnce(t *testing.T) {
+	c := underV2(t, 10)
+	c.addIdle(1)
+	f := c.add(habits{task: small, lasts: time.Hour, delay: 1500 * time.Millisecond})
+	c.run(10*time.Second + 100*time.Millisecond)
+
+	f.watch = func(o offer.Offer) { require.False(t, isUncut(o)) }
+	f.unit = small
+	f.submit(1)
+	c.ok(c.a.AddAgent(c.now, offer.AgentSpec{ID: "new", Total: resource.MustParse(machines(1)[0])}))
+	c.run(2 * time.Second)
+	require.Positive(t, f.launched)
+}
+
 // Each case leaves the framework at most 2 cpus of agent 1.
 func TestTrialOffersObeyTheOtherGates(t *testing.T) {
 	setQuota := func(r, guarantee, limit string) func(*cluster) {

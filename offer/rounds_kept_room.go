@@ -62,11 +62,16 @@ func (r *rounds) correctAfterUnused(o *offer) {
 		return
 	}
 
-	if more := r.justAbove(c, kept, o.b.Res); !more.Equal(kept) {
+	switch more := r.justAbove(c, kept, o.b.Res); {
+	case !more.Equal(kept):
 		r.keepFor(c, more)
-		r.a.keeper.Excuse(c.index)
-	} else if c.uses[o.agent.index] == nil && !r.avoids(c.index, o.agent.index) {
+	case c.uses[o.agent.index] == nil && !r.avoids(c.index, o.agent.index):
 		r.avoid(c, o.agent)
+	default:
+		return
+	}
+
+	if x.pace.latest <= briefHold {
 		r.a.keeper.Excuse(c.index)
 	}
 }

@@ -85,7 +85,7 @@ func (r *rounds) mayShow(c *client, g *agent, t trial) bool {
 	return r.mayHelp(c, g, t) && c.mayUse(g) && r.maySuffice(c, g, g.free) && !r.a.refusals.RefusesItself(g.index, c.index, g.free)
 }
 
-// briefHold spares the owners of kept room. A client without a hint gets no extra trials there if it has held its last offer longer.
+// briefHold spares the rivals. A client that has held its last offer longer gets fewer trials of kept room.
 const briefHold = 5 * time.Second
 
 // mayHelp reports whether such a trial offer of g may give c what the stages withhold.

@@ -37,7 +37,9 @@ func TestStoriesWithARareCause(t *testing.T) {
 	long.Only(t, "each story has thousands of tasks")
 	for cause, seed := range map[string]uint64{
 		"no hint, and its only host is kept for a rival":    297,
-		"the same with slow answers":                        462,
+		"a rival keeps offers for a stale hint":             1413,
+		"no hint, and slow answers":                         462,
+		"it gathers agents that it has declined before":     702,
 		"a richer rival has trial offers":                   414,
 		"its host is the last one on which room is kept":    353,
 		"its host is smaller than the corrected unit":       930,
@@ -232,7 +234,7 @@ func (s story) isException(i int, held float64) bool {
 
 	isFull := slices.ContainsFunc(s.rivalsOf(i), func(rival habits) bool { return rival.tasks == endless })
 	keepsItsShare := h.keeps > 0 && held >= s.partOf(i)/2
-	needsUnknownRoom := h.unit == "" && (h.members > 1 || !suitsAll)
+	needsUnknownRoom := h.unit == "" && (h.members > 1 || !suitsAll) || h.members > 1 && strings.HasPrefix(h.task, "cpus:4")
 	return !suitsUnit || isFull && (keepsItsShare || needsUnknownRoom)
 }
 

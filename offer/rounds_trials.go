@@ -179,7 +179,7 @@ func (r *rounds) tryInTurn(cy *cycle, g *agent, clients amount.Set) {
 			return !isNext
 		}
 
-		// A poorer client may only seem idle. So it never loses its turn to one that has its share.
+		// A poorer client may only seem idle. So only a client below its fair share may pass it.
 		other := a.clients.list[i]
 		isIgnored := r.seemsIdle(other) && (isBelowShare || reached)
 		if isIgnored || hadTurn.Has(i) || !r.wouldTake(cy, other, g) {

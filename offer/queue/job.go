@@ -77,6 +77,7 @@ type Job struct {
 	//   - Each queue or scheduler counts by itself, as for keys. So two servers allow twice as many jobs.
 	//   - A worker that is cut off may still run a job that counts as lost.
 	//   - The first role of a burst may take all slots that are free.
+	//   - Recent work counts, also after a pause. A role that has run long jobs may get no slot until others have made up for about four of them.
 	//   - Room may be kept for a job that has found none at its turn, even while others hold all slots.
 	//   - While 256 different kinds of a role's jobs find no room, its other kinds wait, too.
 	Semaphore string `json:",omitempty"`

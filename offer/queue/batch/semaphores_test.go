@@ -286,7 +286,8 @@ func (v *vendor) judgeShares(rng *rand.Rand, limit int) {
 		v.flood(limit+2, vendorCall(tenant, limit), time.Duration(limit*(1000+rng.IntN(1000)))*time.Millisecond)
 	}
 
-	time.Sleep(time.Minute)
+	// bob may still be four jobs of a minute ahead. With weight 3, ann needs three times as long to make up for these.
+	time.Sleep(15 * time.Minute)
 	held := v.measure(150 * time.Second)
 	require.InEpsilon(v, slots, held["ann"]+held["bob"], .06)
 	require.InDelta(v, weight/(weight+1), held["ann"]/slots, .08)

@@ -333,7 +333,9 @@ func (r *rounds) explain(c *client, g *agent, ordinary Verdict) Verdict {
 	if x.doubt == mayBePicky {
 		t = trialInTurn
 	}
-	if r.open.Has(c.index) && r.mayShow(c, g, t) {
+
+	getsLook := r.a.sched.marked.Has(g.index) || r.fresh.Has(c.index) // as in eachAgent
+	if r.open.Has(c.index) && getsLook && r.mayShow(c, g, t) {
 		if v := cy.look(c, g, t.purpose()); v.gate == 0 {
 			found := r.a.explainCycle(c, g, v.Res)
 			if found.Gate == 0 {

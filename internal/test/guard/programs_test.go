@@ -61,6 +61,7 @@ func runProgram(t *testing.T, code string) string {
 	var logged strings.Builder
 	program := exec.CommandContext(ctx, binary)
 	program.Dir = dir
+	program.Env = append([]string{"RAPID_SEED=1"}, program.Environ()...) // the default of all random tests here
 	program.Stderr = &logged
 	out, err = program.Output()
 	require.NoError(t, err, "%s%s", out, &logged)

@@ -16,13 +16,25 @@ type OperationHandler interface {
 
 // InverseOfferHandler is an optional interface of a [Scheduler] that can leave agents before their maintenance.
 // A Scheduler without it does not answer inverse offers. The master never
-// enforces them.
+// enforces them. Each method is also called if the scheduler lacks the other.
 type InverseOfferHandler interface {
 	// InverseOffers asks the framework to leave agents. Answer with AcceptInverseOffers or DeclineInverseOffers.
+	//
+	// Do not call Revive each time: it also clears the filter of that answer, so the same inverse offers can return at once, in a loop.
 	InverseOffers(d Driver, offers []msg.InverseOffer)
 	// InverseOfferRescinded is called when an inverse offer is no longer valid.
 	InverseOfferRescinded(d Driver, id msg.OfferID)
 }
+
+// The methods of InverseOfferHandler, one by one.
+type (
+	inverseOffersMethod interface {
+		InverseOffers(Driver, []msg.InverseOffer)
+	}
+	inverseRescindedMethod interface {
+		InverseOfferRescinded(Driver, msg.OfferID)
+	}
+)
 
 // StandingHandler is an optional interface of a [Scheduler] that wants to know why it gets no offers. Package host then asks the master
 // for that. Mesos and earlier releases do not answer.

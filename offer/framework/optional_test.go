@@ -143,3 +143,28 @@ func ExampleInverseOfferHandler() {
 	fmt.Println(s.(*optional).heard)
 	// Output: [inverse M-O7]
 }
+
+type onlyInverseOffers struct {
+	framework.NopScheduler
+	calls int
+}
+
+func (s *onlyInverseOffers) InverseOffers(framework.Driver, []msg.InverseOffer) { s.calls++ }
+
+type onlyInverseRescinded struct {
+	framework.NopScheduler
+	calls int
+}
+
+func (s *onlyInverseRescinded) InverseOfferRescinded(framework.Driver, msg.OfferID) { s.calls++ }
+
+func TestEachInverseOfferCallbackWorksAlone(t *testing.T) {
+	offers, rescinded := &onlyInverseOffers{}, &onlyInverseRescinded{}
+	for _, s := range []framework.Scheduler{offers, rescinded} {
+		framework.OnInverseOffers{}.Invoke(s, nil)
+		framework.OnInverseRescinded{}.Invoke(s, nil)
+	}
+
+	require.Equal(t, 1, offers.calls)
+	require.Equal(t, 1, rescinded.calls)
+}

@@ -20,7 +20,8 @@ import (
 //
 // A new volume belongs to the offer's role. It is made of that role's reserved disk if possible, and else the plan reserves some. Disk of
 // a parent role needs Capabilities.ReservationRefinement. The agent's own disk comes before a PATH disk. A MOUNT disk is taken only if
-// MiB is its whole size.
+// MiB is its whole size. The order of a task's volumes does not matter: the largest chooses first, and if the others then do not fit,
+// the plan tries other assignments, up to a limit that only many volumes on many disks reach.
 //
 // Mesos and older masters do not say that a volume is in use. There a launch with MiB then fails, and the disk for it stays reserved.
 type Volume struct {
@@ -31,23 +32,93 @@ type Volume struct {
 	Shared bool
 }
 
-// volume takes v. It creates v first if necessary.
-func (s *stock) volume(v Volume) (got resource.Resources, err error) {
+// maxDeadEnds bounds the search for the disks of one task's volumes, which is bin packing.
+const maxDeadEnds = 200
+
+// volumes takes the volumes of one task, creating them if necessary. It leaves the disk that the task needs beside them.
+func (s *stock) volumes(list []Volume, sandbox resource.Resources) (resource.Resources, error) {
+	largestFirst := slices.SortedFunc(slices.Values(list), func(a, b Volume) int {
+		return cmp.Or(cmp.Compare(b.MiB, a.MiB), cmp.Compare(a.ID, b.ID))
+	})
+
+	search := diskSearch{sandbox: sandbox}
+	rest, got, err := search.place(*s, largestFirst)
+	if err != nil && search.deadEnds >= maxDeadEnds { // the caller may know an order that fits at once
+		rest, got, err = search.place(*s, list)
+	}
+
+	if err == nil {
+		*s = rest
+	}
+	return got, err
+}
+
+// diskSearch assigns volumes to disks by backtracking.
+type diskSearch struct {
+	sandbox  resource.Resources
+	deadEnds int
+}
+
+// place takes the volumes from s, and returns the rest of s. If no assignment fits, the error is that of the preferred one.
+func (d *diskSearch) place(s stock, list []Volume) (rest stock, got resource.Resources, err error) {
+	if len(list) == 0 {
+		if _, fits := s.cover(d.sandbox); !fits {
+			return s, got, errNoRoom
+		}
+		return s, got, nil
+	}
+
+	sources, firstErr := s.sourcesFor(list[0])
+	for _, source := range sources {
+		next := s
+		volume, err := next.volume(list[0], source)
+		if err != nil {
+			return s, got, err
+		}
+
+		if rest, got, err = d.place(next, list[1:]); err == nil {
+			return rest, got.Add(volume), nil
+		}
+
+		firstErr = cmp.Or(firstErr, err)
+		d.deadEnds++
+		if d.deadEnds >= maxDeadEnds {
+			break
+		}
+	}
+	return s, got, firstErr
+}
+
+// sourcesFor returns the existing volume v, or else the pieces of disk that it can be made of. Without any, it returns an error.
+func (s *stock) sourcesFor(v Volume) ([]resource.Resources, error) {
 	if err := msg.ValidateID("volume", v.ID); err != nil {
-		return got, fmt.Errorf("%w: %w", ErrCall, err)
+		return nil, fmt.Errorf("%w: %w", ErrCall, err)
 	}
 	if v.Shared && !s.mayShare {
-		return got, fmt.Errorf("%w: volume %q is shared; set FrameworkInfo.Capabilities.SharedResources", ErrCall, v.ID)
+		return nil, fmt.Errorf("%w: volume %q is shared; set FrameworkInfo.Capabilities.SharedResources", ErrCall, v.ID)
 	}
-	got, found := take.Volume(s.left, v.ID, nil)
-	if slices.Contains(s.busy, v.ID) || !found && (v.MiB == 0 || s.backfill) {
-		return got, errNoRoom
+	if slices.Contains(s.busy, v.ID) {
+		return nil, errNoRoom
 	}
-	if !found {
-		if got, err = s.create(v); err != nil {
+
+	if existing, found := take.Volume(s.left, v.ID, nil); found {
+		return []resource.Resources{existing}, nil
+	}
+	if v.MiB == 0 || s.backfill {
+		return nil, errNoRoom
+	}
+	return s.disksFor(v)
+}
+
+// volume takes v. It creates v first if source is only disk.
+func (s *stock) volume(v Volume, source resource.Resources) (got resource.Resources, err error) {
+	got = source
+	if source.PersistentVolumes().IsEmpty() {
+		if got, err = s.create(v, source); err != nil {
 			return got, err
 		}
 	}
+
 	s.remove(got)
 	if got.Shared().IsEmpty() {
 		s.busy = append(s.busy, v.ID)
@@ -56,14 +127,13 @@ func (s *stock) volume(v Volume) (got resource.Resources, err error) {
 }
 
 // create makes v from one piece of disk.
-func (s *stock) create(v Volume) (volume resource.Resources, err error) {
-	disk, err := s.diskFor(v)
-	if err == nil && disk.Item(0).Owner() != s.role {
-		disk, err = s.reserveForRole(disk)
+func (s *stock) create(v Volume, disk resource.Resources) (volume resource.Resources, err error) {
+	if disk.Item(0).Owner() != s.role {
+		if disk, err = s.reserveForRole(disk); err != nil {
+			return volume, err
+		}
 	}
-	if err != nil {
-		return volume, err
-	}
+
 	e := disk.Item(0).Resource().Clone()
 	e.Shared, e.Disk = v.Shared, cmp.Or(e.Disk, &resource.Disk{})
 	e.Disk.Persistence = &resource.Persistence{ID: v.ID, Principal: s.principal}
@@ -75,14 +145,14 @@ func (s *stock) create(v Volume) (volume resource.Resources, err error) {
 	return volume, nil
 }
 
-// diskFor returns the best piece of disk for v. If those that are large enough cannot be used, the error says why.
-func (s *stock) diskFor(v Volume) (disk resource.Resources, err error) {
+// disksFor returns the pieces of disk for v, the best first. If those that are large enough cannot be used, the error says why.
+func (s *stock) disksFor(v Volume) (disks []resource.Resources, err error) {
 	size, err := resource.FromAmounts(map[string]float64{"disk": float64(v.MiB)})
 	if err != nil {
-		return disk, fmt.Errorf("%w: volume %q: %w", ErrCall, v.ID, err)
+		return nil, fmt.Errorf("%w: volume %q: %w", ErrCall, v.ID, err)
 	}
 	if s.role == role.Default {
-		return disk, errDefaultRole
+		return nil, errDefaultRole
 	}
 	need := size.Quantity("disk")
 	var large []resource.Resource
@@ -102,10 +172,18 @@ func (s *stock) diskFor(v Volume) (disk resource.Resources, err error) {
 			err = fmt.Errorf("%w: volume %q would need a MOUNT disk, which cannot be divided; set MiB to %v", ErrCall, v.ID, e.Scalar)
 		default:
 			e.Scalar = need
-			return resource.New(e)
+			disk, err := resource.New(e)
+			if err != nil {
+				return nil, err
+			}
+			disks = append(disks, disk)
 		}
 	}
-	return disk, err
+
+	if len(disks) == 0 {
+		return nil, err
+	}
+	return disks, nil
 }
 
 // compareDisks puts the better disk for a new volume first.

@@ -30,6 +30,9 @@ func Example_loop() {
 	for _, j := range jobs {
 		j.Needs = resource.MustParse("cpus:1")
 		check(q.Submit(now(), j))
+		if q.Why(j.ID).Never { // it waits until you add an agent that fits
+			log.Println(j.ID, q.Explain(j.ID))
+		}
 	}
 
 	unfinished := len(jobs)

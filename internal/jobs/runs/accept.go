@@ -18,8 +18,8 @@ import (
 //
 //  1. Add a field, with omitempty: to runner.Spec if run has the flag too, and else to Options. Both are stored whole, and retry
 //     copies them. An older master refuses a new run with the field, and sets a stored one aside.
-//  2. Declare the flag in specFlags or optionFlags of internal/command. Check its value in Spec.Check or Options.Check, because the
-//     master calls these, too.
+//  2. Declare the flag in runspec.Flags, or in optionFlags of internal/command/client. Check its value in Spec.Check or
+//     Options.Check, because the master calls these, too.
 //  3. If it describes the work, list it in scriptFlags. If ps and the page should show it, add it to flaggedRow and to runs.js.
 //  4. Set the field in the tests of options_test.go. They fail until you do.
 type Options struct {

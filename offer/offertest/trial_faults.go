@@ -19,6 +19,9 @@ var trialKinds = []inproc.Kind{
 	inproc.Rescind, inproc.FailTask, inproc.FailTask, inproc.KillExecutor,
 }
 
+// agentKinds has the faults that take a node down, but only an agent.
+var agentKinds = []inproc.Kind{inproc.Destroy, inproc.Reboot, inproc.StopAgent, inproc.Maintenance}
+
 const (
 	mostFaults   = 10              // in one run
 	restartDelay = 5 * time.Second // before a master or agent that ended by itself starts again
@@ -81,6 +84,10 @@ func (r *trial) drawFaults() inproc.Schedule {
 			f.At = at
 		}
 	}
+
+	if r.cfg.maintenance {
+		faults = append(faults, drawMaintenance(r.cfg.seed, t)...)
+	}
 	slices.SortStableFunc(faults, func(a, b inproc.Fault) int { return cmp.Compare(a.At, b.At) })
 	return faults
 }
@@ -95,7 +102,7 @@ func (r *trial) checkTargets(f inproc.Fault) {
 	switch k := r.conductAt(f.A); {
 	case f.Kind == inproc.Kill && k != nil && k.next == nil:
 		r.t.Fatalf("WithFaults: %q: the scheduler cannot start again; call Cluster.AllowRestart", f)
-	case (f.Kind == inproc.Destroy || f.Kind == inproc.Reboot) && !r.isAgent(f.A):
+	case slices.Contains(agentKinds, f.Kind) && !r.isAgent(f.A):
 		r.t.Fatalf("WithFaults: %q: %s is not an agent; use %s", f, f.A, inproc.Kill)
 	case (f.Kind == inproc.Depose || f.Kind == inproc.Isolate || f.Kind == inproc.Blind) && r.cfg.standbys == 0:
 		r.t.Fatalf("WithFaults: %q: there is no election; add WithStandbys", f)

@@ -22,6 +22,7 @@ type Player struct {
 	lasting  []*lasting
 	down     []Fault // kills whose node is not started again yet
 	injected map[Kind]int
+	steps    []operatorStep // of Maintenance; the first is under way
 }
 
 // lasting is a fault that is active.
@@ -30,6 +31,9 @@ type lasting struct {
 	pairs  []direction // the affected directions
 	said   int         // Snip: messages to B so far; Rescind: offers so far
 	paused []*entry    // Pause: the stopped processes
+
+	machine   msg.MachineID // Maintenance: that of A
+	keepsDown bool          // StopAgent, and Maintenance within its window: A must not start
 }
 
 // Play applies s from now on, as time moves: the times of s count from now.
@@ -62,8 +66,10 @@ func (c *Cluster) Play(s Schedule, restart func(f Fault), told func(f Fault, beg
 // Injected counts the faults that affected something so far, by kind.
 func (p *Player) Injected() map[Kind]int { return maps.Clone(p.injected) }
 
-// Down reports whether a node was killed and will start again.
-func (p *Player) Down(n msg.Node) bool { return p.downAt(n) >= 0 }
+// Down reports whether a node was killed or shut down, and will start again.
+func (p *Player) Down(n msg.Node) bool {
+	return p.downAt(n) >= 0 || slices.ContainsFunc(p.lasting, func(l *lasting) bool { return l.keepsDown && l.A == n })
+}
 
 func (p *Player) downAt(n msg.Node) int {
 	return slices.IndexFunc(p.down, func(f Fault) bool { return f.A == n })
@@ -99,6 +105,9 @@ func (p *Player) begin(f Fault) {
 	switch {
 	case f.Kind == Kill || f.Kind == Destroy || f.Kind == Reboot:
 		p.c.After(f.For, func() { p.start(f.A) })
+	case f.Kind == Maintenance:
+		p.lasting = append(p.lasting, l)
+		p.c.After(f.By+f.For, func() { p.end(l) })
 	case u.lasts:
 		p.lasting = append(p.lasting, l)
 		p.apply(l)
@@ -136,6 +145,12 @@ func (p *Player) hit(l *lasting) bool {
 		}
 		p.c.Kill(all[l.Number%len(all)])
 		return true
+	case StopAgent:
+		l.keepsDown = p.c.agents[l.A] != nil
+		p.c.StopAgent(l.A)
+		return l.keepsDown
+	case Maintenance:
+		return p.planMaintenance(l)
 	case Unkillable:
 		return p.c.machines[l.A] != nil
 	case Clock:
@@ -298,6 +313,10 @@ func (p *Player) undo(l *lasting) {
 		p.c.election.Notice()
 	case Pause:
 		p.resume(l)
+	case StopAgent:
+		p.startStopped(l.Fault)
+	case Maintenance:
+		p.endMaintenance(l)
 	}
 }
 

@@ -75,8 +75,10 @@ func (g *generator) fault() Fault {
 		if slices.Contains(g.Masters, f.A) {
 			f.For = g.within(3 * time.Minute)
 		}
-	case Destroy, KillExecutor, Reboot, Unkillable:
+	case Destroy, KillExecutor, Reboot, StopAgent, Unkillable:
 		f.A = pick(g, g.Agents)
+	case Maintenance:
+		f.A, f.By = pick(g, g.Agents), 2*time.Minute+g.within(8*time.Minute)
 	case Clock:
 		f.A, f.By = g.mortal(), g.within(4*time.Minute)
 	case Blind:

@@ -85,9 +85,15 @@ const (
 	// Unkillable makes the processes on agent A survive SIGKILL, like a driver that hangs. A Player only reports this fault; package
 	// simulate carries it out.
 	Unkillable Kind = "unkillable"
+	// StopAgent shuts agent A down gracefully, and starts it again after For, with its disk and a new id. If the agent takes longer
+	// than For to end, it is left to the caller, like any node that ends by itself; see [Cluster.WhenEnded].
+	StopAgent Kind = "stop-agent"
+	// Maintenance announces a window for the machine of agent A, which begins after By and lasts For. The machine is down during the
+	// window, so the master shuts the agent down. Afterwards the agent starts as after StopAgent. Each step waits until a master leads.
+	Maintenance Kind = "maintenance"
 )
 
-var moreKinds = []Kind{FailTask, Pause, Reboot, Rescind, Unkillable}
+var moreKinds = []Kind{FailTask, Maintenance, Pause, Reboot, Rescind, StopAgent, Unkillable}
 
 // otherWords has more words for some kinds. They are the names of the methods of offertest.Cluster, whose reports print them.
 var otherWords = map[string]Kind{
@@ -148,10 +154,13 @@ var uses = map[Kind]use{
 	Reboot:        {nodes: 1, lasts: true},
 	Rescind:       {number: true, lasts: true},
 	FailTask:      {number: true},
+	StopAgent:     {nodes: 1, lasts: true},
+	Maintenance:   {nodes: 1, by: true, lasts: true},
 	Unkillable:    {nodes: 1, lasts: true},
 }
 
-// Kinds lists the kinds that RandomSchedule draws by default, sorted: all except FailTask, Pause, Reboot, Rescind and Unkillable.
+// Kinds lists the kinds that RandomSchedule draws by default, sorted: all except FailTask, Maintenance, Pause, Reboot, Rescind,
+// StopAgent and Unkillable.
 func Kinds() []Kind {
 	list := make([]Kind, 0, len(uses))
 	for k := range uses {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/internal/amount"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 )
@@ -79,7 +80,7 @@ func cover(shapes []*shape) *offer.Shape {
 	first := &shapes[0].hinted
 	wide := &offer.Shape{Service: first.Service, Ports: first.Ports}
 	for _, sh := range shapes {
-		wide.Unit = larger(wide.Unit, times(sh.hinted.Unit, sh.like.Count))
+		wide.Unit = larger(wide.Unit, amount.Times(sh.hinted.Unit, sh.like.Count))
 	}
 
 	wide.Hosts = allHosts(shapes)

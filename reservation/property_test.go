@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	_ "github.com/proffer-go/proffer/internal/test/long" // fixes the seed
+	"github.com/proffer-go/proffer/internal/test/long" // fixes the seed
 	"github.com/proffer-go/proffer/reservation"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -181,11 +181,9 @@ type (
 // walk applies drawn operations to a drawn agent, again and again, and requires that every kind was accepted at least once.
 func walk(t *testing.T, each eachStep, end atEnd) {
 	accepted := map[string]int{}
-	rapid.Check(t, func(t *rapid.T) { walkOnce(t, accepted, each, end) })
+	long.CheckCovering(t, func() bool { return len(accepted) == 5 }, func(t *rapid.T) { walkOnce(t, accepted, each, end) })
 
-	if !testing.Short() { // with -short, rapid draws too few cases for that
-		require.Len(t, accepted, 5, "every kind of operation was accepted at least once: %v", accepted)
-	}
+	require.Len(t, accepted, 5, "every kind of operation was accepted at least once: %v", accepted)
 }
 
 func walkOnce(t *rapid.T, accepted map[string]int, each eachStep, end atEnd) {
@@ -342,7 +340,7 @@ func survivesRestart(t *rapid.T, stated, total resource.Resources) {
 // docs/reservations.md §4
 func TestProperty25SharedVolumes(t *testing.T) {
 	destroyed := 0
-	rapid.Check(t, func(t *rapid.T) {
+	long.CheckCovering(t, func() bool { return destroyed > 0 }, func(t *rapid.T) {
 		a := newSharedAgent()
 		t.Repeat(map[string]func(*rapid.T){
 			"create": func(t *rapid.T) { a.operate(t, create(a.volume(t))) },
@@ -463,7 +461,7 @@ func TestProperty27AllocatableGrowsTowardsTheLeaf(t *testing.T) {
 // docs/reservations.md §2: a total with allocation roles and one without are treated alike.
 func TestAllocationRolesMakeNoDifference(t *testing.T) {
 	accepted := 0
-	walk(t, func(t *rapid.T, total resource.Resources, op reservation.Op, _ resource.Resources, _ error) {
+	compare := func(t *rapid.T, total resource.Resources, op reservation.Op, _ resource.Resources, _ error) {
 		to := rapid.SampledFrom(owners).Draw(t, "role")
 		plain, errPlain := reservation.Apply(total, op, framework(to))
 		tagged, errTagged := reservation.Apply(total.Allocate(to), op, framework(to))
@@ -472,6 +470,11 @@ func TestAllocationRolesMakeNoDifference(t *testing.T) {
 		if errPlain == nil {
 			accepted++
 		}
-	}, nil)
+	}
+
+	kinds := map[string]int{}
+	long.CheckCovering(t, func() bool { return accepted > 0 && len(kinds) == 5 }, func(t *rapid.T) { walkOnce(t, kinds, compare, nil) })
+
+	require.Len(t, kinds, 5)
 	require.NotZero(t, accepted)
 }

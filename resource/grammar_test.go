@@ -10,6 +10,7 @@ import (
 	"golang.org/x/exp/ebnf"
 	"pgregory.net/rapid"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -143,7 +144,7 @@ func grammatical(err error) bool {
 func TestGrammarResources(t *testing.T) {
 	g := loadGrammar(t)
 	accepted := 0
-	rapid.Check(t, func(t *rapid.T) {
+	long.CheckCovering(t, func() bool { return accepted > 0 }, func(t *rapid.T) {
 		text := g.sentence(t, "Resources")
 		if !g.derives("Resources", text) {
 			t.Fatalf("%q was generated from the grammar, but does not match it", text)

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/reservation"
@@ -94,7 +95,7 @@ func TestPartsOfACheckpoint(t *testing.T) {
 	base := full(t)
 	require.True(t, begin(t, base))
 	taken := 0
-	rapid.Check(t, func(t *rapid.T) {
+	long.CheckCovering(t, func() bool { return taken > 0 }, func(t *rapid.T) {
 		var part []msg.Entry
 		for _, e := range base {
 			switch rapid.IntRange(0, 9).Draw(t, "entry") {

@@ -82,7 +82,7 @@ func TestRandomRunsReplay(t *testing.T) {
 	long.Only(t, "records and replays whole clusters")
 	kinds := map[string]int{}
 	steps := 0
-	rapid.Check(t, func(t *rapid.T) {
+	long.CheckCovering(t, func() bool { return kinds["executor"] > 0 }, func(t *rapid.T) {
 		s := newShelf()
 		plan(rapid.Uint64().Draw(t, "seed")).Run(context.Background(), simulate.Options{CheckEvery: 1 << 30, Record: s.open})
 		for _, name := range slices.Sorted(maps.Keys(s.tapes)) {

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
@@ -76,7 +77,7 @@ func topGuarantees(t quota.Tree) resource.Quantities {
 // docs/roles.md §4
 func TestProperty28Quota(t *testing.T) {
 	accepted := 0
-	rapid.Check(t, func(t *rapid.T) {
+	long.CheckCovering(t, func() bool { return accepted > 0 }, func(t *rapid.T) {
 		use := map[role.Name]resource.Quantities{}
 		for _, n := range tree3 {
 			use[n] = quantity().Draw(t, "use")

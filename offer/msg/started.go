@@ -17,6 +17,13 @@ type TaskHistory struct {
 
 // NeverStarted reports whether s proves that its task has never started, and never will. Only then is it safe to launch work again that
 // must not run twice. Store each launch before you send it, and each update before you acknowledge it.
+//
+// A terminal status is proof in these cases:
+//   - It has the reason CONTAINER_LAUNCH_FAILED or TASK_KILLED_DURING_LAUNCH, or [UnstartedLabel].
+//   - The task has had no other update, and its launch was rejected: for an invalid offer or task, a missing master, missing resources or
+//     permissions, or a drain.
+//   - The task has had no other update, the framework has Checkpoint, and the agent does not know the task, or restarted before it
+//     delivered the task.
 func (s TaskStatus) NeverStarted(h TaskHistory) bool {
 	switch {
 	case !s.State.Terminal():

@@ -1,9 +1,11 @@
 package pool_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log"
 	"net/http"
 	"net/http/httptest"
@@ -17,9 +19,9 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// gate lets 2 requests run and 40 wait, each for at most a second.
+// gate lets 2 requests run at a time. The others wait, each for at most a second.
 func gate(next http.HandlerFunc) http.HandlerFunc {
-	p, err := pool.New(queue.Config{MaxJobs: 2 + 40})
+	p, err := pool.New(queue.Config{MaxJobs: 1000})
 	if err == nil {
 		err = p.AddAgent(offer.AgentSpec{ID: "server", Total: resource.MustParse("cpus:2")})
 	}
@@ -29,11 +31,22 @@ func gate(next http.HandlerFunc) http.HandlerFunc {
 	seat := resource.MustParse("cpus:1")
 
 	return func(w http.ResponseWriter, r *http.Request) {
+		// Read the body before waiting: unread bodies stall HTTP/2 connections, and hide that a client has gone.
+		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 4<<20))
+		if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
+			http.Error(w, "the body exceeds 4 MiB", http.StatusRequestEntityTooLarge)
+			return
+		} else if err != nil {
+			http.Error(w, "incomplete body", http.StatusBadRequest)
+			return
+		}
+		r.Body = io.NopCloser(bytes.NewReader(body))
+
 		wait, cancel := context.WithTimeout(r.Context(), time.Second)
 		defer cancel()
 
 		tenant := role.Name("t" + url.PathEscape(r.Header.Get("Tenant")))
-		err := p.Do(wait, queue.Job{Role: tenant, Needs: seat}, func(context.Context, queue.Start) error {
+		err = p.Do(wait, queue.Job{Role: tenant, Needs: seat}, func(context.Context, queue.Start) error {
 			next(w, r) // r keeps its own context
 			return nil
 		})

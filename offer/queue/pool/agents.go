@@ -45,16 +45,31 @@ func (p *Pool) changeAgent(id offer.AgentID, f func(now offer.Time, g *agent) er
 // AddAgent adds an agent; see queue.Queue.AddAgent. If it was removed before, attempts that have not ended since still
 // hold their resources on it.
 func (p *Pool) AddAgent(s offer.AgentSpec) error {
-	return p.change(func(now offer.Time) error {
-		if g := p.agents[s.ID]; g != nil && g.removed {
-			return p.replace(now, g, s)
+	var misspelt []misspelling
+	err := p.change(func(now offer.Time) error {
+		if err := p.addAgent(now, s); err != nil {
+			return err
 		}
-		err := p.queue.AddAgent(now, s)
-		if err == nil {
-			p.agents[s.ID] = &agent{jobs: map[*job]struct{}{}}
-		}
-		return err
+
+		misspelt = p.quotaNames.noteAgents(s.Total)
+		p.recheckCalls()
+		return nil
 	})
+
+	logMisspellings(misspelt)
+	return err
+}
+
+func (p *Pool) addAgent(now offer.Time, s offer.AgentSpec) error {
+	if g := p.agents[s.ID]; g != nil && g.removed {
+		return p.replace(now, g, s)
+	}
+
+	err := p.queue.AddAgent(now, s)
+	if err == nil {
+		p.agents[s.ID] = &agent{jobs: map[*job]struct{}{}}
+	}
+	return err
 }
 
 // replace adds an agent that still has jobs since its removal. Any part of s may have changed, so the queue gets a new
@@ -108,6 +123,7 @@ func (p *Pool) RemoveAgent(id offer.AgentID) error {
 			}
 		}
 		g.removed = true
+		p.recheckCalls()
 		if p.dropIfUnused(now, id, g) {
 			return nil
 		}
@@ -138,12 +154,27 @@ func (p *Pool) dropIfUnused(now offer.Time, id offer.AgentID, g *agent) bool {
 
 // UpdateAgent changes the resources of an agent. Running jobs stay, even if they use more than that.
 func (p *Pool) UpdateAgent(id offer.AgentID, total resource.Resources) error {
-	return p.changeAgent(id, func(now offer.Time, _ *agent) error { return p.queue.UpdateAgent(now, id, total) })
+	var misspelt []misspelling
+	err := p.changeAgent(id, func(now offer.Time, _ *agent) error {
+		if err := p.queue.UpdateAgent(now, id, total); err != nil {
+			return err
+		}
+
+		misspelt = p.quotaNames.noteAgents(total)
+		p.recheckCalls()
+		return nil
+	})
+
+	logMisspellings(misspelt)
+	return err
 }
 
 // SetAttributes replaces the attributes of an agent. Running jobs stay.
 func (p *Pool) SetAttributes(id offer.AgentID, attributes resource.Attributes) error {
-	return p.changeAgent(id, func(now offer.Time, _ *agent) error { return p.queue.SetAttributes(now, id, attributes) })
+	return p.changeAgent(id, func(now offer.Time, _ *agent) error {
+		p.recheckCalls()
+		return p.queue.SetAttributes(now, id, attributes)
+	})
 }
 
 // SetAgentActive sets whether jobs may start on an agent. Running jobs stay.

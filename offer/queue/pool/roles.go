@@ -14,8 +14,23 @@ func (p *Pool) SetWeights(ws ...role.Weight) error {
 }
 
 // SetQuota sets guarantees and limits of roles; see queue.Queue.SetQuota.
+//
+// A name such as cpu or memory, for cpus or mem, is accepted, because an agent may come that has it. As soon as an agent has the likely
+// name and none has the written one, the pool logs a warning, once for each name. That also covers [queue.Config.Quota].
 func (p *Pool) SetQuota(cs ...quota.Config) error {
-	return p.change(func(now offer.Time) error { return p.queue.SetQuota(now, cs...) })
+	var misspelt []misspelling
+	err := p.change(func(now offer.Time) error {
+		if err := p.queue.SetQuota(now, cs...); err != nil {
+			return err
+		}
+
+		misspelt = p.quotaNames.noteQuota(p.queue, cs)
+		p.recheckCalls()
+		return nil
+	})
+
+	logMisspellings(misspelt)
+	return err
 }
 
 // SetPastUse restores the result of PastUse after a restart.

@@ -29,6 +29,7 @@ type roleRow struct {
 	Reserved   map[string]float64 `json:"reserved"`
 	Guarantee  map[string]float64 `json:"guarantee"`
 	Limit      map[string]float64 `json:"limit"`
+	Excess     map[string]float64 `json:"excess,omitempty"` // what Allocated has above Limit
 	Frameworks int                `json:"frameworks"`
 	Declining  int                `json:"declining"` // frameworks without a hint that declined offers; they may wait for larger ones
 	Waiting    list[clientRow]    `json:"waiting"`   // the longest wait first
@@ -92,6 +93,7 @@ func (f *feed) roleRow(r *roleNode, users []userRow, total amounts) roleRow {
 		Reserved:    quantities(r.Reserved),
 		Guarantee:   quantities(r.Guarantee),
 		Limit:       limits(r.Limit),
+		Excess:      excess(r.Allocated, r.Limit),
 		Frameworks:  len(r.Frameworks),
 		Declining:   r.declining,
 		Waiting:     cut(r.waiting, maxClients, compareClients, func(c clientRow) clientRow { return c }),
@@ -100,6 +102,17 @@ func (f *feed) roleRow(r *roleNode, users []userRow, total amounts) roleRow {
 		Regular:     dominant(r.Allocated.Sub(r.Borrowed), total),
 		Preemptions: f.roles.preemptions[r.Role],
 	}
+}
+
+// excess returns the use above a limit. Tasks outlive a lowered limit, and under Mesos's rules a limit does not bind sub-roles.
+func excess(used resource.Quantities, limits resource.Limits) map[string]float64 {
+	above := map[string]float64{}
+	for name, limit := range limits.All() {
+		if amount := used.Get(name); amount > limit {
+			above[name] = (amount - limit).Float()
+		}
+	}
+	return above
 }
 
 func compareUsers(x, y userRow) int {

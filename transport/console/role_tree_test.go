@@ -43,6 +43,15 @@ func overviewOf(t *testing.T, q query, tenants ...tenant) overview {
 	return f.overview(q, 0)
 }
 
+func TestUseAboveALimitIsMarked(t *testing.T) {
+	rows := overviewOf(t, query{limit: defaultRows},
+		tenant{name: "eng", runs: 5, limit: "cpus:2;mem:64"}, tenant{name: "eng/web", runs: 5}, tenant{name: "ops", runs: 2, limit: "cpus:2"}).Roles.Rows
+
+	require.Equal(t, map[string]float64{"cpus": 3}, rows[0].Excess)
+	require.Empty(t, rows[1].Excess, "it has no limit")
+	require.Empty(t, rows[2].Excess, "it is at its limit")
+}
+
 func TestFairShares(t *testing.T) {
 	gold := tenant{name: "gold", weight: 3, waits: 200}
 

@@ -77,6 +77,10 @@ func TestEmbeddedPageOfAWorkerPool(t *testing.T) {
 	do(t, ctx, chromedp.Navigate(pool.Serve(console.Options{AllowChanges: true})+"/#whatif?"+question))
 	do(t, ctx, chromedp.Click("button[data-set]"), chromedp.Click("button[value=yes]"))
 	rowMatches(t, ctx, "basic", `25 %\s+50 %`)
+
+	goTo(t, ctx, "whatif", "change=quota&role=gold&limit=cpus:10")
+	do(t, ctx, chromedp.Click("button[data-set]"), chromedp.Click("button[value=yes]"))
+	rowMatches(t, ctx, "gold", "above its limit by 2 CPUs")
 }
 
 // The test only logs its times, because they depend on the machine.

@@ -63,7 +63,7 @@ const roles = (list, now, backlogs, search) => table("Roles, their shares and wh
       [h("span", { class: "figure" }, percent(r.share)),
         bar(`${r.role} uses ${percent(r.share)}; its fair share is ${percent(r.fair)}`,
           [["used", r.regular], ["borrowed", r.share - r.regular], ["offered", r.offered - r.share]], r.fair),
-        lending(r)],
+        lending(r), excess(r)],
       r.fair > 0 ? percent(r.fair) : "–",
       String(Math.round(r.weight * 1000) / 1000),
       amounts(r.allocated),
@@ -72,6 +72,12 @@ const roles = (list, now, backlogs, search) => table("Roles, their shares and wh
       clients(r, now, backlogs),
     ],
   }, ...users(r)]), search ? "There is no such role." : "No framework has subscribed yet, and no role has quota.");
+
+/** excess marks use above the role's limit. It stands below the share, because narrow screens hide the limit's column. */
+const excess = (r) => Boolean(r.excess) && h("div", {
+  class: "note excess",
+  title: "Running tasks outlive a lowered limit. Under Mesos's rules, a limit does not bind sub-roles: use --offer-rules v2.",
+}, `above its limit by ${amounts(r.excess)}`);
 
 /** lending tells what a role has borrowed, and how often its tasks were stopped. */
 const lending = (r) => Boolean(r.borrowed || r.preemptions) && h("div", { class: "note borrowed" },

@@ -13,7 +13,7 @@ import (
 	"github.com/proffer-go/proffer/offer/offertest"
 )
 
-// sloppy is the manual's supervisor, without some of its calls.
+// sloppy is a supervisor without some of its calls.
 type sloppy struct {
 	supervisor
 	bug    bug

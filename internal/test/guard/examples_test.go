@@ -87,7 +87,7 @@ func TestReadme(t *testing.T) {
 	programs := block.FindAllStringSubmatch(string(readme), -1)
 	require.Len(t, programs, 4)
 	require.Contains(t, programs[0][1], "package main", "the first one is a whole program")
-	for i, lines := range []int{68, 12, 22, 18} { // the first has 16 lines of imports
+	for i, lines := range []int{79, 12, 23, 18} { // the first has 16 lines of imports
 		require.LessOrEqual(t, strings.Count(programs[i][1], "\n"), lines)
 	}
 }

@@ -41,8 +41,8 @@ func firstProgram(t *testing.T, page string) (code, prints string) {
 	return found[1], found[2]
 }
 
-// runProgram builds a program or a file of tests outside the module, runs it, and returns its standard output.
-func runProgram(t *testing.T, code string) string {
+// runProgram builds a program or a file of tests outside the module, runs it, and returns its standard output and its log.
+func runProgram(t *testing.T, code string) (stdout, stderr string) {
 	name, build := "main.go", []string{"build"}
 	if !strings.Contains(code, "\nfunc main() {") {
 		name, build = "main_test.go", []string{"test", "-c", "-vet=off"}
@@ -65,7 +65,7 @@ func runProgram(t *testing.T, code string) string {
 	program.Stderr = &logged
 	out, err = program.Output()
 	require.NoError(t, err, "%s%s", out, &logged)
-	return string(out)
+	return string(out), logged.String()
 }
 
 func TestEachEntryBeginsWithAWholeProgram(t *testing.T) {
@@ -86,13 +86,26 @@ func TestFirstProgramsRunAsPrinted(t *testing.T) {
 			if prints == "" {
 				prints = "PASS\n"
 			}
-			require.Equal(t, prints, runProgram(t, code))
+
+			printed, logged := runProgram(t, code)
+			require.Equal(t, prints, printed)
+			require.Empty(t, logged, "a healthy program logs nothing")
 		})
 	}
 }
 
 // An edit replaces the only occurrence of a text in a program. In the new text, … stands for the old one.
 type edit struct{ old, with string }
+
+// editedProgram returns the first program of a page after some edits.
+func editedProgram(t *testing.T, page string, edits ...edit) string {
+	code, _ := firstProgram(t, page)
+	for _, e := range edits {
+		require.Equal(t, 1, strings.Count(code, e.old), "%s has changed; adapt the edit of %q", page, e.old)
+		code = strings.Replace(code, e.old, strings.Replace(e.with, "…", e.old, 1), 1)
+	}
+	return code
+}
 
 var importQuota = edit{"import (", `… "github.com/proffer-go/proffer/role/quota"`}
 
@@ -166,11 +179,10 @@ var hardships = []struct {
 
 	{"docs/frameworks.md", []edit{ // its own test loses an agent
 		importQuota,
-		{`"cpus:4;mem:1024")`, `"cpus(web):1;cpus:3;mem:1024"), offertest.WithRules(offer.DefaultRules(offer.V2))`},
-		{`"testing"`, `…; "github.com/proffer-go/proffer/offer"`},
+		{"cpus:4", "cpus(web):1;cpus:3"},
 		{"c.Scheduler(info, &supervisor{})", `limit, _ := quota.Parse("web", "", "cpus:2")
 			if err := c.Operate(msg.UpdateQuota{Configs: []quota.Config{limit}}); err != nil { t.Fatal(err) }
-			…; c.Advance(time.Second)`},
+			…`},
 	}, "PASS\n"},
 }
 
@@ -180,12 +192,8 @@ func TestFirstProgramsWithAReservationALimitAndALostAgent(t *testing.T) {
 	t.Chdir(projectRoot)
 	for _, h := range hardships {
 		t.Run(h.page, func(t *testing.T) {
-			code, _ := firstProgram(t, h.page)
-			for _, e := range h.edits {
-				require.Equal(t, 1, strings.Count(code, e.old), "%s has changed; adapt the edit of %q", h.page, e.old)
-				code = strings.Replace(code, e.old, strings.Replace(e.with, "…", e.old, 1), 1)
-			}
-			require.Contains(t, runProgram(t, code), h.prints)
+			printed, _ := runProgram(t, editedProgram(t, h.page, h.edits...))
+			require.Contains(t, printed, h.prints)
 		})
 	}
 }

@@ -1,0 +1,197 @@
+package guard_test
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/test/long"
+)
+
+// A typicalEdit is what a newcomer changes in the first program of a page.
+type typicalEdit struct {
+	page, name string
+	edit       edit
+	cause      string // a part of the output or the log; or works
+}
+
+// works means that the program prints what its page shows, and logs nothing.
+const works = ""
+
+const invalidRole = `invalid role "data science"`
+
+var typicalEdits = []typicalEdit{
+	{"README.md", "resource", edit{"cpus:1;", "cpu:1;"}, "needs cpu:1"},
+	{"README.md", "role", edit{`"sales"`, `"data science"`}, invalidRole},
+	{"README.md", "executor", edit{`ID: "idle"`, `ID: "idel"`}, `register a function as "idel"`},
+	{"README.md", "oversized", edit{"cpus:1;", "cpus:64;"}, "no agent is large enough"},
+	{"README.md", "gpu", edit{"cpus:4", "gpus:1;…"}, works},
+
+	{"docs/tutorial.md", "resource", edit{"cpus:1;", "cpu:1;"}, "lacks=cpu:1"},
+	{"docs/tutorial.md", "role", edit{`"web"`, `"data science"`}, invalidRole},
+	{"docs/tutorial.md", "executor", edit{`executor: "greeter"`, `executor: "greter"`}, `register a function as "greter"`},
+	{"docs/tutorial.md", "oversized", edit{"cpus:1;", "cpus:64;"}, "lacks=cpus:60"},
+	{"docs/tutorial.md", "gpu", edit{"cpus:4", "gpus:1;…"}, "GPUResources"},
+
+	{"docs/allocator.md", "resource", edit{"cpus:1;", "cpu:1;"}, "tasks of cpu:1; mem:128, which do not fit"},
+	{"docs/allocator.md", "role", edit{`hint("night")`, `hint("nigth")`}, "not in that role"},
+	{"docs/allocator.md", "oversized", edit{"cpus:1;", "cpus:64;"}, "tasks of cpus:64; mem:128, which do not fit"},
+	{"docs/allocator.md", "gpu", edit{"cpus:5", "gpus:1;…"}, "lacks the capability GPU_RESOURCES"},
+
+	{"docs/frameworks.md", "resource", edit{"cpus:1;", "cpu:1;"}, "compare the names and amounts"},
+	{"docs/frameworks.md", "role", edit{`{"web"}`, `{"data science"}`}, invalidRole},
+	{"docs/frameworks.md", "oversized", edit{"cpus:1;", "cpus:64;"}, "compare the names and amounts"},
+	{"docs/frameworks.md", "gpu", edit{"cpus:4", "gpus:1;…"}, "GPUResources"},
+
+	{"docs/policies.md", "resource", edit{"cpus:8", "cpu:8"}, works},
+	{"docs/policies.md", "role", edit{`"dev"`, `"data science"`}, "must not have a comma or a space"},
+	{"docs/policies.md", "gpu", edit{"cpus:8", "gpus:1;…"}, works},
+
+	{"docs/workers.md", "resource", edit{"cpus:4", "cpu:4"}, `has "cpu", but not "cpus"`},
+	{"docs/workers.md", "role", edit{`"ann"`, `"data science"`}, invalidRole},
+	{"docs/workers.md", "executor", edit{"shout.Do", `proffer.Func[string, string]("shuot").Do`}, `no worker has the function "shuot"`},
+	{"docs/workers.md", "oversized", edit{`Role: "ann"`, `…, Needs: resource.MustParse("cpus:64")`}, "no worker is large enough"},
+	{"docs/workers.md", "gpu", edit{"cpus:4", "gpus:1;…"}, works},
+
+	{"docs/gate.md", "resource", edit{"cpus:1", "cpu:1"}, "can never start: needs cpu:1"},
+	{"docs/gate.md", "oversized", edit{"cpus:1", "cpus:64"}, "can never start: needs cpus:64"},
+	{"docs/gate.md", "gpu", edit{"cpus:2", "gpus:1;…"}, works},
+
+	{"docs/queue/pool.md", "resource", edit{"cpus:1", "cpu:1"}, "can never start: needs cpu:1"},
+	{"docs/queue/pool.md", "role", edit{`"bob"}`, `"data science"}`}, invalidRole},
+	{"docs/queue/pool.md", "oversized", edit{"cpus:1", "cpus:64"}, "can never start: needs cpus:64"},
+	{"docs/queue/pool.md", "gpu", edit{"cpus:2", "gpus:1;…"}, works},
+
+	{"docs/queue/README.md", "resource", edit{"cpus:1", "cpu:1"}, "can never start: needs cpu:1"},
+	{"docs/queue/README.md", "role", edit{`"bob"`, `"data science"`}, invalidRole},
+	{"docs/queue/README.md", "oversized", edit{"cpus:1", "cpus:64"}, "can never start: needs cpus:64"},
+	{"docs/queue/README.md", "gpu", edit{"cpus:2", "gpus:1;…"}, works},
+}
+
+// code returns the edited program. Like an editor, it adds an import that the edit needs.
+func (e typicalEdit) code(t *testing.T) string {
+	const resource = `"github.com/proffer-go/proffer/resource"`
+
+	code := editedProgram(t, e.page, e.edit)
+	if strings.Contains(e.edit.with, "resource.") && !strings.Contains(code, resource) {
+		code = strings.Replace(code, "import (", "import ("+resource, 1)
+	}
+	return code
+}
+
+func TestEachEntryHasTypicalEdits(t *testing.T) {
+	t.Chdir(projectRoot)
+	for _, page := range entryPages(t) {
+		require.True(t, slices.ContainsFunc(typicalEdits, func(e typicalEdit) bool { return e.page == page }), page)
+	}
+	for _, e := range typicalEdits {
+		require.NotEmpty(t, e.code(t))
+	}
+}
+
+// After a typical edit, a first program works, or it names the cause within three minutes of virtual time.
+func TestFirstProgramsAfterATypicalEdit(t *testing.T) {
+	long.Only(t, "compiles a program for each edit")
+	t.Chdir(projectRoot)
+	binary := buildEditedPrograms(t)
+
+	for i, e := range typicalEdits {
+		t.Run(e.page+"/"+e.name, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+			defer cancel()
+
+			program := exec.CommandContext(ctx, binary, fmt.Sprintf("-test.run=^TestEdit%d$", i), "-rapid.seed=1", "-rapid.checks=5")
+			program.Dir = t.TempDir()
+			out, err := program.CombinedOutput()
+			require.NoError(t, ctx.Err(), "it spins")
+
+			if e.cause == works {
+				_, prints := firstProgram(t, e.page)
+				require.NoError(t, err, "%s", out)
+				require.Equal(t, cmp.Or(prints, "PASS\n"), string(out))
+				return
+			}
+
+			require.Contains(t, string(out), e.cause)
+			require.NotContains(t, string(out), "panic:")
+			require.Less(t, strings.Count(string(out), "\n"), 200, "it floods the log")
+		})
+	}
+}
+
+// editRunner has a test for each edited program. Its verbs are the imports and the tests.
+const editRunner = `package edited
+
+import (
+	"log"
+	"os"
+	"testing"
+	"testing/synctest"
+	"time"
+	%s
+)
+
+func inVirtualTime(t *testing.T, main func()) {
+	synctest.Test(t, func(*testing.T) {
+		time.AfterFunc(3*time.Minute, func() { log.Fatal("the program has not ended") })
+		main()
+		os.Exit(0)
+	})
+}
+
+%s`
+
+var (
+	packageClause = regexp.MustCompile(`^package \w+`)
+	testFunction  = regexp.MustCompile(`\nfunc (Test\w+)\(`)
+)
+
+// buildEditedPrograms makes one binary with a package for each edit, because linking is the slow part of a build.
+// The packages exist only in an overlay.
+func buildEditedPrograms(t *testing.T) (binary string) {
+	const folder = "internal/test/guard/edited"
+
+	dir := t.TempDir()
+	overlay := map[string]string{}
+	addFile := func(name, code string) {
+		stored := filepath.Join(dir, fmt.Sprint(len(overlay), ".go"))
+		require.NoError(t, os.WriteFile(stored, []byte(code), 0o600))
+		overlay[filepath.Join(folder, name)] = stored
+	}
+
+	var imports, tests strings.Builder
+	for i, e := range typicalEdits {
+		name := fmt.Sprint("edit", i)
+		code := packageClause.ReplaceAllString(e.code(t), "package "+name)
+		addFile(name+"/program.go", strings.Replace(code, "\nfunc main() {", "\nfunc Main() {", 1))
+
+		call := fmt.Sprintf("inVirtualTime(t, %s.Main)", name)
+		if test := testFunction.FindStringSubmatch(code); test != nil {
+			call = fmt.Sprintf("%s.%s(t)", name, test[1])
+		}
+		fmt.Fprintf(&imports, "%q\n", "github.com/proffer-go/proffer/"+folder+"/"+name)
+		fmt.Fprintf(&tests, "func TestEdit%d(t *testing.T) { %s }\n", i, call)
+	}
+	addFile("edited_test.go", fmt.Sprintf(editRunner, &imports, &tests))
+
+	overlayFile := filepath.Join(dir, "overlay.json")
+	encoded, err := json.Marshal(map[string]any{"Replace": overlay})
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(overlayFile, encoded, 0o600))
+
+	binary = filepath.Join(dir, "edited.exe")
+	out, err := exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-s", "-overlay", overlayFile, "-o", binary, "./"+folder).CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	return binary
+}

@@ -33,7 +33,7 @@ func gate(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		// Read the body before waiting: unread bodies stall HTTP/2 connections, and hide that a client has gone.
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 4<<20))
-		if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
+		if errors.As(err, new(*http.MaxBytesError)) {
 			http.Error(w, "the body exceeds 4 MiB", http.StatusRequestEntityTooLarge)
 			return
 		} else if err != nil {

@@ -185,7 +185,7 @@ func TestStoredFilesArePrivate(t *testing.T) {
 
 // With --switch-user a task runs as its framework's user. Who is not root is told that the flag cannot work.
 func TestSwitchUser(t *testing.T) {
-	s := startLocal(t, "--switch-user")
+	s := startLocal(t, "--switch-user", "--offer-rules", "mesos+hints")
 	require.NoError(t, errors.Join(os.Chmod(s.temp, 0o711), os.Chmod(filepath.Dir(s.temp), 0o711)))
 	l := subscribe(t, s.master)
 	l.launch(t, map[msg.TaskID]string{"who": `test "$(id -un)" = nobody`})

@@ -20,17 +20,25 @@ type wireOp struct {
 	Shrink    *wireShrink    `json:"shrink_volume,omitempty"`
 }
 
+// wireResources rejects resources that no agent can have, such as half a GPU.
+type wireResources struct{ resource.Resources }
+
+func (w *wireResources) UnmarshalJSON(b []byte) (err error) {
+	w.Resources, err = resource.DecodeJSON(b)
+	return err
+}
+
 type wireReserve struct {
-	Resources resource.Resources  `json:"resources"`
-	Source    *resource.Resources `json:"source,omitempty"`
+	Resources wireResources  `json:"resources"`
+	Source    *wireResources `json:"source,omitempty"`
 }
 
 type wireUnreserve struct {
-	Resources resource.Resources `json:"resources"`
+	Resources wireResources `json:"resources"`
 }
 
 type wireVolumes struct {
-	Volumes resource.Resources `json:"volumes"`
+	Volumes wireResources `json:"volumes"`
 }
 
 type wireGrow struct {
@@ -53,16 +61,16 @@ func MarshalOp(op Op) ([]byte, error) {
 	w := wireOp{Type: Name(op)}
 	switch op := op.(type) {
 	case Reserve:
-		w.Reserve = &wireReserve{Resources: op.Resources}
+		w.Reserve = &wireReserve{Resources: wireResources{op.Resources}}
 		if !op.Source.IsEmpty() {
-			w.Reserve.Source = &op.Source
+			w.Reserve.Source = &wireResources{op.Source}
 		}
 	case Unreserve:
-		w.Unreserve = &wireUnreserve{Resources: op.Resources}
+		w.Unreserve = &wireUnreserve{Resources: wireResources{op.Resources}}
 	case Create:
-		w.Create = &wireVolumes{Volumes: op.Volumes}
+		w.Create = &wireVolumes{Volumes: wireResources{op.Volumes}}
 	case Destroy:
-		w.Destroy = &wireVolumes{Volumes: op.Volumes}
+		w.Destroy = &wireVolumes{Volumes: wireResources{op.Volumes}}
 	case Resize:
 		if err := resizeToWire(&w, op); err != nil {
 			return nil, err
@@ -110,17 +118,17 @@ func UnmarshalOp(b []byte) (Op, error) {
 func (w wireOp) op() (Op, error) {
 	switch {
 	case w.Type == "RESERVE" && w.Reserve != nil:
-		op := Reserve{Resources: w.Reserve.Resources}
+		op := Reserve{Resources: w.Reserve.Resources.Resources}
 		if w.Reserve.Source != nil {
-			op.Source = *w.Reserve.Source
+			op.Source = w.Reserve.Source.Resources
 		}
 		return op, nil
 	case w.Type == "UNRESERVE" && w.Unreserve != nil:
-		return Unreserve{Resources: w.Unreserve.Resources}, nil
+		return Unreserve{Resources: w.Unreserve.Resources.Resources}, nil
 	case w.Type == "CREATE" && w.Create != nil:
-		return Create{Volumes: w.Create.Volumes}, nil
+		return Create{Volumes: w.Create.Volumes.Resources}, nil
 	case w.Type == "DESTROY" && w.Destroy != nil:
-		return Destroy{Volumes: w.Destroy.Volumes}, nil
+		return Destroy{Volumes: w.Destroy.Volumes.Resources}, nil
 	case w.Type == "GROW_VOLUME" && w.Grow != nil:
 		return w.Grow.op()
 	case w.Type == "SHRINK_VOLUME" && w.Shrink != nil:

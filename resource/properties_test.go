@@ -533,3 +533,30 @@ func TestSumAgrees(t *testing.T) {
 		}
 	})
 }
+
+func TestGeneratedPartsAreValid(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		whole := resourcetest.Resources().Draw(t, "whole").Add(resource.MustParse("gpus:4;gpus(ml):1"))
+		for _, part := range rapid.SliceOfN(resourcetest.Part(whole), 10, 10).Draw(t, "parts") {
+			for r := range part.All() {
+				require.NoError(t, r.Validate())
+			}
+		}
+	})
+}
+
+// The tag omitzero asks IsZero. It must leave out what it would without that method, or stored and sent JSON would change.
+func TestOnlyZeroValuesAreZero(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		pair := resourcetest.Pair().Draw(t, "pair")
+		rest, _ := pair[0].Sub(pair[1])
+		nothing, _ := pair[0].Sub(pair[0])
+		ranges := resourcetest.Ranges().Draw(t, "ranges").Intersect(resourcetest.Ranges().Draw(t, "other ranges"))
+		set := resourcetest.Set().Draw(t, "set").Intersect(resourcetest.Set().Draw(t, "other set"))
+		limits := resourcetest.Limits().Draw(t, "limits")
+
+		for _, v := range []interface{ IsZero() bool }{rest, nothing, rest.PersistentVolumes(), rest.ScalarQuantities(), ranges, set, limits} {
+			require.Equal(t, reflect.ValueOf(v).IsZero(), v.IsZero(), "%#v", v)
+		}
+	})
+}

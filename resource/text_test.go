@@ -329,8 +329,8 @@ func TestPredefinedNames(t *testing.T) {
 	parses(t, map[string]any{
 		"cpus:0.001": "cpus:0.001", "mem:0.5": "mem:0.5", "ports:[0-65535]": "ports:[0-65535]", "ephemeral_ports:[0-70000]": "ephemeral_ports:[0-70000]", "gpus:2.0": "gpus:2",
 	})
-	var wire resource.Resources
-	require.ErrorIs(t, wire.UnmarshalJSON([]byte(`[{"name":"gpus","type":"SCALAR","scalar":{"value":0.5}}]`)), resource.ErrPredefined)
+	_, err = resource.DecodeJSON([]byte(`[{"name":"gpus","type":"SCALAR","scalar":{"value":0.5}}]`))
+	require.ErrorIs(t, err, resource.ErrPredefined)
 }
 
 // docs/resources.md §1

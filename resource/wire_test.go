@@ -109,3 +109,19 @@ func TestCountsStayAtTheirEnd(t *testing.T) {
 	require.Equal(t, math.MaxInt-1, r.SubSaturating(collect(t, v)).Count(v))
 	require.Equal(t, "disk:64", r.Quantities().String())
 }
+
+func TestOnlyUnmarshalJSONReadsWhatNoAgentCanHave(t *testing.T) {
+	for _, text := range []string{"gpus(ml):0.5", "ports:2"} {
+		want := resource.MustParse(text, resource.ForeignNames())
+		written, err := want.MarshalJSON()
+		require.NoError(t, err)
+
+		var got resource.Resources
+		require.NoError(t, got.UnmarshalJSON(written))
+		require.Equal(t, want, got)
+
+		require.ErrorIs(t, resource.UnmarshalStored(written, &got), resource.ErrPredefined)
+		require.ErrorIs(t, got.UnmarshalText(written), resource.ErrPredefined)
+		require.ErrorIs(t, new(resource.Resource).UnmarshalJSON(written[1:len(written)-1]), resource.ErrPredefined)
+	}
+}

@@ -41,7 +41,7 @@ func TestBadDevices(t *testing.T) {
 	two := queue.Job{ID: "x", Role: "a", Needs: resource.MustParse("gpus:2"), GPUShare: 0.5}
 	require.ErrorContains(t, r.Submit(0, two), "only one of them")
 	two.GPUShare = 0
-	for _, devices := range [][][]int{{}, {{0}}, {{0, 0}}, {{0, -1}}, {{0, 1 << 30}}, {{0, 1}, {0, 1}}} {
+	for _, devices := range [][][]int{{{}}, {{0}}, {{0, 0}}, {{0, -1}}, {{0, 1 << 30}}, {{0, 1}, {0, 1}}} {
 		require.ErrorIs(t, r.RestoreStatus(0, queue.Status{Job: two, State: queue.Running, On: []offer.AgentID{"n1"}, Devices: devices}), queue.ErrJob)
 	}
 	require.Empty(t, r.Jobs())

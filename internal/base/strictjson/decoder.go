@@ -29,6 +29,8 @@ type Decoder struct {
 	LastWins bool
 	// Own decodes v if its type has a custom format, and reports whether it has. If Own is nil, json.Unmarshaler is used.
 	Own func(v reflect.Value) (bool, error)
+	// Unmarshal, if it is set, is called in place of v.UnmarshalJSON.
+	Unmarshal func(v json.Unmarshaler, text []byte) error
 	// Count is called with the new length before a list or map grows by one member. An error stops the decoding.
 	Count func(n int) error
 	// Fields overrides the names that encoding/json gives to the fields of structs.
@@ -110,7 +112,12 @@ func (d *Decoder) unmarshaler(v json.Unmarshaler) error {
 	if err != nil {
 		return err
 	}
-	err = v.UnmarshalJSON([]byte(text))
+
+	if d.Unmarshal != nil {
+		err = d.Unmarshal(v, []byte(text))
+	} else {
+		err = v.UnmarshalJSON([]byte(text))
+	}
 	if e, ok := err.(*Error); ok && e.At >= 0 {
 		e.At += d.At - len(text)
 	}

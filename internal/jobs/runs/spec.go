@@ -28,7 +28,7 @@ const (
 // spec is a [runner.Spec] as it is sent and stored. Its list may be large, so that is a text of its own: see listOf.
 type spec struct{ runner.Spec }
 
-// UnmarshalJSON also accepts needs that no agent could have, such as ports:2.
+// UnmarshalJSON also accepts needs that no agent could have, such as ports:2, and stored names with invisible characters.
 func (s *spec) UnmarshalJSON(text []byte) (err error) {
 	var fields struct {
 		runner.Spec

@@ -1,0 +1,92 @@
+weights: {}
+quota: {}
+agent:
+    id: m
+    hostname: ""
+    region: ""
+    zone: ""
+    total: cpus:8;gpus(ml):2
+    attributes: rack:r1
+    used: []
+    inactive: false
+    window:
+        start: 0
+        duration: 0s
+    new: false
+jobs:
+    - job:
+        id: build
+        role: web
+        needs: cpus:1
+        count: 1
+        takes: 0s
+        priority: 0
+        constraints: []
+        gpushare: 0
+        protected: false
+        prefer: []
+        key: ""
+        keylimit: 0
+        hold: false
+        hosts: []
+        apart: false
+        data: null
+        semaphore: ""
+        semaphorelimit: 0
+      state: 1
+      attempt: 1
+      "on":
+        - m
+      devices: []
+      submitted: 0
+      started: 0
+      for: ""
+      ending: 0
+      finished: []
+      number: 1
+      lost: 0s
+      yieldedto: []
+      reserved:
+        m: ""
+      submission: 0
+    - job:
+        id: elsewhere
+        role: web
+        needs: cpus:1
+        count: 1
+        takes: 0s
+        priority: 0
+        constraints:
+            - attributes:
+                - by: 0
+                  name: rack
+                  is: 3
+                  value: r2
+              atleast: ""
+              reservedonly: false
+              norevocable: false
+        gpushare: 0
+        protected: false
+        prefer: []
+        key: ""
+        keylimit: 0
+        hold: false
+        hosts: []
+        apart: false
+        data: null
+        semaphore: ""
+        semaphorelimit: 0
+      state: 0
+      attempt: 0
+      "on": []
+      devices: []
+      submitted: 0
+      started: 0
+      for: ""
+      ending: 0
+      finished: []
+      number: 2
+      lost: 0s
+      yieldedto: []
+      reserved: {}
+      submission: 0

@@ -120,10 +120,7 @@ func (s *Spec) suitableAgents(all master.AgentsResult) (ids []offer.AgentID) {
 		total = total.AllocatableTo(s.Role)
 		suits := total.ContainsQuantities(amounts) && s.hasPort(total) && (len(s.attributes()) == 0 || err == nil &&
 			match.Allows(offer.AgentSpec{Hostname: a.Hostname, Region: a.Domain.Region, Zone: a.Domain.Zone, Attributes: a.Attributes}))
-		for v := range s.Needs.PersistentVolumes().Items() {
-			suits = suits && !total.Filter(func(r resource.Resource) bool { return r.IsPersistentVolume() && r.Disk.Persistence.ID == v.VolumeID() }).IsEmpty()
-		}
-		if suits {
+		if suits && s.HasVolumesIn(total) {
 			ids = append(ids, a.ID)
 		}
 	}
@@ -136,4 +133,15 @@ func (s *Spec) suitableAgents(all master.AgentsResult) (ids []offer.AgentID) {
 		add(a.Info, a.Info.Resources)
 	}
 	return ids
+}
+
+// HasVolumesIn reports whether an agent's resources have a volume for each that a command needs.
+func (s *Spec) HasVolumesIn(total resource.Resources) bool {
+	for v := range s.Needs.PersistentVolumes().Items() {
+		hasID := func(r resource.Resource) bool { return r.Disk.Persistence.ID == v.VolumeID() }
+		if total.PersistentVolumes().AllocatableTo(s.Role).Filter(hasID).IsEmpty() {
+			return false
+		}
+	}
+	return true
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/proffer-go/proffer/internal/jobs/accounting"
 	"github.com/proffer-go/proffer/internal/jobs/runner"
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
@@ -30,6 +31,7 @@ type run struct {
 	framework *ownerFramework
 	place     int // among the runs of its framework
 	peak      accounting.Peak
+	nodes     map[offer.AgentID]msg.Node // of the agents with its volumes; see home
 
 	fates    []Fate
 	numbers  map[Fate]int32 // of fates; nil until it is needed

@@ -102,6 +102,7 @@ func NewService(cfg Config, data map[string][]byte) (*Service, error) {
 		r.undoUnsentLaunches()
 	}
 	s.loadPeaks(data)
+	s.loadNodes(data)
 	return s, nil
 }
 
@@ -129,7 +130,7 @@ func (s *Service) Write() (commits [][]registry.Op, done func()) {
 	}
 }
 
-// Tick opens sessions, follows changes of rights, and forgets old runs. Call it every second, until Close.
+// Tick opens sessions, follows changes of rights and of agents' ids, and forgets old runs. Call it every second, until Close.
 func (s *Service) Tick() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -141,6 +142,7 @@ func (s *Service) Tick() {
 			fw.close(!s.hasSetAside(fw.id))
 		case fw.session != nil:
 			fw.checkRights()
+			fw.session.checkHomes()
 			if fw.session.scheduler.Crowded {
 				fw.limitQueue()
 			}
@@ -213,6 +215,7 @@ func (s *Service) forgetIfOlder(r *run, oldest time.Time) bool {
 	}
 	r.framework.used = r.framework.used.plus(-1, r.charged)
 	s.removePeak(r)
+	s.removeNodes(r)
 	delete(s.runs, r.id)
 	delete(s.retries, r.RetryOf)
 	delete(s.byKey, [2]string{r.Owner.account(), r.Key})

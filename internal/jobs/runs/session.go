@@ -18,6 +18,9 @@ type session struct {
 	driver    gatedDriver
 	suffix    string // of the ids of the tasks that it launches
 	begun     bool   // it has subscribed
+
+	checkingHomes bool // checkHomes waits for its answer
+	nextHomeCheck offer.Time
 }
 
 func (x *session) do(f func()) {

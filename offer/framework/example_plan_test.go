@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -19,7 +20,22 @@ type database struct {
 	server   msg.TaskID // empty while there is no server
 	launches int
 	home     string // the machine with the data; a real scheduler stores it
+	hasData  bool   // a server has run; store that, too
 }
+
+// hint asks for an offer while no server runs.
+func (s *database) hint(d framework.Driver) {
+	shape := offer.Shape{Unit: resource.MustParse("cpus:2;ports:[1-1];disk:100").Quantities()} // any one port
+	if s.hasData {
+		shape = offer.Shape{Unit: resource.MustParse("cpus:2;ports:[1-1]").Quantities(), Volumes: []string{"data"}}
+	}
+	if s.server == "" {
+		shape.Count = 1
+	}
+	d.SetHint("db", &offer.Hint{Shapes: []offer.Shape{shape}})
+}
+
+func (s *database) Registered(d framework.Driver, _ offer.FrameworkID, _ msg.MasterInfo) { s.hint(d) }
 
 // Reregistered asks for the states of its tasks, because updates can get lost with a connection.
 func (*database) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcile() }
@@ -30,10 +46,15 @@ func (s *database) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 		p := framework.Plan(d, o)
 		if s.server == "" && (s.home == "" || s.home == o.Hostname) {
 			id := msg.TaskID(fmt.Sprint("server-", s.launches+1))
-			task := msg.TaskInfo{ID: id, Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "servers"},
+			task := msg.TaskInfo{ID: id, Resources: resource.MustParse("cpus:2"), Executor: &msg.ExecutorInfo{ID: "servers"},
 				Data: fmt.Append(nil, "port ", p.Port())}
-			if p.Launch(task, framework.Volume{ID: "data", MiB: 100}) {
+			volume := framework.Volume{ID: "data", MiB: 100}
+			if s.hasData {
+				volume.MiB = 0 // never start again on an empty volume
+			}
+			if p.LaunchReserved(task, volume) {
 				s.server, s.launches, s.home = id, s.launches+1, o.Hostname
+				s.hint(d)
 			}
 		}
 		if err := p.Answer(); err != nil {
@@ -42,10 +63,12 @@ func (s *database) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	}
 }
 
-func (s *database) StatusUpdate(_ framework.Driver, t msg.TaskStatus) {
+func (s *database) StatusUpdate(d framework.Driver, t msg.TaskStatus) {
 	fmt.Println(t.Task, t.State)
+	s.hasData = s.hasData || t.State == msg.TaskRunning
 	if t.Task == s.server && t.State.Terminal() {
 		s.server = ""
+		s.hint(d)
 	}
 }
 
@@ -56,7 +79,7 @@ func (server) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 	d.SendStatus(msg.TaskStatus{Task: t.ID, State: msg.TaskRunning})
 }
 
-// One answer reserves disk, makes a volume of it, and starts a task with the volume and a port. The rest is offered again after 5 seconds.
+// One answer reserves cpus, a port and disk, makes a volume of the disk, and starts a task with them.
 func ExamplePlan() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
@@ -67,7 +90,6 @@ func ExamplePlan() {
 	c.AddScheduler(info, &database{})
 	c.Advance(10 * time.Second)
 	// Output:
-	// offered cpus:2; disk:500; ports:[80-89]
+	// offered cpus:2; disk:100; ports:[80-80]
 	// server-1 TASK_RUNNING
-	// offered cpus:1; disk:400; ports:[81-89]
 }

@@ -17,6 +17,9 @@ type OperationHandler interface {
 // InverseOfferHandler is an optional interface of a [Scheduler] that can leave agents before their maintenance.
 // A Scheduler without it does not answer inverse offers. The master never
 // enforces them. Each method is also called if the scheduler lacks the other.
+//
+// A hint does not exclude agents with planned maintenance. If you decline their offers, list them in offer.Shape.Avoid. Otherwise the
+// master may keep room for your tasks there, and they wait much longer.
 type InverseOfferHandler interface {
 	// InverseOffers asks the framework to leave agents. Answer with AcceptInverseOffers or DeclineInverseOffers.
 	//

@@ -124,3 +124,47 @@ func TestDatabaseOfTheManualReturnsToItsData(t *testing.T) {
 	c.Advance(10 * time.Second)
 	require.Equal(t, home, c.Task("server-3").Agent)
 }
+
+func TestDatabaseOfTheManualRestartsBesideABacklog(t *testing.T) {
+	defer func(out *os.File) { os.Stdout = out }(os.Stdout)
+	os.Stdout = nil // the example prints
+
+	for _, rules := range []offer.Rules{offer.DefaultRules(offer.V2), offer.StrictDRF()} {
+		c := offertest.New(t, offertest.WithAgents(4, "cpus:8;mem:16384;disk:1000;ports:[80-89]"), offertest.WithRules(rules),
+			offertest.WithTasks(func(task *offertest.Task) {
+				if task.Info.ID == "server-1" {
+					task.Fail("it fails before it has data")
+					return
+				}
+				task.Running() // the competitor's tasks never end, so only the reservation helps
+			}))
+		db := &database{}
+		c.Scheduler(inRole("db"), db)
+
+		launched := 0
+		competitor := c.Scheduler(inRole("batch"), &planning{plan: func(p *framework.Planner) {
+			for p.Launch(needing(launched, "cpus:1;mem:512")) {
+				launched++
+			}
+		}})
+		require.NoError(t, competitor.SetHint("batch", &offer.Hint{Unit: resource.MustParse("cpus:1;mem:512").Quantities(), Count: 1_000_000}))
+		c.Advance(time.Minute)
+		home := c.Task("server-2").Agent
+
+		for i := range 4 {
+			if i == 2 {
+				c.StopAgent(home)
+				c.Advance(time.Minute)
+				c.RestartAgent(home)
+			} else {
+				c.Fail(db.server, "a crash")
+			}
+
+			c.Advance(10 * time.Second)
+			require.Equal(t, home, c.Task(msg.TaskID(fmt.Sprint("server-", 3+i))).Agent)
+			require.Equal(t, resource.MustParse("cpus:2;disk:100;ports:[1-1]").Quantities().String(), totalOf(c).Reserved().Quantities().String())
+			c.Advance(2 * time.Minute)
+			require.Len(t, c.Tasks(), 1+30, "the competitor has all other cpus")
+		}
+	}
+}

@@ -54,7 +54,8 @@ func Reserve(r resource.Resources) Operation {
 	return Operation{Do: Change{reservation.Reserve{Resources: r}}}
 }
 
-// Unreserve returns an operation that removes the last reservation from r.
+// Unreserve returns an operation that removes the last reservation from r. It fails if r has a volume, even after Destroy:
+// name the plain disk instead, as framework.Release does.
 func Unreserve(r resource.Resources) Operation {
 	return Operation{Do: Change{reservation.Unreserve{Resources: r}}}
 }

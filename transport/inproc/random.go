@@ -78,7 +78,8 @@ func (g *generator) fault() Fault {
 	case Destroy, KillExecutor, Reboot, StopAgent, Unkillable:
 		f.A = pick(g, g.Agents)
 	case Maintenance:
-		f.A, f.By = pick(g, g.Agents), 2*time.Minute+g.within(8*time.Minute)
+		f.A = pick(g, g.Agents)
+		f.By = 2*time.Minute+g.within(8*time.Minute)
 	case Clock:
 		f.A, f.By = g.mortal(), g.within(4*time.Minute)
 	case Blind:

@@ -3,8 +3,11 @@ package guard_test
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
+	"go/ast"
+	"go/format"
+	"go/parser"
+	"go/token"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -102,7 +105,7 @@ func TestEachEntryHasTypicalEdits(t *testing.T) {
 
 // After a typical edit, a first program works, or it names the cause within three minutes of virtual time.
 func TestFirstProgramsAfterATypicalEdit(t *testing.T) {
-	long.Only(t, "compiles a program for each edit")
+	long.Only(t, "builds the edited programs")
 	t.Chdir(projectRoot)
 	binary := buildEditedPrograms(t)
 
@@ -111,7 +114,7 @@ func TestFirstProgramsAfterATypicalEdit(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 			defer cancel()
 
-			program := exec.CommandContext(ctx, binary, fmt.Sprintf("-test.run=^TestEdit%d$", i), "-rapid.seed=1", "-rapid.checks=5")
+			program := exec.CommandContext(ctx, binary, fmt.Sprintf("-test.run=_%d$", i), "-rapid.seed=1", "-rapid.checks=5")
 			program.Dir = t.TempDir()
 			out, err := program.CombinedOutput()
 			require.NoError(t, ctx.Err(), "it spins")
@@ -130,7 +133,7 @@ func TestFirstProgramsAfterATypicalEdit(t *testing.T) {
 	}
 }
 
-// editRunner has a test for each edited program. Its verbs are the imports and the tests.
+// editRunner runs the main function of an edited program.
 const editRunner = `package edited
 
 import (
@@ -139,7 +142,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-	%s
 )
 
 func inVirtualTime(t *testing.T, main func()) {
@@ -149,49 +151,56 @@ func inVirtualTime(t *testing.T, main func()) {
 		os.Exit(0)
 	})
 }
+`
 
-%s`
-
-var (
-	packageClause = regexp.MustCompile(`^package \w+`)
-	testFunction  = regexp.MustCompile(`\nfunc (Test\w+)\(`)
-)
-
-// buildEditedPrograms makes one binary with a package for each edit, because linking is the slow part of a build.
-// The packages exist only in an overlay.
+// buildEditedPrograms makes one test binary, in which the tests of edit i end with _i. All edits share a package, because each
+// package would take a second to compile, and each binary longer to link.
 func buildEditedPrograms(t *testing.T) (binary string) {
-	const folder = "internal/test/guard/edited"
+	runner := editRunner
+	var sources []string
+	for i, e := range typicalEdits {
+		code := e.code(t)
+		sources = append(sources, withSuffix(t, code, fmt.Sprint("_", i)))
+		if strings.Contains(code, "\nfunc main() {") {
+			runner += fmt.Sprintf("func TestProgram_%d(t *testing.T) { inVirtualTime(t, main_%[1]d) }\n", i)
+		}
+	}
 
 	dir := t.TempDir()
-	overlay := map[string]string{}
-	addFile := func(name, code string) {
-		stored := filepath.Join(dir, fmt.Sprint(len(overlay), ".go"))
-		require.NoError(t, os.WriteFile(stored, []byte(code), 0o600))
-		overlay[filepath.Join(folder, name)] = stored
-	}
-
-	var imports, tests strings.Builder
-	for i, e := range typicalEdits {
-		name := fmt.Sprint("edit", i)
-		code := packageClause.ReplaceAllString(e.code(t), "package "+name)
-		addFile(name+"/program.go", strings.Replace(code, "\nfunc main() {", "\nfunc Main() {", 1))
-
-		call := fmt.Sprintf("inVirtualTime(t, %s.Main)", name)
-		if test := testFunction.FindStringSubmatch(code); test != nil {
-			call = fmt.Sprintf("%s.%s(t)", name, test[1])
-		}
-		fmt.Fprintf(&imports, "%q\n", "github.com/proffer-go/proffer/"+folder+"/"+name)
-		fmt.Fprintf(&tests, "func TestEdit%d(t *testing.T) { %s }\n", i, call)
-	}
-	addFile("edited_test.go", fmt.Sprintf(editRunner, &imports, &tests))
-
-	overlayFile := filepath.Join(dir, "overlay.json")
-	encoded, err := json.Marshal(map[string]any{"Replace": overlay})
-	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(overlayFile, encoded, 0o600))
-
 	binary = filepath.Join(dir, "edited.exe")
-	out, err := exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-s", "-overlay", overlayFile, "-o", binary, "./"+folder).CombinedOutput()
+	args := []string{"test", "-c", "-vet=off", "-gcflags=-N -l", "-ldflags=-s", "-o", binary}
+	for i, code := range append(sources, runner) {
+		name := filepath.Join(dir, fmt.Sprintf("edit%d_test.go", i))
+		require.NoError(t, os.WriteFile(name, []byte(code), 0o600))
+		args = append(args, name)
+	}
+
+	out, err := exec.Command("go", args...).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	return binary
+}
+
+var declaration = regexp.MustCompile(`(?m)^(?:func|type|var|const) (\w+)`)
+
+// withSuffix moves a file to package edited, and appends a suffix to its top-level names.
+func withSuffix(t *testing.T, code, suffix string) string {
+	declared := map[string]bool{}
+	for _, found := range declaration.FindAllStringSubmatch(code, -1) {
+		declared[found[1]] = true
+	}
+
+	positions := token.NewFileSet()
+	file, err := parser.ParseFile(positions, "", code, 0)
+	require.NoError(t, err)
+
+	for node := range ast.Preorder(file) {
+		if name, ok := node.(*ast.Ident); ok && declared[name.Name] {
+			name.Name += suffix
+		}
+	}
+	file.Name.Name = "edited"
+
+	var renamed strings.Builder
+	require.NoError(t, format.Node(&renamed, positions, file))
+	return renamed.String()
 }

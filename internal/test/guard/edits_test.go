@@ -61,6 +61,12 @@ var typicalEdits = []typicalEdit{
 	{"docs/policies.md", "role", edit{`"dev"`, `"data science"`}, "must not have a comma or a space"},
 	{"docs/policies.md", "gpu", edit{"cpus:8", "gpus:1;…"}, works},
 
+	{"docs/replicas.md", "resource", edit{"cpus:2", "cpu:2"}, "cpu:2"},
+	{"docs/replicas.md", "role", edit{"Count:", `Role: "data science", …`}, invalidRole},
+	{"docs/replicas.md", "executor", edit{`ID: "node"`, `ID: "ndoe"`}, `register a function as "ndoe"`},
+	{"docs/replicas.md", "oversized", edit{"cpus:2", "cpus:64"}, "no agent is large enough"},
+	{"docs/replicas.md", "gpu", edit{"cpus:4", "gpus:1;…"}, "GPUResources"},
+
 	{"docs/workers.md", "resource", edit{"cpus:4", "cpu:4"}, `has "cpu", but not "cpus"`},
 	{"docs/workers.md", "role", edit{`"ann"`, `"data science"`}, invalidRole},
 	{"docs/workers.md", "executor", edit{"shout.Do", `proffer.Func[string, string]("shuot").Do`}, `no worker has the function "shuot"`},
@@ -116,6 +122,7 @@ func TestFirstProgramsAfterATypicalEdit(t *testing.T) {
 
 			program := exec.CommandContext(ctx, binary, fmt.Sprintf("-test.run=_%d$", i), "-rapid.seed=1", "-rapid.checks=5")
 			program.Dir = t.TempDir()
+			program.Env = append(program.Environ(), "TMPDIR="+program.Dir) // log.Fatal skips a program's own clean-up
 			out, err := program.CombinedOutput()
 			require.NoError(t, ctx.Err(), "it spins")
 

@@ -106,7 +106,7 @@ func TestStuckCallsAreLoggedAfterAMinute(t *testing.T) {
 		}
 		p.logsWithin(25 * time.Second)
 
-		ended := make(chan error)
+		ended := make(chan error, 2)
 		for range 2 {
 			go func() { ended <- p.call("ann", "cpus:8", time.Hour) }()
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/proffer-go/proffer/offer/queue/batch"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
 	"github.com/proffer-go/proffer/transport/console"
 	"github.com/proffer-go/proffer/transport/host"
 	"github.com/proffer-go/proffer/transport/inproc"
@@ -79,6 +80,17 @@ func (p *Pool) Call(tenant role.Name, calls int) {
 	for range calls {
 		task := msg.TaskInfo{Executor: &msg.ExecutorInfo{ID: "e1", Name: "resize"}}
 		p.running.Go(func() { _, _ = p.jobs.Do(p.t.Context(), job, task) })
+	}
+}
+
+// Limit sets a tenant's limit, even below what it uses.
+func (p *Pool) Limit(tenant role.Name, limit string) {
+	config, err := quota.Parse(string(tenant), "", limit)
+	if err == nil {
+		err = p.master.Operate(p.t.Context(), "", msg.UpdateQuota{Configs: []quota.Config{config}, Force: true})
+	}
+	if err != nil {
+		p.t.Fatal(err)
 	}
 }
 

@@ -78,8 +78,7 @@ func TestEmbeddedPageOfAWorkerPool(t *testing.T) {
 	do(t, ctx, chromedp.Click("button[data-set]"), chromedp.Click("button[value=yes]"))
 	rowMatches(t, ctx, "basic", `25 %\s+50 %`)
 
-	goTo(t, ctx, "whatif", "change=quota&role=gold&limit=cpus:10")
-	do(t, ctx, chromedp.Click("button[data-set]"), chromedp.Click("button[value=yes]"))
+	pool.Limit("gold", "cpus:10")
 	rowMatches(t, ctx, "gold", "above its limit by 2 CPUs")
 }
 

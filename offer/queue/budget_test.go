@@ -112,3 +112,34 @@ func TestADeferredJobStartsAtLast(t *testing.T) {
 	}
 	require.Greater(t, waited, 1000, "it was deferred")
 }
+
+// Each job for all cpus waits for a slow job of the other role, while the rest of the agent idles.
+func TestPropertyTurnsOfWideJobsObeyTheBudget(t *testing.T) {
+	eachSeed(t, 20, 2, func(seed uint64) {
+		const steps = 1500
+		r := rand.New(rand.NewPCG(seed, 81))
+		cpus := 6 + r.IntN(5)
+		f := newFloor(t, queue.Config{}, fmt.Sprint("cpus:", cpus))
+
+		var slow queue.JobID
+		busy, wideJobs := 0, 0
+		for range steps {
+			for f.waiting["small"] < cpus {
+				f.add(1, "small", 1, time.Duration(1+r.IntN(3))*time.Second)
+			}
+			if _, exists := f.Status(slow); !exists {
+				slow = f.add(1, "small", 1, time.Duration(20+r.IntN(40))*time.Second)
+			}
+			if f.waiting["wide"]+f.cpus("wide") == 0 {
+				f.add(1, "wide", cpus, time.Second)
+				wideJobs++
+			}
+
+			f.pass(time.Second)
+			busy += f.cpus("small") + f.cpus("wide")
+		}
+
+		require.Greater(t, float64(busy)/float64(cpus*steps), .7, "seed %d", seed)
+		require.Greater(t, wideJobs, 8, "seed %d", seed)
+	})
+}

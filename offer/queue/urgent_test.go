@@ -10,6 +10,7 @@ import (
 
 	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/role/quota"
 )
 
 // Room is kept for an ordinary job. Then an urgent one comes, and room comes free, both before the next Poll.
@@ -51,4 +52,42 @@ func TestPropertyAJobWithKeptRoomPassesNoUrgentOne(t *testing.T) {
 			running = append(running[freed:], started...)
 		}
 	}
+}
+
+// No job has an estimate. The urgent one waits for an agent, or for its role's limit.
+func TestPropertyUrgentWideJobStartsAsRunningJobsEnd(t *testing.T) {
+	random := long.Rand(t)
+	for round := range long.Or(t, 200, 10) {
+		var cfg queue.Config
+		if round%2 == 1 {
+			cfg.Quota = []quota.Config{quotaOf("ann", "", "cpus:4")}
+		}
+		f := newFloor(t, cfg, slices.Repeat([]string{"cpus:4"}, 2+random.IntN(2))...)
+
+		refill := func(int) { f.keepBusy(random, 12, "ann", 1) }
+		for minute := range 100 {
+			refill(minute)
+			f.pass(time.Minute)
+		}
+
+		lastEnd := f.now
+		for _, id := range f.running {
+			lastEnd = max(lastEnd, f.began[id].Add(f.runs[id]))
+		}
+
+		urgent := f.add(1, "ann", 4, time.Minute, priority(9))
+		f.minutesUntilStart(urgent, refill)
+		require.LessOrEqual(t, f.began[urgent], lastEnd, "round %d", round)
+	}
+}
+
+func TestUrgentWideJobLeavesOtherAgentsInUse(t *testing.T) {
+	f := newFloor(t, queue.Config{}, "cpus:4", "cpus:4")
+	f.add(2, "ann", 3, time.Hour)
+	f.settle()
+
+	f.add(1, "ann", 4, time.Minute, priority(9))
+	f.add(5, "ann", 1, time.Hour)
+	f.settle()
+	require.Equal(t, 7, f.cpus("ann"))
 }

@@ -73,3 +73,41 @@ func TestEachJobOfABurstGetsItsPreferredWorker(t *testing.T) {
 		require.Equal(t, c.workers[i], o.on)
 	}
 }
+
+// The jobs follow each other because of their caller, a key or a semaphore.
+func TestSerialJobsShareOneExecutor(t *testing.T) {
+	for callers, serialize := range map[int]func(*order){
+		1: func(*order) {},
+		2: func(o *order) { o.Key = "account" },
+		3: func(o *order) { o.Semaphore, o.SemaphoreLimit = "vendor", 1 },
+	} {
+		c := newContest(t, 1, offertest.WithAgents(4, "cpus:4;mem:8192"))
+		jobs := c.scheduler(queue.Config{}, "ann", "bob")
+		c.backlog(jobs, "ann", callers, withModel, serialize)
+		c.play(2 * time.Minute)
+
+		gang := c.submit(jobs, "bob", func(o *order) { o.add("mem:7000"); o.Count = 3 })
+		c.play(time.Second)
+		require.Len(t, gang.starts, 3, "%d callers: %s", callers, jobs.Explain(gang.ID))
+	}
+}
+
+// Each job fills a worker, so the next one needs a new executor.
+func TestNewExecutorStartsSoon(t *testing.T) {
+	for holds, bound := range map[string]time.Duration{"mem:6000": 100 * time.Millisecond, "": 0} {
+		c := newContest(t, 1, offertest.WithAgents(3, "cpus:1;mem:8192"))
+		jobs := c.scheduler(queue.Config{}, "ann")
+		c.play(5 * time.Second)
+
+		var waits []time.Duration
+		for range c.workers {
+			submitted := c.Elapsed()
+			o := c.submit(jobs, "ann", endless, func(o *order) { o.useExecutor("resident", holds) })
+			c.play(5 * time.Second)
+
+			require.NotEmpty(t, o.starts)
+			waits = append(waits, o.starts[0]-submitted)
+		}
+		require.LessOrEqual(t, max(waits[1], waits[2]), waits[0]+bound, holds)
+	}
+}

@@ -345,65 +345,155 @@ func TestSemaphoresInRandomHistories(t *testing.T) {
 	}
 }
 
-// missThrice returns a large job for which the only slot is now kept. It has waited for its agent three times, and the last job there stays.
-func missThrice(t *testing.T, search time.Duration) (r *slotRig, large, inItsWay *slotJob) {
-	r = newSlotRig(t, queue.Config{Behind: queue.Pass}, "m1", "m2")
-	occupy := func() {
-		inItsWay = r.submit(slotJob{Job: queue.Job{Role: "plain", Hosts: []offer.AgentID{"m1"}}, cpus: 1, runs: 1000 * time.Hour})
-		r.poll()
-	}
-	occupy()
+// outlasting is a run time that no test reaches.
+const outlasting = 1000 * time.Hour
 
-	spec := vendorJob("large", 1, time.Second)
-	spec.cpus, spec.Hosts = slotAgentSize, []offer.AgentID{"m1"}
-	large = r.submit(spec)
+// blockedRig has large jobs that need all of m1, where another job stays. Small jobs on m2 hold all slots.
+type blockedRig struct {
+	*slotRig
+	large, small slotJob // patterns
+	inTheWay     *slotJob
+	holders      []*slotJob
+}
+
+func newBlockedRig(t *testing.T, slots int) *blockedRig {
+	r := &blockedRig{slotRig: newSlotRig(t, queue.Config{Behind: queue.Pass}, "m1", "m2")}
+	r.occupy()
+
+	r.large = vendorJob("large", slots, time.Minute)
+	r.large.cpus, r.large.Hosts = slotAgentSize, []offer.AgentID{"m1"}
+	r.flood(2*slots, r.large)
 	r.poll()
 
-	spec = vendorJob("small", 1, 1000*time.Hour)
-	spec.Hosts = []offer.AgentID{"m2"}
-	for range 3 {
-		small := r.submit(spec)
-		r.pass(search)
-		require.NotEmpty(t, small.on)
-
-		r.cancel(inItsWay)
-		r.poll()
-		occupy()
-		r.cancel(small)
-		r.poll()
+	r.small = vendorJob("small", slots, outlasting)
+	r.small.Hosts = []offer.AgentID{"m2"}
+	for range slots {
+		r.holders = append(r.holders, r.submit(r.small))
 	}
-	return r, large, inItsWay
+	r.poll()
+	return r
+}
+
+func (r *blockedRig) occupy() {
+	r.inTheWay = r.submit(slotJob{Job: queue.Job{Role: "plain", Hosts: []offer.AgentID{"m1"}}, cpus: 1, runs: outlasting})
+	r.poll()
+}
+
+// miss frees m1 for a moment.
+func (r *blockedRig) miss() {
+	r.cancel(r.inTheWay)
+	r.poll()
+	r.occupy()
+}
+
+// reopen frees all slots while only large jobs wait. Then the small jobs return.
+func (r *blockedRig) reopen() {
+	for _, j := range r.holders {
+		r.cancel(j)
+	}
+	r.poll()
+
+	r.flood(len(r.holders), r.small)
+	r.poll()
 }
 
 func TestSlotIsKeptForALargeJob(t *testing.T) {
-	r, large, inItsWay := missThrice(t, time.Minute)
-	small := r.submit(vendorJob("small", 1, time.Hour))
+	r := newBlockedRig(t, 1)
+	r.miss()
+	r.reopen()
 	r.pass(time.Minute)
-	require.Contains(t, r.q.Explain(small.ID), `semaphore "vendor"`)
+	require.Contains(t, r.q.Explain(r.jobs[len(r.jobs)-1].ID), `semaphore "vendor"`)
 
-	r.cancel(inItsWay)
+	r.cancel(r.inTheWay)
 	r.poll()
-	require.NotEmpty(t, large.on)
+	require.Zero(t, r.free["m1"])
 }
 
-func TestKeptSlotHasATimeBound(t *testing.T) {
-	for search, bound := range map[time.Duration]time.Duration{time.Second: 10 * time.Second, time.Minute: 2 * time.Minute, 5 * time.Hour: time.Hour} {
-		r, _, _ := missThrice(t, search)
-		small := r.submit(vendorJob("small", 1, time.Hour))
-		r.pass(bound - 1)
-		require.Empty(t, small.on)
+func TestNoSlotIsKeptBeforeAMiss(t *testing.T) {
+	r := newBlockedRig(t, 4)
+	r.reopen()
+	require.Zero(t, r.freeSlots("vendor"))
+}
 
-		r.pass(2)
-		require.NotEmpty(t, small.on)
+func TestOnlyAShareIsKeptAndOnlyForAnHour(t *testing.T) {
+	for slots, share := range map[int]int{1: 1, 2: 1, 4: 2} {
+		r := newBlockedRig(t, slots)
+		r.miss()
+		r.inTheWay.Takes = outlasting // so it is expected to end
+		r.update(r.inTheWay)
+
+		r.reopen()
+		r.pass(time.Hour - 1)
+		require.Equal(t, share, r.freeSlots("vendor"))
+
+		r.pass(1)
+		require.Zero(t, r.freeSlots("vendor"))
+
+		r.pass(time.Minute)
+		r.end(r.jobs[len(r.jobs)-1])
+		r.poll()
+		require.Zero(t, r.freeSlots("vendor"), "another hour needs another miss")
 	}
 }
 
-func TestNoSlotIsKeptForAJobWhoseAgentHasGone(t *testing.T) {
-	r, _, _ := missThrice(t, time.Minute)
-	small := r.submit(vendorJob("small", 1, time.Hour))
-	r.both(func(q *queue.Queue) error { return q.RemoveAgent(r.now, "m1") })
+func TestNoSlotIsKeptIfWaitingCannotHelp(t *testing.T) {
+	for name, change := range map[string]func(*blockedRig){
+		"its agent has gone": func(r *blockedRig) {
+			r.both(func(q *queue.Queue) error { return q.RemoveAgent(r.now, "m1") })
+		},
+		"its role has a limit": func(r *blockedRig) {
+			r.both(func(q *queue.Queue) error { return q.SetQuota(r.now, quotaOf("large", "", "cpus:2")) })
+		},
+		"its own jobs fill the agent": func(r *blockedRig) { r.cancel(r.inTheWay) },
+	} {
+		r := newBlockedRig(t, 4)
+		r.miss()
+		r.reopen()
+		require.Equal(t, 2, r.freeSlots("vendor"))
+
+		change(r)
+		r.poll()
+		require.Zero(t, r.freeSlots("vendor"), name)
+	}
+}
+
+func TestNoSlotIsKeptBehindALastingJob(t *testing.T) {
+	r := newBlockedRig(t, 4)
+	r.miss()
+	r.pass(10 * time.Minute)
+	r.reopen()
+	r.pass(55 * time.Minute) // after an hour, a job without an estimate counts as lasting
+
+	r.submit(r.small)
 	r.poll()
-	require.NotEmpty(t, small.on)
+	require.Zero(t, r.freeSlots("vendor"))
+}
+
+// A third tenant needs no slot, and keeps all agents busy.
+func TestPropertyLargeJobsGetTheirShareOfSlots(t *testing.T) {
+	eachSeed(t, 20, 1, func(seed uint64) {
+		const span = 200 * time.Second
+		rng := rand.New(rand.NewPCG(seed, 2))
+		about := func(d time.Duration) time.Duration { return d/2 + time.Duration(rng.Int64N(int64(d))) }
+
+		r := newSlotRig(t, queue.Config{Weights: []role.Weight{{Role: "ann", Weight: 3}}}, "m1", "m2", "m3", "m4", "m5")
+		for range 25 {
+			r.flood(1, slotJob{Job: queue.Job{Role: "cy"}, cpus: 1, runs: about(20 * time.Second)})
+		}
+		for i, tenant := range []role.Name{"bob", "ann"} {
+			for range 8 {
+				j := vendorJob(tenant, 4, about(4*time.Second))
+				j.cpus += i * (2 + int(seed%2))
+				r.flood(1, j)
+			}
+			r.pass(span)
+		}
+
+		clear(r.held)
+		r.pass(span)
+		require.InDelta(t, 3, float64(r.held["ann"])/float64(span), .3, "seed %d", seed)
+		require.InDelta(t, 1, float64(r.held["bob"])/float64(span), .3, "seed %d", seed)
+	})
 }
 
 func TestAgentsNeededCountsOnlyJobsWithASlot(t *testing.T) {

@@ -1,11 +1,13 @@
 package batch_test
 
 import (
+	"math/rand/v2"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -54,4 +56,51 @@ func TestTenantsAtTheirLimitLeaveSlotsToOthers(t *testing.T) {
 		require.Greater(v, held["paying"], 5.5)
 		require.Greater(v, held["ann"]+held["bob"]+held["cy"], 2.0)
 	})
+}
+
+// The jobs of ann need most of a worker's memory. cy needs no slot, and keeps all workers busy with short or long jobs.
+func TestLargeJobsGetTheirShareOfSlots(t *testing.T) {
+	for seed := range long.Or(t, 20, 1) {
+		rng := rand.New(rand.NewPCG(uint64(seed), 0))
+		drain := []time.Duration{20 * time.Second, 3 * time.Minute}[seed%2]
+		takes := func(mean time.Duration, more string) func(*order) {
+			return func(o *order) {
+				o.runs = mean/2 + time.Duration(rng.Int64N(int64(mean)))
+				o.add(more)
+			}
+		}
+
+		c := newContest(t, 3, offertest.WithAgents(4, "cpus:8;mem:8192"))
+		jobs := c.scheduler(queue.Config{}, "ann", "bob", "cy")
+		c.backlog(jobs, "cy", 40, takes(drain, "mem:900"))
+		c.backlog(jobs, "bob", 8, takes(drain/4, ""), withSlots(4))
+		c.Advance(drain)
+		c.backlog(jobs, "ann", 8, takes(drain/4, "mem:7000"), withSlots(4))
+		c.Advance(10 * drain)
+
+		held := c.meanCPUs(3 * drain)
+		require.InDelta(t, 3, held["ann"], .3, "seed %d", seed)
+		require.InDelta(t, 1, held["bob"], .3, "seed %d", seed)
+	}
+}
+
+func TestNoSlotIsKeptForAClosedWorker(t *testing.T) {
+	c := newContest(t, 1, offertest.WithAgents(2, "cpus:1;mem:8192"))
+	jobs := c.scheduler(queue.Config{}, "ann", "bob", "cy")
+	c.submit(jobs, "cy", tiedTo(0))
+	c.play(time.Second)
+
+	// The worker of ann comes free while bob has the slot, and then it is taken again.
+	c.submit(jobs, "ann", tiedTo(0), withSlots(1), func(o *order) { o.useExecutor("resident", "") })
+	c.submit(jobs, "bob", tiedTo(1), withSlots(1), func(o *order) { o.runs = time.Minute })
+	c.play(30 * time.Second)
+	c.submit(jobs, "cy", tiedTo(0), endless)
+
+	next := c.submit(jobs, "bob", tiedTo(1), withSlots(1))
+	c.play(2 * time.Minute)
+	require.Empty(t, next.starts)
+
+	require.NoError(t, c.Operate(msg.DeactivateAgent{Agent: c.workers[0]}))
+	c.play(10 * time.Second)
+	require.NotEmpty(t, next.starts, jobs.Explain(next.ID))
 }

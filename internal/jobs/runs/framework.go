@@ -83,7 +83,9 @@ func (fw *ownerFramework) open() {
 	if s.cfg.Temporary {
 		info.FailoverTimeout = temporaryFailover
 	}
-	d, err := s.cfg.Open(framework.SchedulerConfig{Framework: info, ExplicitAck: true}, x)
+
+	// The scheduler revives its role after its first hint. An earlier offer would be a whole agent, and get all replicas of a service.
+	d, err := s.cfg.Open(framework.SchedulerConfig{Framework: info, Suppressed: fw.roles(), ExplicitAck: true}, x)
 	if err != nil {
 		fw.fail(err)
 		return

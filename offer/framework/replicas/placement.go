@@ -20,12 +20,13 @@ const (
 type place struct {
 	Agent      offer.AgentID     `json:"agent"`
 	Host       string            `json:"host"`
+	AgentIP    string            `json:"agent_ip,omitempty"`
 	AgentPort  int               `json:"agent_port,omitempty"`
 	Attributes map[string]string `json:"attributes,omitempty"` // those of Config.MaxPer
 }
 
 func placeOf(o msg.Offer, limits map[string]int) place {
-	p := place{Agent: o.Agent, Host: o.Hostname, AgentPort: o.Port, Attributes: map[string]string{}}
+	p := place{Agent: o.Agent, Host: o.Hostname, AgentIP: o.IP, AgentPort: o.Port, Attributes: map[string]string{}}
 	for name := range limits { // any order: it fills a map
 		if attribute, has := o.Attributes.First(name); has {
 			p.Attributes[name] = strings.TrimPrefix(attribute.String(), name+"=") // not Raw: 1 and 01 are one rack for the master

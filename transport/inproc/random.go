@@ -79,7 +79,7 @@ func (g *generator) fault() Fault {
 		f.A = pick(g, g.Agents)
 	case Maintenance:
 		f.A = pick(g, g.Agents)
-		f.By = 2*time.Minute+g.within(8*time.Minute)
+		f.By = 2*time.Minute + g.within(8*time.Minute)
 	case Clock:
 		f.A, f.By = g.mortal(), g.within(4*time.Minute)
 	case Blind:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/offer/queue/internal/feasible"
 	"github.com/proffer-go/proffer/role"
 )
 
@@ -136,6 +137,10 @@ func (p *Pool) diagnose(now offer.Time, j *job) *stuckCall {
 	if now < p.stuck.quietUntil || p.jobs[j.id] != j {
 		return nil
 	}
+	if feasible.Job(p.queue, string(j.id)) {
+		return nil
+	}
+
 	if why := p.queue.Why(j.id); !why.Never && why.Cause != queue.NoAgents {
 		return nil
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -173,5 +174,26 @@ func TestMisspeltQuotaIsLoggedOnce(t *testing.T) {
 		require.Error(t, p.SetQuota(limitOf(t, "eve", "gpu:1"), quota.Config{Role: "not valid"}))
 		p.add("third", "gpus:1")
 		p.logsWithin(time.Hour)
+	})
+}
+
+// A full diagnosis visits every agent, and searches for jobs to stop. That search shows in the calls of Config.Share.
+func TestCheckingABacklogSearchesForNoVictims(t *testing.T) {
+	var shares atomic.Int64
+	share := func(held, total resource.Quantities) float64 {
+		shares.Add(1)
+		return float64(held.Get("cpus")) / float64(max(total.Get("cpus"), 1))
+	}
+
+	onLoggedPool(t, queue.Config{Reclaim: queue.ForShares, Share: share}, func(t *testing.T, p *loggedPool) {
+		require.NoError(t, p.Submit(queue.Job{ID: "first", Role: "bob", Needs: cpus(2), Protected: true}))
+		for range 20 {
+			go p.call("ann", "cpus:1", time.Hour)
+		}
+		p.logsWithin(time.Second)
+
+		shares.Store(0)
+		p.logsWithin(2 * time.Minute)
+		require.Zero(t, shares.Load())
 	})
 }

@@ -15,13 +15,14 @@ var backingOff = refusal.Rules{BackoffCap: time.Minute, BackoffAlone: time.Secon
 // refuser is a client that refuses an agent whenever it may be offered it again.
 type refuser struct {
 	refusal.Book
-	now   time.Duration
-	alone bool
+	now    time.Duration
+	alone  bool
+	hinted bool
 }
 
 // refuse refuses b for d, and returns for how long that holds.
 func (r *refuser) refuse(b *amount.Bundle, d time.Duration) time.Duration {
-	held := r.BackOff(r.now, agent, ann, b, d, r.alone)
+	held := r.BackOff(r.now, agent, ann, b, d, r.alone, r.hinted)
 	r.Refuse(agent, ann, b, b, r.now+held)
 	r.now += held
 	r.Settle(r.now, func(int32) {})
@@ -89,7 +90,7 @@ func TestBackOffOfWhoIsLeftAlone(t *testing.T) {
 		r, b := refuser{Book: newBook(backingOff, 1)}, bundle("cpus:4")
 		r.refuse(b, 10*time.Second)
 		second := r.now
-		r.Refuse(agent, ann, b, b, second+r.BackOff(second, agent, ann, b, 10*time.Second, false))
+		r.Refuse(agent, ann, b, b, second+r.BackOff(second, agent, ann, b, 10*time.Second, false, false))
 		r.Settle(second+test.leaves, func(int32) {})
 		require.Equal(t, test.backsOff, r.BacksOff(agent, ann))
 		r.LeftAlone(second+test.leaves, func(c int32) bool { return c == ann })
@@ -97,5 +98,17 @@ func TestBackOffOfWhoIsLeftAlone(t *testing.T) {
 		require.True(t, r.Refuses(agent, ann, b))
 		r.Settle(second+test.ends, func(int32) {})
 		require.False(t, r.Refuses(agent, ann, b))
+	}
+}
+
+func TestFreedRoomResetsTheBackOffOnlyWithoutAHint(t *testing.T) {
+	rules := backingOff
+	rules.KeepsLargest = true
+
+	for hinted, want := range map[bool]time.Duration{false: time.Second, true: 4 * time.Second} {
+		r := refuser{Book: newBook(rules, 1), hinted: hinted}
+		r.refuse(bundle("cpus:4"), time.Second)
+		r.refuse(bundle("cpus:1"), time.Second)
+		require.Equal(t, want, r.refuse(bundle("cpus:2"), time.Second), "hinted: %v", hinted)
 	}
 }

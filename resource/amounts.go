@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// FromAmounts returns unreserved amounts, such as the needs of a job. The numbers have the units of [Parse]: cpus in cores,
-// mem and disk in MiB. They are rounded to thousandths, and 0 is left out. An amount that would round to 0 is an error.
+// FromAmounts builds unreserved scalar resources from a map such as {"cpus": 1.5, "mem": 512}. The numbers have the units of [Parse]: cpus
+// in cores, mem and disk in MiB. They are rounded to thousandths, and 0 is left out. An amount that would round to 0 is an error.
 func FromAmounts(amounts map[string]float64) (Resources, error) {
 	list := make([]Resource, 0, len(amounts))
 	for _, name := range slices.Sorted(maps.Keys(amounts)) {

@@ -2,7 +2,7 @@ package resource
 
 import "slices"
 
-// MarshalJSON writes a list of v1 attributes, such as {"name":…,"type":"TEXT","text":{"value":…}}. It does not write
+// MarshalJSON writes a list of attributes as in the Mesos v1 API, such as {"name":…,"type":"TEXT","text":{"value":…}}. It does not write
 // Raw values.
 func (a Attributes) MarshalJSON() ([]byte, error) {
 	b := []byte{'['}
@@ -30,8 +30,8 @@ func appendJSONAttribute(b []byte, a *Attribute) []byte {
 	return append(b, '}')
 }
 
-// UnmarshalJSON reads the JSON of MarshalJSON and ignores unknown keys. It refuses sets, and scalars above MaxScalar.
-// Errors are *ParseError, and leave a unchanged.
+// UnmarshalJSON reads the JSON of MarshalJSON and ignores unknown keys. It rejects sets, and scalars above MaxScalar. Errors are
+// *ParseError, and leave a unchanged.
 func (a *Attributes) UnmarshalJSON(b []byte) error { return a.unmarshal(b, options{}) }
 
 func (a *Attributes) unmarshal(b []byte, o options) error {

@@ -11,15 +11,15 @@ type SourceType uint8
 
 // The source types. Zero is invalid.
 const (
-	SourcePath SourceType = iota + 1
-	SourceMount
-	SourceBlock
-	SourceRaw
+	SourcePath  SourceType = iota + 1 // a directory, which can be divided into several volumes
+	SourceMount                       // a dedicated file system, which is only used whole
+	SourceBlock                       // Mesos compatibility: a block device, which Proffer's agents cannot use
+	SourceRaw                         // Mesos compatibility: unformatted storage, which Proffer's agents cannot use
 )
 
 var sourceNames = [...]string{"UNKNOWN", "PATH", "MOUNT", "BLOCK", "RAW"}
 
-// String returns the type's name on the wire.
+// String returns the type's name in JSON, such as "PATH".
 func (t SourceType) String() string {
 	if int(t) < len(sourceNames) {
 		return sourceNames[t]
@@ -27,21 +27,23 @@ func (t SourceType) String() string {
 	return sourceNames[0]
 }
 
-// DiskSource describes the device or directory behind a disk resource. Every field belongs to the metadata key.
+// DiskSource describes an additional disk of an agent: a directory or a device. Resources whose sources differ in any field are never
+// merged.
 type DiskSource struct {
-	Type                SourceType
-	Root                string // of the path or mount; "" if the source is neither, or has no root
-	ID, Profile, Vendor string // "" none
+	Type SourceType
+	Root string // the directory of a PATH or MOUNT disk; "" for the other types
+	// Mesos compatibility: ID, Profile, Vendor and Metadata describe a disk of a storage plugin (CSI), and are normally empty.
+	ID, Profile, Vendor string
 	Metadata            []Label
 }
 
-// Persistence makes a disk resource a persistent volume. ID belongs to the metadata key, Principal does not.
+// Persistence marks a disk resource as a persistent volume, whose files outlive the tasks that use it.
 type Persistence struct {
-	ID        string
-	Principal *string // nil: none
+	ID        string  // names the volume and its directory; unique for one role on one agent
+	Principal *string // the authenticated user who created it, or nil; comparisons of resources ignore it
 }
 
-// VolumeMode says whether a volume may be written to.
+// VolumeMode says whether a task may write to a volume. Proffer's agents do not enforce ReadOnly.
 type VolumeMode uint8
 
 // The modes. Zero is invalid.
@@ -50,7 +52,7 @@ const (
 	ReadOnly  VolumeMode = 2
 )
 
-// String returns the mode's name on the wire.
+// String returns the mode's name in JSON, such as "RW".
 func (m VolumeMode) String() string {
 	switch m {
 	case ReadWrite:
@@ -61,21 +63,22 @@ func (m VolumeMode) String() string {
 	return "UNKNOWN"
 }
 
-// Volume says where a disk resource is mounted. Comparisons of resources ignore it.
+// Volume says where a task finds a persistent volume. Comparisons of resources ignore it.
 type Volume struct {
-	ContainerPath string
-	HostPath      string // "" none
+	ContainerPath string // relative to the task's sandbox, its working directory
+	HostPath      string // Mesos compatibility: must be "" for a persistent volume
 	Mode          VolumeMode
 }
 
-// Disk is the disk information of a resource. An empty Disk means the same as nil.
+// Disk is the metadata of a resource named "disk": the device that it is on, and whether it is a persistent volume. Plain space in the
+// agent's work directory needs none. An empty Disk means the same as nil.
 type Disk struct {
-	Persistence *Persistence
-	Volume      *Volume
-	Source      *DiskSource // nil: the root disk
+	Persistence *Persistence // nil: not a persistent volume
+	Volume      *Volume      // where a task finds the persistent volume
+	Source      *DiskSource  // nil: the root disk, which holds the agent's work directory
 }
 
-// Clone returns a deep copy of d, with its labels in normal form.
+// Clone returns a deep copy of d, with its labels sorted and deduplicated. It returns nil if d is nil or empty.
 func (d *Disk) Clone() *Disk {
 	if d == nil || *d == (Disk{}) {
 		return nil

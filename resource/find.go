@@ -7,12 +7,13 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Find looks for resources like target, but with any reservations. It returns the found resources with their own
-// reservations, or false if there are not enough.
+// Find returns a part of r that covers target, whatever its reservations are, or false if r has too little. Use it to fit a task into an
+// offer: the result keeps the reservations that it has in r. All other metadata must match, including the allocation role. Ranges and sets
+// match by their members, so ports:[80-80] finds only port 80. For any port, use [Item.First].
 //
-// For each entry of target it first takes entries owned by the same role, then unreserved ones, then all others. Each
-// time it follows the order of All, and skips what earlier entries have used. The cost grows with the entries of target
-// times the entries of the same name.
+// For each entry of target it first takes entries owned by the same role, then unreserved ones, then all others. Each time it follows the
+// order of [Resources.All], and skips what earlier entries have used. The cost grows with the entries of target times the entries of the
+// same name.
 func (r Resources) Find(target Resources) (Resources, bool) {
 	left := slices.Clone(r.e)
 	var found []entry

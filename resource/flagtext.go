@@ -7,9 +7,9 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// FlagText writes r as text such as "cpus:4;mem:1024", so that Parse reads an equal value. The error wraps
-// ErrNotFlagText if the text form cannot hold an entry: it only has a name, a value and at most one STATIC reservation
-// without principal and labels. If r was built with ForeignNames, parse it with ForeignNames, too.
+// FlagText formats r as text that [Parse] reads back, such as "cpus:4;mem:1024". The text form holds only a name, a value, and at most one
+// static reservation without principal and labels. For any other entry the error wraps [ErrNotFlagText]. If r was built with
+// [ForeignNames], parse the text with ForeignNames, too.
 func (r Resources) FlagText() (string, error) {
 	var b []byte
 	for i := range r.e {
@@ -59,13 +59,23 @@ func (e *entry) flaggable() error {
 	return nil
 }
 
-// MarshalText calls FlagText.
+// MarshalText calls [Resources.FlagText], so it fails for a dynamic reservation or a volume. The text handler of log/slog then prints only
+// "!ERROR:…", so log r.String() instead. Half a GPU or ports:2 is written, but UnmarshalText rejects it. To store any collection, use JSON.
 func (r Resources) MarshalText() ([]byte, error) {
 	s, err := r.FlagText()
 	return []byte(s), err
 }
 
-// UnmarshalText calls Parse without options.
+// UnmarshalText calls [Parse] without options, so that a config file can have a text such as "cpus:4;mem:1024". [Attributes], [Quantities],
+// [Limits], [Ranges] and [Set] have text forms, too.
+//
+// yaml.v2, yaml.v3, goccy/go-yaml, koanf, BurntSushi/toml and pelletier/go-toml read these texts. viper needs the option
+// viper.DecodeHook(mapstructure.TextUnmarshallerHookFunc()). sigs.k8s.io/yaml converts YAML to JSON, and so accepts only the JSON forms,
+// without units such as 2Gi.
+//
+// A map in place of the text, such as {cpus: 4}, is an error, except as [Limits.UnmarshalYAML] describes. viper and koanf report it as
+// "unsupported type for squash", koanf even for an empty map. But pelletier/go-toml silently drops it, unless you call its
+// DisallowUnknownFields.
 func (r *Resources) UnmarshalText(text []byte) error {
 	v, err := Parse(string(text))
 	if err == nil {

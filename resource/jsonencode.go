@@ -5,11 +5,12 @@ import (
 	"unicode/utf8"
 )
 
-// MarshalJSON writes the post-refinement form. A shared entry with count n is written n times.
+// MarshalJSON writes r as an array of resources of the Mesos v1 API, in the form [PostRefinement]. Each copy of a shared volume is written
+// separately. Unlike the text form, JSON can express all metadata.
 func (r Resources) MarshalJSON() ([]byte, error) { return r.AppendJSON(nil, PostRefinement) }
 
-// AppendJSON appends r to b in form f. Only PreRefinement can fail: the error wraps ErrForm if a reservation is
-// refined, and b is returned unchanged.
+// AppendJSON appends the JSON of r to b, in the form f. Only [PreRefinement] can fail: if a reservation is refined, the error wraps
+// [ErrForm], and b is returned unchanged.
 func (r Resources) AppendJSON(b []byte, f Form) ([]byte, error) {
 	start := len(b)
 	b = append(b, '[')
@@ -30,7 +31,7 @@ func (r Resources) AppendJSON(b []byte, f Form) ([]byte, error) {
 	return append(b, ']'), nil
 }
 
-// MarshalJSON writes the post-refinement form.
+// MarshalJSON writes r as a resource of the Mesos v1 API, in the form [PostRefinement].
 func (r Resource) MarshalJSON() ([]byte, error) { return appendWire(nil, &Wire{Resource: r}), nil }
 
 // AppendJSON appends r to b in form f, like Resources.AppendJSON.

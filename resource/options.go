@@ -5,7 +5,9 @@ import "github.com/proffer-go/proffer/role"
 // Option changes what a constructor or parser accepts.
 type Option func(*options)
 
-// ParseOption is another name for [Option].
+// ParseOption is an alias of [Option].
+//
+// Compatibility: new code uses Option.
 type ParseOption = Option
 
 type options struct {
@@ -16,20 +18,25 @@ type options struct {
 	summed      bool // the limits on inputs do not apply, because an entry of a collection may be a sum (docs/resources.md §2)
 }
 
-// WithDefaultRole reserves items without a role to r (STATIC). The default is "*": such items stay unreserved.
+// WithDefaultRole statically reserves every parsed item that names no role for r. The default is "*", which leaves such items unreserved.
 // If r is invalid, the first item that uses it causes an error.
 func WithDefaultRole(r role.Name) Option { return func(o *options) { o.defaultRole = r } }
 
-// DynamicBy makes the reservations of a text DYNAMIC ones of this principal; "" means none. So "cpus(db):2" becomes what an operator
-// passes to reservation.Reserve or Unreserve. It has no effect on JSON, which states the type itself.
+// DynamicBy makes the reservations in a text dynamic instead of static. principal is the authenticated user who makes them, or "" for none.
+// Use it to parse the resources of a reservation.Reserve or Unreserve operation, such as "cpus(db):2". It has no effect on JSON, where each
+// reservation has its own type.
 func DynamicBy(principal string) Option { return func(o *options) { o.dynamicBy = &principal } }
 
-// ForeignNames switches off the checks of predefined names, for data of other systems. Then gpus
-// may be fractional, ports may exceed 65535, a name may have any kind, and persistent volumes may be on BLOCK and RAW
-// disks. In a text, names may have quotes, # and =.
+// ForeignNames disables the checks of the predefined names. Use it for data of other systems, and for the needs of a job in a queue, where
+// "ports:2" means any two ports.
+//
+// With it, gpus may be fractional, ports may exceed 65535, any name may have any kind, and persistent volumes may be on BLOCK and RAW
+// disks. In a text, names may contain quotes, # and =.
 func ForeignNames() Option { return func(o *options) { o.foreign = true } }
 
-// Stored allows names with invisible characters. Use it for stored data: earlier versions accepted such names.
+// Stored allows names with invisible characters, such as a no-break space.
+//
+// Compatibility: earlier releases accepted such names, so use it for data that they may have stored.
 func Stored() Option { return func(o *options) { o.stored = true } }
 
 func gather(opts []Option) options {

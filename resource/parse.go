@@ -9,12 +9,16 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Parse reads an operator's resources, as text or as a JSON array.
-// In text, amounts may have these units: cpus:500m, and Ki, Mi, Gi and Ti for mem and disk. Errors are *ParseError, with
-// the item, the byte offset and the reason. For a flag that may name a file, use ParseSource.
+// Parse parses resources that a person has written: a text such as "cpus:4;mem:8Gi;ports:[31000-32000];cpus(db):2", or a JSON array.
 //
-// Items with the same name are added, and must be of the same kind: cpus:1;cpus:2 is 3 cpus. Spaces are allowed around words, but not inside
-// numbers. A text that begins with a square bracket must be valid JSON.
+// In a text, items are separated by semicolons. Each is name:value, or name(role):value for a static reservation. A value is a number,
+// ranges such as [1-5,9-9], or a set such as {a,b}. cpus are cores, or thousandths with the suffix m. mem and disk are MiB, or have the
+// suffix Ki, Mi, Gi or Ti. Errors are *ParseError, with the item, the byte offset and the reason. For a flag that may name a file, use
+// ParseSource.
+//
+// Items with the same name are added, and must be of the same kind: cpus:1;cpus:2 is 3 cpus. Spaces are allowed around words, but not
+// inside numbers. A text that begins with a square bracket must be valid JSON. Unknown and duplicate keys in it are errors, because they
+// are probably typos; compare [DecodeJSON].
 //
 // An amount is rounded to three decimals as by [ScalarFromFloat], so that clients of Mesos and the master agree. An amount other than 0 that
 // rounds to 0 is an error. Each value has one representation: ranges merge if they touch, sets have no order, and [5-1] and {a,a} are errors.
@@ -42,8 +46,8 @@ func MustParse(text string, opts ...Option) Resources {
 	return r
 }
 
-// ParseItems is like Parse, but returns the items one by one, not merged and with the empty ones. An empty item has a
-// meaning: its resource is not to be detected.
+// ParseItems is like [Parse], but returns the items as they were written: not merged, and including empty ones such as gpus:0. An agent
+// uses this to tell "no GPUs" from "detect the GPUs".
 func ParseItems(text string, opts ...Option) ([]Resource, error) {
 	items, err := parseItems(text, gather(opts))
 	if err != nil {

@@ -10,8 +10,8 @@ var otherWords = map[string]string{
 	"memory": "mem", "ram": "mem", "memories": "mem",
 }
 
-// NearPredefined returns the predefined name that was probably meant by name: cpus for cpu, CPUs
-// and cores. It returns "" if name is predefined itself, or is not similar to a predefined name.
+// NearPredefined detects a misspelled resource name, and returns the predefined name that was probably meant: "cpus" for "cpu", "CPUs" or
+// "cores". It returns "" if name is predefined itself, or is not similar to a predefined name.
 func NearPredefined(name string) string {
 	lower := strings.ToLower(name)
 	if i := strings.IndexAny(lower, "[{<"); i > 0 { // cpus[web] instead of cpus(web)

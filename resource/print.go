@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// String returns r as text for logs and errors. It cannot be parsed.
+// String formats r for logs and errors, as in "cpus:4; mem:1024". For text that can always be parsed, use [Resources.FlagText].
 func (r Resources) String() string {
 	if len(r.e) == 0 {
 		return "{}"
@@ -33,7 +33,7 @@ func appendEntry(b []byte, es []entry, i int) []byte {
 	return b
 }
 
-// GoString makes failed assertions readable.
+// GoString implements [fmt.GoStringer], so that %#v and failed assertions print r readably.
 func (r Resources) GoString() string { return "resource.Resources(" + r.String() + ")" }
 
 func appendResource(b []byte, r *Resource) []byte {

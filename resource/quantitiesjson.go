@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// MarshalJSON writes {"cpus":{"value":1.5},…}, sorted by name, as the v1 API writes maps of scalars.
+// MarshalJSON writes {"cpus":{"value":1.5},…}, sorted by name, as the Mesos v1 API writes maps of scalars.
 func (q Quantities) MarshalJSON() ([]byte, error) { return appendJSONAmounts(nil, q.q), nil }
 
 // UnmarshalJSON reads the JSON of MarshalJSON, and also plain numbers instead of {"value": n}. The last of duplicate
@@ -22,7 +22,7 @@ func (q *Quantities) unmarshal(b []byte, o options) error {
 	return err
 }
 
-// MarshalJSON writes the same form as for Quantities, with zeros.
+// MarshalJSON writes the same form as [Quantities.MarshalJSON], including limits of 0.
 func (l Limits) MarshalJSON() ([]byte, error) { return appendJSONAmounts(nil, l.q), nil }
 
 // UnmarshalJSON reads the same JSON as for Quantities, but keeps zeros. The error wraps ErrTooSmall if a nonzero limit rounds to

@@ -9,16 +9,16 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// ReservationType says who made a reservation: an operator in the agent's flags, or an operation at run time.
+// ReservationType says whether a reservation is static or dynamic.
 type ReservationType uint8
 
 // The types of reservations. Zero is invalid.
 const (
-	Static  ReservationType = 1
-	Dynamic ReservationType = 2
+	Static  ReservationType = 1 // part of the agent's configuration; only a restart of the agent changes it
+	Dynamic ReservationType = 2 // made at run time, by an operator or a framework, and kept until it is unreserved
 )
 
-// String returns the type's name on the wire.
+// String returns the type's name in JSON, such as "STATIC".
 func (t ReservationType) String() string {
 	switch t {
 	case Static:
@@ -29,18 +29,21 @@ func (t ReservationType) String() string {
 	return "UNKNOWN"
 }
 
-// A Label is a key with an optional value.
+// A Label is a key with an optional value. Frameworks use labels to tell their reservations apart.
 type Label struct {
 	Key   string
 	Value *string // nil: none, which differs from ""
 }
 
-// A Reservation is one level of a reservation stack.
+// A Reservation sets a resource aside for a role and its sub-roles.
+//
+// A resource has a stack of reservations. Each later one refines the one before: it must be dynamic, and for a role below the earlier role,
+// such as "eng/web" after "eng".
 type Reservation struct {
 	Type      ReservationType
 	Role      role.Name
-	Principal *string // nil: none
-	Labels    []Label // order and exact duplicates do not count
+	Principal *string // the authenticated user who made it, or nil
+	Labels    []Label // comparisons ignore their order, and exact duplicates
 }
 
 // Equal reports whether type, role, principal and labels agree.

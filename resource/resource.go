@@ -6,7 +6,8 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Resource is one resource as a plain struct. Callers build collections from it, and iterators yield it.
+// Resource is one entry of a [Resources] collection, as a plain struct: a name, a value and metadata. [New] builds a collection from such
+// entries, and [Resources.All] yields them.
 //
 // Of the fields [Resource.Scalar], [Resource.Ranges] and [Resource.Set], fill only the one that [Resource.Kind] names. A Resource from an iterator
 // shares its slices and pointers with the collection: only read them, or use [Resource.Clone] first.
@@ -16,12 +17,12 @@ type Resource struct {
 	Scalar         Scalar
 	Ranges         Ranges
 	Set            Set
-	Reservations   []Reservation // last = current owner; empty = unreserved
-	AllocationRole role.Name     // "" = not allocated
-	Disk           *Disk
-	Revocable      bool
-	Shared         bool
-	ProviderID     string // "" = the agent itself
+	Reservations   []Reservation // a stack: the last one names the owner; empty if the resource is unreserved
+	AllocationRole role.Name     // the role for which it is offered or used; "" if it is not allocated
+	Disk           *Disk         // only for the name "disk"; nil for plain disk space
+	Revocable      bool          // oversubscribed: the agent may take it back at any time
+	Shared         bool          // a persistent volume that several tasks may use at once
+	ProviderID     string        // Mesos compatibility: the resource provider, such as a storage plugin; "" for the agent itself
 }
 
 // Owner returns the role of the last reservation, or "" if r is unreserved.
@@ -32,7 +33,7 @@ func (r Resource) Owner() role.Name {
 	return ""
 }
 
-// IsReserved reports whether the reservation stack has entries.
+// IsReserved reports whether r is reserved for a role.
 func (r Resource) IsReserved() bool { return len(r.Reservations) > 0 }
 
 // IsDynamicallyReserved reports whether the last reservation is DYNAMIC.
@@ -41,11 +42,11 @@ func (r Resource) IsDynamicallyReserved() bool {
 	return n > 0 && r.Reservations[n-1].Type == Dynamic
 }
 
-// IsPersistentVolume reports whether r is disk with persistence.
+// IsPersistentVolume reports whether r is a persistent volume, that is, whether [Disk.Persistence] is set.
 func (r Resource) IsPersistentVolume() bool { return r.Disk != nil && r.Disk.Persistence != nil }
 
-// IsDivisible reports whether parts of r can be taken and merged. Disks of type MOUNT and
-// BLOCK, RAW disks with an id, persistent volumes and all shared resources are only taken as a whole.
+// IsDivisible reports whether r can be split, and merged with other entries. Persistent volumes, MOUNT and BLOCK disks, and RAW disks with
+// an id are indivisible: a task takes all of one, or nothing.
 func (r Resource) IsDivisible() bool { return !r.Shared && !r.Disk.indivisible() }
 
 // IsEmpty reports whether the value is 0, or has no integers or members.
@@ -79,8 +80,7 @@ func count(n uint64) Scalar {
 	return Scalar(n * 1000)
 }
 
-// Equal reports whether both have the same metadata key and the same value. It ignores a disk's volume and a
-// persistence's principal.
+// Equal reports whether r and s have the same name, value and metadata. It ignores [Disk.Volume] and [Persistence.Principal].
 func (r Resource) Equal(s Resource) bool {
 	return compareMeta(metaOf(&r, r.Disk.Clone()), metaOf(&s, s.Disk.Clone())) == 0 && r.Scalar == s.Scalar &&
 		r.Ranges.Equal(s.Ranges) && r.Set.Equal(s.Set)
@@ -93,7 +93,7 @@ func (r Resource) Clone() Resource {
 	return r
 }
 
-// String returns the diagnostic form.
+// String formats r for logs and errors. The result is not meant to be parsed.
 func (r Resource) String() string {
 	for i := range r.Reservations {
 		if len(r.Reservations[i].Labels) > 1 { // built by hand, perhaps: print the normal form
@@ -104,7 +104,7 @@ func (r Resource) String() string {
 	return string(appendResource(nil, &r))
 }
 
-// WithReservations returns a copy of r with another stack.
+// WithReservations returns a copy of r whose reservations are replaced by stack. It does not validate them.
 func (r Resource) WithReservations(stack ...Reservation) Resource {
 	r.Reservations = normalStack(stack)
 	return r

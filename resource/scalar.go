@@ -5,20 +5,20 @@ import (
 	"strconv"
 )
 
-// Kind is the kind of a value.
+// Kind is the type of a resource's or attribute's value.
 type Kind uint8
 
 // The kinds. Resources use the first three. Attributes use scalars, ranges and text.
 const (
-	KindScalar Kind = iota
-	KindRanges
-	KindSet
-	KindText // attributes only
+	KindScalar Kind = iota // a number, as in cpus:1.5
+	KindRanges             // intervals of integers, as in ports:[1-5,9-9]
+	KindSet                // a set of strings, as in cards:{a,b}
+	KindText               // a string, as in rack:r1
 )
 
 var kindNames = [...]string{"SCALAR", "RANGES", "SET", "TEXT"}
 
-// String returns the kind's name on the wire.
+// String returns the kind's name in JSON, such as "SCALAR".
 func (k Kind) String() string {
 	if int(k) < len(kindNames) {
 		return kindNames[k]
@@ -26,20 +26,19 @@ func (k Kind) String() string {
 	return "Kind(" + strconv.Itoa(int(k)) + ")"
 }
 
-// Scalar is a quantity in thousandths, such as 1/1000 core or 1/1000 MiB. It is an integer, so sums are exact. It
-// may be negative, but a resource's amount may not.
+// Scalar is a quantity in thousandths, such as 1/1000 core or 1/1000 MiB. Make one with [Whole] or [ScalarFromFloat], because Scalar(4) is
+// 0.004. It is an integer, so sums are exact. It may be negative, but a resource's amount may not.
 type Scalar int64
 
 // MaxScalar is the largest amount accepted as input. A float64 can hold every amount up to it exactly, and sums of 2000
 // such amounts do not overflow.
 const MaxScalar Scalar = 4398046511103999
 
-// Whole returns n whole units. It does not check for overflow: n should be at most 2^42.
+// Whole returns n whole units as a Scalar: Whole(2) is 2 CPUs, or 2 MiB. It does not check for overflow: n should be at most 2^42.
 func Whole(n int64) Scalar { return Scalar(n * 1000) }
 
-// ScalarFromFloat rounds v, in whole units, to thousandths, and half a thousandth away from zero.
-// The error wraps ErrNotNumber if v is not finite, ErrNegative, ErrSubnormal, or ErrTooLarge if
-// v is above MaxScalar.
+// ScalarFromFloat converts v from whole units, so 1.5 becomes 1500 thousandths. It rounds to the nearest thousandth, and ties away from
+// zero. The error wraps ErrNotNumber if v is not finite, ErrNegative, ErrSubnormal, or ErrTooLarge if v is above MaxScalar.
 func ScalarFromFloat(v float64) (Scalar, error) {
 	switch {
 	case math.IsNaN(v) || math.IsInf(v, 0):

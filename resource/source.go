@@ -7,8 +7,10 @@ import (
 	"github.com/proffer-go/proffer/internal/base/usertext"
 )
 
-// ReadSource returns the text that a flag stands for: the flag itself, or for file:///path the result of read for /path,
-// decoded as editors save it. The caller provides read, because this package does no I/O.
+// ReadSource resolves the value of a command-line flag that may name a file. For "file:///path" it returns the contents of /path, which may
+// be UTF-8 or UTF-16. Any other value is returned as it is, without a byte order mark. A file:// value with a relative path is an error.
+//
+// Pass os.ReadFile or a similar function as read, because this package does no I/O.
 func ReadSource(flag string, read func(path string) ([]byte, error)) (string, error) {
 	flag, err := trimMark(flag)
 	if err != nil {
@@ -35,8 +37,8 @@ func ReadSource(flag string, read func(path string) ([]byte, error)) (string, er
 	return string(b), nil
 }
 
-// ParseSource reads a flag with ReadSource and parses its text: inline text, inline JSON, or a file with either.
-// Offsets in errors count from the start of the file.
+// ParseSource is like [Parse] for the value of a command-line flag, which may also be "file:///path"; see [ReadSource]. For a file, offsets
+// in errors count from its start.
 func ParseSource(flag string, read func(path string) ([]byte, error), opts ...Option) (Resources, error) {
 	text, err := ReadSource(flag, read)
 	if err != nil {

@@ -1,8 +1,7 @@
 package resource
 
-// Sum is a mutable accumulator for hot loops. It does not allocate when it adds scalars whose keys it already has. The
-// zero value is empty and ready to use. Only one goroutine may use a Sum, and it must not be copied after its first
-// use.
+// Sum is a mutable total of resources, for hot loops. Unlike [Resources.Add], it allocates no memory when it adds a scalar to an existing
+// entry. The zero value is empty and ready to use. Only one goroutine may use a Sum, and it must not be copied after its first use.
 type Sum struct {
 	e, spare []entry
 }

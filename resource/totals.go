@@ -43,8 +43,7 @@ func (r Resources) Set(name string) (Set, bool) {
 	return Set{s: total}, found
 }
 
-// Count returns how many copies of s are in r: the shared count, or the number of entries equal to s. Only indivisible
-// entries can be there more than once.
+// Count returns how many entries of r equal s, counting each copy of a shared volume. Only indivisible entries can occur more than once.
 func (r Resources) Count(s Resource) int {
 	f := entryOf(&s)
 	n := 0
@@ -81,7 +80,7 @@ func (r Resources) quantities(all bool) Quantities {
 	return Quantities{q: out}
 }
 
-// Quantity returns the total of one name, in thousandths, as in Quantities. It does not allocate.
+// Quantity returns the total of one name, in thousandths, as in Quantities. It allocates no memory.
 func (r Resources) Quantity(name string) Scalar {
 	var total Scalar
 	for i := range r.e {
@@ -92,8 +91,7 @@ func (r Resources) Quantity(name string) Scalar {
 	return total
 }
 
-// ContainsQuantities reports whether r has at least the amount of q for every name. It does not
-// allocate.
+// ContainsQuantities reports whether r has at least the amount of q for every name. It ignores metadata, and allocates no memory.
 func (r Resources) ContainsQuantities(q Quantities) bool {
 	i := 0
 	for _, want := range q.q {
@@ -111,7 +109,8 @@ func (r Resources) ContainsQuantities(q Quantities) bool {
 	return true
 }
 
-// Item refers to one entry of a collection. Use it in loops that must not copy a Resource. It stays valid.
+// Item is a read-only handle to one entry of a collection; get it from [Resources.Items] or [Resources.Item]. It is cheaper than a
+// [Resource] in hot loops, because nothing is copied. It stays valid after the loop.
 type Item struct{ e *entry }
 
 // Items yields each entry, in the order of All, without allocating.
@@ -134,10 +133,10 @@ func (i Item) Name() string { return i.e.m.name }
 // Kind returns the entry's kind.
 func (i Item) Kind() Kind { return i.e.m.kind }
 
-// Quantity returns the amount, in thousandths. A shared entry counts once.
+// Quantity returns the entry's amount, as [Resource.Quantity] does. A shared volume counts once, however many copies there are.
 func (i Item) Quantity() Scalar { return i.e.quantity() }
 
-// Count returns the shared count, or 1 if the entry is not shared.
+// Count returns the number of copies of a shared volume, or 1 for any other entry.
 func (i Item) Count() int { return i.e.count() }
 
 // Owner returns the role of the last reservation, or "" if the entry is unreserved.
@@ -164,17 +163,17 @@ func (i Item) IsShared() bool { return i.e.m.shared }
 // IsPersistentVolume reports whether the entry is a persistent volume.
 func (i Item) IsPersistentVolume() bool { return i.e.m.persists }
 
-// IsDivisible reports whether parts of the entry can be taken.
+// IsDivisible reports whether a task can take a part of the entry; see [Resource.IsDivisible].
 func (i Item) IsDivisible() bool { return i.e.m.class == divisible }
 
 // Resource returns the entry as a Resource that shares memory with the collection.
 func (i Item) Resource() Resource { return i.e.resource() }
 
-// Resources returns a collection of only this entry, with its shared count. Unlike New it checks nothing and cannot
-// fail: the entry may be a sum that exceeds the limits on inputs.
+// Resources returns a collection that has only this entry, with all its copies if it is shared. Unlike [New] it cannot fail, even if the
+// entry is a sum above [MaxScalar].
 func (i Item) Resources() Resources { return Resources{e: []entry{*i.e}} }
 
-// Members returns the number of integers or set members, and 0 for a scalar.
+// Members returns the number of integers in a ranges entry, or of strings in a set entry. It returns 0 for a scalar.
 func (i Item) Members() uint64 {
 	switch i.e.m.kind {
 	case KindRanges:
@@ -185,8 +184,10 @@ func (i Item) Members() uint64 {
 	return 0
 }
 
-// First returns a collection of the n smallest members of a ranges or set entry, or all members if there are fewer. If
-// an indivisible entry has more than n members, the collection is empty. For a scalar it is always empty.
+// First returns the n smallest members of a ranges or set entry, with the entry's metadata. Use it to pick any n ports from an offer.
+//
+// It returns all members if there are fewer than n, so check the result's size. The result is empty for a scalar, and for an indivisible
+// entry with more than n members.
 func (i Item) First(n uint64) Resources {
 	switch size := i.Members(); {
 	case size == 0 || n == 0:

@@ -19,8 +19,8 @@ func (r Resources) rekeyed(to func(*meta) *meta) Resources {
 	return Resources{e: canon(out)}
 }
 
-// PushReservation adds v to the reservation stack of every entry, and keeps the counts. The error wraps ErrReservation
-// if a stack would become invalid. v is copied.
+// PushReservation returns r with v added as the last reservation of every entry. v is copied. The error wraps [ErrReservation] if v is
+// invalid, or cannot refine an existing reservation; see [Reservation].
 func (r Resources) PushReservation(v Reservation) (Resources, error) {
 	v = v.normal()
 	for i := range r.e {
@@ -36,8 +36,8 @@ func pushed(stack []Reservation, v Reservation) []Reservation {
 	return append(stack[:len(stack):len(stack)], v)
 }
 
-// PopReservation removes the last reservation of every entry, and merges the entries again. The error wraps
-// ErrNotReserved if an entry is unreserved.
+// PopReservation returns r with the last reservation of every entry removed, so a refined reservation returns to its previous owner.
+// Entries that then have equal metadata are merged. The error wraps [ErrNotReserved] if an entry is unreserved.
 func (r Resources) PopReservation() (Resources, error) {
 	for i := range r.e {
 		if r.e[i].m.owner == "" {
@@ -49,7 +49,7 @@ func (r Resources) PopReservation() (Resources, error) {
 	}), nil
 }
 
-// ToUnreserved removes all reservations, and merges the entries again. It changes nothing else.
+// ToUnreserved returns r without any reservations. Other metadata stays, and entries that then have equal metadata are merged.
 func (r Resources) ToUnreserved() Resources {
 	return r.rekeyed(func(m *meta) *meta {
 		if m.owner == "" {
@@ -59,7 +59,8 @@ func (r Resources) ToUnreserved() Resources {
 	})
 }
 
-// Allocate sets the allocation role of every entry, and merges the entries again. "" removes it, like Unallocate.
+// Allocate returns r with the allocation role of every entry set to n, as in an offer for that role. Entries that then have equal metadata
+// are merged. With "" it is the same as [Resources.Unallocate].
 func (r Resources) Allocate(n role.Name) Resources {
 	return r.rekeyed(func(m *meta) *meta {
 		if m.alloc == n {
@@ -69,7 +70,8 @@ func (r Resources) Allocate(n role.Name) Resources {
 	})
 }
 
-// Unallocate removes the allocation role of every entry, and merges the entries again.
+// Unallocate returns r without allocation roles. Call it before you compare offered resources with parsed ones, which have no such role.
+// Entries that then have equal metadata are merged.
 func (r Resources) Unallocate() Resources {
 	for i := range r.e {
 		if r.e[i].m.alloc != "" {
@@ -79,8 +81,8 @@ func (r Resources) Unallocate() Resources {
 	return r
 }
 
-// Strip returns only the scalars, and of these only name and value. A shared volume counts once.
-// Quantities is cheaper.
+// Strip returns the scalar entries of r without their metadata, summed by name. It drops ranges and sets. A shared volume counts once. If
+// you only need the totals, [Resources.ScalarQuantities] is cheaper.
 func (r Resources) Strip() Resources {
 	out := make([]entry, 0, len(r.e))
 	for i := range r.e {
@@ -95,9 +97,9 @@ func (r Resources) Strip() Resources {
 	return Resources{e: canon(out)}
 }
 
-// ReservationAncestor returns the longest reservation stack that a and b have in common, from the bottom. The error
-// wraps ErrReservation if the entries of a or of b have different stacks, or if a and b differ in more than
-// reservations. The caller must not change the result.
+// ReservationAncestor returns the longest common prefix of the reservation stacks of a and b, which must be the same resources apart from
+// their reservations. All entries of a must have one stack, and so must those of b. Otherwise the error wraps [ErrReservation]. The caller
+// must not modify the result.
 func ReservationAncestor(a, b Resources) ([]Reservation, error) {
 	if !a.ToUnreserved().Equal(b.ToUnreserved()) {
 		return nil, why(ErrReservation, "%s and %s are not the same resources", brief(a), brief(b))

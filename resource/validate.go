@@ -176,8 +176,8 @@ func checkText(what, s string) error {
 	return nil
 }
 
-// ValidateUse checks that tasks and operations can use r. For example, gpus must be whole, and persistent volumes must be reserved.
-// It does not repeat the structural checks of Validate.
+// ValidateUse returns an error if no task or operation could use r. For example, gpus must be whole, and persistent volumes must be
+// reserved. It does not repeat the structural checks of [Resource.Validate].
 func ValidateUse(r Resources) error {
 	var gpus Scalar
 	for i := range r.e {

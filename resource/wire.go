@@ -2,17 +2,21 @@ package resource
 
 import "github.com/proffer-go/proffer/role"
 
-// Wire is one resource in any of the three wire forms (see [Form]), exactly as its JSON says. The forms
-// differ in how they express reservations. The library itself only uses the post-refinement form, where Role and
-// Reservation are nil. The other forms are for the HTTP layer.
+// Wire is one resource exactly as its JSON has it, in any [Form]. Role and Reservation are the older fields for reservations, and are nil
+// in the form [PostRefinement].
+//
+// Mesos compatibility: only an HTTP layer that talks to old Mesos clients needs Wire, [Upgrade], [Downgrade] and [ForEndpoint]. Other
+// programs use [Resource].
 type Wire struct {
-	Resource    Resource        // its Reservations are of the post-refinement form; the other fields are the same in every form
-	Role        *string         // nil: absent
-	Reservation *OldReservation // nil: absent
+	Resource    Resource        // all other fields; its Reservations are the JSON field "reservations"
+	Role        *string         // the JSON field "role"; nil if it is absent
+	Reservation *OldReservation // the JSON field "reservation"; nil if it is absent
 }
 
-// OldReservation is the field "reservation" of the pre-refinement form. It makes the reservation to Role dynamic. Type
-// and Role are invalid there, and exist only for Check to find them.
+// OldReservation is the JSON field "reservation" of the form [PreRefinement]. Its presence makes the reservation to [Wire.Role] dynamic.
+// Its own Type and Role must be absent; they exist only so that [Wire.Check] can reject them.
+//
+// Mesos compatibility: only code that talks to old Mesos clients needs this type.
 type OldReservation struct {
 	Type      ReservationType // 0: absent
 	Role      *string         // nil: absent
@@ -20,17 +24,19 @@ type OldReservation struct {
 	Labels    []Label
 }
 
-// Form selects the JSON fields that express the reservations of a resource.
+// Form selects the JSON fields that express the reservations of a resource. Mesos changed these fields when it added refined reservations.
+//
+// Mesos compatibility: only old Mesos clients need a form other than PostRefinement, which MarshalJSON writes.
 type Form uint8
 
 // The forms.
 const (
-	PostRefinement Form = iota // only reservations; the library uses this form
-	PreRefinement              // only role and reservation; at most one reservation
-	Endpoint                   // both if possible, as HTTP endpoints print
+	PostRefinement Form = iota // only the list "reservations"
+	PreRefinement              // only the older fields "role" and "reservation", which hold at most one reservation
+	Endpoint                   // both if possible, as in the responses of Mesos's HTTP endpoints
 )
 
-// Check returns an error that wraps ErrForm if role, reservation and reservations contradict one another.
+// Check returns an error that wraps ErrForm if the JSON fields "role", "reservation" and "reservations" contradict one another.
 func (w Wire) Check() error {
 	if v := w.Reservation; v != nil && (v.Type != 0 || v.Role != nil) {
 		return why(ErrForm, "reservation must not have a type or a role")
@@ -68,9 +74,11 @@ func (w Wire) Check() error {
 // Owner returns the role that w is reserved to, in any form, or "" if w is unreserved.
 func (w Wire) Owner() role.Name { return Upgrade(w).Resource.Owner() }
 
-// Upgrade converts w to the post-refinement form. An existing stack has priority over the old
-// fields. Without a stack, role "*" means unreserved, and any other role gives one reservation: DYNAMIC if the field
-// reservation is present, and otherwise STATIC. Upgrade does not check w. A second call changes nothing.
+// Upgrade converts w to the form [PostRefinement]. An existing stack has priority over the old fields. Without a stack, role "*" means
+// unreserved, and any other role gives one reservation: DYNAMIC if the field reservation is present, and otherwise STATIC. Upgrade does not
+// check w. It is idempotent.
+//
+// Mesos compatibility: see [Wire].
 func Upgrade(w Wire) Wire {
 	out := Wire{Resource: w.Resource}
 	if len(w.Resource.Reservations) > 0 || w.Role == nil || *w.Role == string(role.Default) {
@@ -84,8 +92,10 @@ func Upgrade(w Wire) Wire {
 	return out
 }
 
-// Downgrade converts w from any form to the pre-refinement form. The error wraps ErrForm if the stack has more than one
-// reservation. Principal and labels of a STATIC reservation are lost.
+// Downgrade converts w from any form to the form [PreRefinement]. The error wraps ErrForm if the stack has more than one reservation.
+// Principal and labels of a STATIC reservation are lost.
+//
+// Mesos compatibility: see [Wire].
 func Downgrade(w Wire) (Wire, error) {
 	u := Upgrade(w)
 	stack := u.Resource.Reservations
@@ -97,7 +107,10 @@ func Downgrade(w Wire) (Wire, error) {
 	return u, nil
 }
 
-// ForEndpoint converts w from any form to the endpoint form: the stack, and the old fields if they can express it.
+// ForEndpoint converts w from any form to the form [Endpoint]: it has the list "reservations", and also the older fields if they can
+// express that list.
+//
+// Mesos compatibility: see [Wire].
 func ForEndpoint(w Wire) Wire {
 	u := Upgrade(w)
 	if stack := u.Resource.Reservations; len(stack) <= 1 {

@@ -8,11 +8,13 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Apply validates an operation for the caller that c describes, and returns the total after it.
+// Apply validates op for the caller that c describes, and returns total as it is after the operation. For example, reserving 2 CPUs for db
+// turns "cpus:4" into 2 unreserved and 2 reserved CPUs.
 //
-// For a framework, total has the resources of its offers: all entries with the offers' allocation role, or none. The result has the
-// same form. For an operator, total has the agent's unused resources. After an error total is returned unchanged. The error wraps
-// one of this package or of package resource.
+// For an operator, total is the agent's unused resources. For a framework, it is the resources of the accepted offers. Either all their
+// entries have the offers' allocation role, or none has one, and the same holds for the result.
+//
+// After an error, total is returned unchanged. The error wraps an error of this package or of package resource.
 func Apply(total resource.Resources, op Op, c Context) (resource.Resources, error) {
 	ready, err := prepare(total, op, c, tagged(total))
 	if err != nil {
@@ -25,15 +27,17 @@ func Apply(total resource.Resources, op Op, c Context) (resource.Resources, erro
 type Mode uint8
 
 const (
-	// SkipInvalid skips the operation and goes on, as a master does with the operations of an accept.
+	// SkipInvalid skips the operation and continues, as a master does when a framework accepts offers.
 	SkipInvalid Mode = iota
 	// AllOrNothing stops and returns the total unchanged.
 	AllOrNothing
 )
 
-// ApplyAll applies ops in order, each to the result of the one before. Later operations cannot use the
-// result of a Resize. If every operation was applied, the errors are nil. Else there is one error for each operation, nil if it
-// was applied. With AllOrNothing only the first error is returned, and nothing is applied.
+// ApplyAll is like [Apply] for several operations. It applies them in order, each to the result of the one before, except that later
+// operations cannot use the result of a [Resize].
+//
+// If all succeed, the slice of errors is nil. Otherwise it has one element for each operation, which is nil unless that operation failed.
+// With [AllOrNothing], only the first failure is reported, and total is returned unchanged.
 func ApplyAll(total resource.Resources, ops []Op, c Context, m Mode) (resource.Resources, []error) {
 	p := NewPool(total, c)
 	var errs []error

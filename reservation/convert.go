@@ -13,8 +13,8 @@ type conversion struct {
 	gone resource.Resources
 }
 
-// Convert returns the total after an operation that was validated before, for example one that is replayed. It checks only that total
-// contains the consumed resources, and that the sum of no resource changes. Apply checks everything.
+// Convert is like [Apply] for an operation that was validated before, such as one that an agent gets from its master. It checks only that
+// total contains the consumed resources, and that the amount of each resource stays the same.
 //
 // After an error total is returned unchanged. The error wraps ErrNotContained, ErrNotConserved, ErrNotReserved, ErrNotVolume,
 // ErrAdditionalCopies, ErrAmount, ErrUnknownOp, or an error of package resource.

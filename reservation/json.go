@@ -55,8 +55,8 @@ type wireScalar struct {
 	Value json.RawMessage `json:"value"` // a number, or a string that holds one
 }
 
-// MarshalOp writes op as {"type":"RESERVE","reserve":{"resources":[…]}}. The error wraps ErrUnknownOp for nil, and
-// ErrMalformed for a Resize that both grows and shrinks, or grows by more than one entry.
+// MarshalOp encodes op in the JSON of the Mesos v1 API, such as {"type":"RESERVE","reserve":{"resources":[…]}}. The error wraps
+// ErrUnknownOp for nil, and ErrMalformed for a Resize that both grows and shrinks, or grows by more than one entry.
 func MarshalOp(op Op) ([]byte, error) {
 	w := wireOp{Type: Name(op)}
 	switch op := op.(type) {
@@ -98,9 +98,8 @@ func resizeToWire(w *wireOp, op Resize) error {
 	return nil
 }
 
-// UnmarshalOp reads what MarshalOp writes, resources in any of the wire forms. Fields that do not
-// belong to the type are ignored. The error wraps ErrUnknownOp for another type, else ErrMalformed. Apply checks whether the operation
-// is valid.
+// UnmarshalOp decodes the JSON of [MarshalOp], with resources in any [resource.Form]. It ignores fields that belong to other types of
+// operations. The error wraps [ErrUnknownOp] for an unknown type, and otherwise [ErrMalformed]. To validate the operation, use [Apply].
 func UnmarshalOp(b []byte) (Op, error) {
 	var w wireOp
 	d := strictjson.New(b)

@@ -7,31 +7,31 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// A Claim has the resources and limits that one task or executor requests.
+// A Claim is what one task or executor asks of a [Pool]: its resource requests and limits, in the sense of Kubernetes.
 //
 // All its resources must be allocated to one role. It cannot mix revocable and non-revocable resources of the same name. Its limits are at
-// least its request. A port belongs to one task, even if it appears in several reservations; Mesos only compares sums.
+// least its request. The claims of one launch cannot share a port, even under different reservations; Mesos only compares sums.
 type Claim struct {
-	Tag       string // names the claim in errors; of no other meaning
-	Resources resource.Resources
-	Limits    resource.Limits // the most it may use at times, of cpus and mem; absent: as much as requested
-	Unlimited []string        // names whose limit is infinite, each once and not in Limits
+	Tag       string             // a name for error messages, such as the task's id
+	Resources resource.Resources // the request, which is taken from the pool
+	Limits    resource.Limits    // how far it may burst above its request; only for cpus and mem; the default is the request
+	Unlimited []string           // "cpus" or "mem", if it may burst without limit; each at most once, and not also in Limits
 }
 
-// An Executor is the claim of an executor. One that runs on the agent already needs no further resources.
+// An Executor describes the executor of a launch, which is the process that runs the tasks.
 type Executor struct {
 	Claim   Claim
-	Running bool
+	Running bool // it runs on the agent already, so its claim is validated but not taken from the pool
 }
 
-// The minimum for the executor of a task group, and the recommended minimum for other executors.
+// The smallest resources that the executor of a task group must have. For other executors they are a recommendation.
 const (
 	MinExecutorCPUs resource.Scalar = 10        // 0.01 cores
 	MinExecutorMem  resource.Scalar = 32 * 1000 // 32 MiB
 )
 
-// CheckExecutorSize returns ErrExecutor if an executor has less than MinExecutorCPUs or MinExecutorMem. Such a task group is invalid;
-// for a single task this is worth a warning.
+// CheckExecutorSize returns an error that wraps [ErrExecutor] if an executor's resources r are below [MinExecutorCPUs] or [MinExecutorMem].
+// That makes a task group invalid. For a single task it only deserves a warning.
 func CheckExecutorSize(r resource.Resources) error {
 	cpus, _ := r.Scalar("cpus")
 	mem, _ := r.Scalar("mem")
@@ -41,9 +41,9 @@ func CheckExecutorSize(r resource.Resources) error {
 	return nil
 }
 
-// Launch takes the resources of one task from the pool and returns them, with those of its executor if that must be started.
-// ex is nil if the task has no executor of its own. Any number of tasks can use a shared volume of the
-// accept. An error does not affect other tasks of the same LAUNCH.
+// Launch validates a task's claim, takes its resources from the pool, and returns them. They include the resources of the executor ex,
+// unless it is running. ex is nil for a task without an executor of its own. Any number of tasks can use a shared volume of the pool. After
+// an error the pool is unchanged, so other tasks can still be launched.
 func (p *Pool) Launch(task Claim, ex *Executor) (resource.Resources, error) {
 	members := []Claim{task}
 	if ex != nil {
@@ -52,8 +52,9 @@ func (p *Pool) Launch(task Claim, ex *Executor) (resource.Resources, error) {
 	return p.launch(members, ex, true)
 }
 
-// LaunchGroup takes the resources of a task group and its executor from the pool, all or none.
-// ownCgroups says whether each task has a cgroup of its own; otherwise tasks cannot have limits.
+// LaunchGroup is like [Pool.Launch] for a task group, whose tasks start together under one executor. It takes the resources of all tasks,
+// or of none. The executor must pass [CheckExecutorSize], and have some disk. ownCgroups says whether each task has its own cgroup;
+// otherwise no claim may have limits.
 func (p *Pool) LaunchGroup(tasks []Claim, ex Executor, ownCgroups bool) (resource.Resources, error) {
 	if len(tasks) == 0 {
 		return resource.Resources{}, fmt.Errorf("LAUNCH_GROUP: %w: no tasks", ErrEmpty)

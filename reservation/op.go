@@ -5,7 +5,8 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// An Op is a [Reserve], [Unreserve], [Create], [Destroy] or [Resize]. Pass it as a value: a pointer is [ErrUnknownOp].
+// An Op is an operation on an agent's resources: a [Reserve], [Unreserve], [Create], [Destroy] or [Resize]. Pass it by value; a pointer to
+// one is rejected with [ErrUnknownOp].
 type Op interface{ isOp() }
 
 var (
@@ -16,42 +17,54 @@ var (
 	_ Op = Resize{}
 )
 
-// Reserve changes Source into Resources, with other reservations. If Source is empty, the operation adds
-// the last reservation of Resources. That one must be dynamic. This reserves two cpus for the role db, as the principal ops:
+// Reserve is the operation that dynamically reserves resources for a role. The reservation lasts until an [Unreserve], even if its
+// framework ends. Resources describes the result. This reserves two CPUs for the role db, as the principal ops:
 //
 //	reservation.Reserve{Resources: resource.MustParse("cpus(db):2", resource.DynamicBy("ops"))}
 //
-// A static reservation needs no operation. It is a part of the agent's resources: "cpus:4;cpus(db):8" is 12 cpus, 8 of them for db.
-// It can be refined by a dynamic one. It cannot be unreserved or replaced through Source, because the agent would not start again.
+// Normally Source is empty, and the operation adds the last reservation of Resources, which must be dynamic. To move reserved resources to
+// another role in one step, set Source to the same resources with their current reservations.
 //
-// The reservation's principal must be the caller. Reservations with different principals or labels are not merged. Revocable resources cannot
-// be reserved, because they can disappear. Nor can volumes, because they would lose their files; Mesos allows that.
+// A static reservation needs no operation, because it is part of the agent's configuration: "cpus:4;cpus(db):8" is 12 CPUs, 8 of them for
+// db. A dynamic reservation for a sub-role can refine it. It cannot be unreserved or replaced through Source, because the agent could then
+// not restart.
+//
+// The reservation's principal must be the caller. Reservations with different principals or labels are not merged. Revocable resources
+// cannot be reserved, because they can disappear. Nor can volumes, because they would lose their files; Mesos allows that.
 type Reserve struct{ Resources, Source resource.Resources }
 
-// Unreserve removes the last reservation of Resources. Write them as in [Reserve], with the same principal.
+// Unreserve is the operation that undoes a [Reserve]: it removes the last reservation of Resources, which must be dynamic. Describe
+// Resources as they are reserved now, with the principal and labels of that reservation.
+//
 // A volume must be destroyed before its disk is unreserved, so that no files are lost by accident.
 type Unreserve struct{ Resources resource.Resources }
 
-// Create makes Volumes, which are persistent volumes, from reserved disk.
+// Create is the operation that turns reserved disk into the persistent volumes in Volumes. The agent makes a directory for each. If the
+// directory exists already, the volume gets its files: Create never deletes any, even if it fails.
 //
-// The agent's own disk and a PATH disk can be divided into volumes of any size. A MOUNT disk can only become one volume as a whole. BLOCK and
-// RAW disks have no volumes, because agents cannot mount them.
+// The agent's root disk and a PATH disk can be divided into volumes of any size; see [resource.SourceType]. The size counts for scheduling,
+// but is not enforced. A MOUNT disk can only become one volume as a whole. BLOCK and RAW disks have no volumes, because agents cannot mount
+// them.
 //
-// The id names the volume's directory. So it must be a valid file name, and unique for the role on the agent. The container path must be
-// relative and stay inside the sandbox, even through symbolic links.
+// The id in [resource.Persistence] names the volume's directory. So it must be a valid file name, and unique for the role on the agent. The
+// container path must be relative and stay inside the task's sandbox (its working directory), even through symbolic links.
 type Create struct{ Volumes resource.Resources }
 
-// Destroy makes persistent volumes plain reserved disk again.
+// Destroy is the operation that deletes persistent volumes. The agent permanently deletes all their files; on a MOUNT disk, that is
+// everything on the disk. The disk space stays reserved until an [Unreserve].
+//
+// A volume that a task or executor uses cannot be destroyed ([ErrInUse]).
 type Destroy struct{ Volumes resource.Resources }
 
-// Resize grows a volume by Grow or shrinks it by Shrink; exactly one is set.
+// Resize is the operation that grows or shrinks a persistent volume. Set exactly one of Grow and Shrink. It changes only the size that
+// counts for scheduling, and deletes no files.
 //
-// It never frees the whole volume. A volume that is shared or in use cannot be resized. You can use a resized volume only in a later offer,
-// because the agent must confirm the change first.
+// A volume cannot shrink to 0. It cannot be resized if it is shared, in use, or on a MOUNT disk. You can use a resized volume only in a
+// later offer, because the agent must confirm the change first.
 type Resize struct {
-	Volume resource.Resource  // as it is before
-	Grow   resource.Resources // the disk to add: one entry, reserved as the volume is
-	Shrink resource.Scalar    // how much to free, in thousandths of a MiB
+	Volume resource.Resource  // the volume, with its current size
+	Grow   resource.Resources // the space to add: one entry of the same disk, with the same reservations as the volume
+	Shrink resource.Scalar    // the space to free, in thousandths of a MiB; it stays reserved
 }
 
 func (Reserve) isOp()   {}
@@ -99,16 +112,18 @@ func Unallocated(op Op) Op {
 	return op
 }
 
-// Context has the facts that [Apply] needs to check an operation: who applies it, and the volumes of the agent.
+// Context describes who asks for an operation, and the state of the agent's volumes. [Apply] and [Pool] validate operations against it. It
+// is unrelated to context.Context.
 type Context struct {
-	Operator      bool        // not a framework: resources carry no allocation role
-	Principal     *string     // of the caller; nil: unknown, so that any is right
-	Roles         []role.Name // of the framework; empty: just Role
-	Role          role.Name   // of the offers: filled in where a resource names none; "" for operators
-	SharedCapable bool        // the framework can handle shared volumes
-	// Volumes has the agent's volumes that are not in the total: their ids are taken, too.
+	Operator      bool        // the caller is an operator, not a framework, so resources must have no allocation role
+	Principal     *string     // the caller, whom new reservations and volumes must name; nil skips that check
+	Roles         []role.Name // the framework's roles; if it is empty, only Role is checked
+	Role          role.Name   // the offers' role, and the default allocation role of resources; "" for an operator
+	SharedCapable bool        // the framework has the capability SharedResources, so it may create shared volumes
+	// Volumes lists the agent's other volumes, which are not in the total. A new volume cannot reuse their ids either.
 	Volumes resource.Resources
-	// InUse reports whether a task or executor uses the volume; pass UseTracker.InUse. nil: no volume is in use.
+	// InUse reports whether a task or executor uses a volume, which then cannot be destroyed or resized. Pass UseTracker.InUse. If it is
+	// nil, no volume is in use.
 	InUse func(owner role.Name, id string) bool
 }
 

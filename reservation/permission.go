@@ -29,17 +29,18 @@ func (a Action) String() string {
 	return actionNames[0]
 }
 
-// A Permission is one action of an operation, which an authoriser can allow or refuse; see [Permissions]. Role owns the resources.
-// Principal made the reservation that is removed, or the volume that is destroyed or resized. It is nil if it is unknown or does not apply.
+// A Permission is one action that the caller of an operation must be authorized for; see [Permissions].
 type Permission struct {
 	Action    Action
-	Role      role.Name
-	Principal *string
+	Role      role.Name // the role that the reservation or volume belongs to
+	Principal *string   // who made the reservation or volume; nil if that is unknown, and for ReserveAction
 }
 
-// Permissions lists the actions of op, for an authoriser. This package itself permits every valid operation. A
-// RESERVE with a source first unreserves, from the top, the levels that source and result do not have in common. Then it reserves the new
-// levels one by one. Each permission is listed where it first occurs. The error is the one that Apply would give for such an op.
+// Permissions lists the actions that op needs authorization for, in order and without duplicates. This package authorizes nothing itself:
+// it applies every valid operation.
+//
+// A [Reserve] with a Source needs an UnreserveAction for each reservation that it removes, the last one first, and then a ReserveAction for
+// each that it adds. If op is malformed, the error is the one that [Apply] would return.
 func Permissions(op Op) ([]Permission, error) {
 	if err := checkParts(op); err != nil {
 		return nil, fmt.Errorf("%s: %w", Name(op), err)

@@ -7,8 +7,9 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// A Pool has the resources of one accept. Its operations and launches are applied in order, each to the remaining resources.
-// An invalid one changes nothing. A Pool is not safe for concurrent use.
+// A Pool tracks the resources of accepted offers while a framework's operations and task launches are applied to them. Each step sees what
+// the earlier steps have left, so one answer can reserve disk, create a volume and launch a task on it. An invalid step returns an error
+// and changes nothing. A Pool is not safe for concurrent use.
 type Pool struct {
 	c         Context
 	tag       bool               // entries carry allocation roles
@@ -19,13 +20,13 @@ type Pool struct {
 	shared    resource.Resources // the shared volumes of the accept; they never run out
 }
 
-// NewPool makes a pool of total for the framework that c describes. As for Apply, either all entries of total have the offers'
-// allocation role, or none. All resources that the Pool returns have the same form.
+// NewPool returns a pool of the offered resources in total, for the framework that c describes. Either all entries of total have the
+// offers' allocation role, or none has one. The same then holds for all resources that the Pool returns.
 func NewPool(total resource.Resources, c Context) *Pool {
 	return &Pool{c: c, tag: tagged(total), remaining: total, shared: total.Shared()}
 }
 
-// Remaining returns the resources that no step has taken.
+// Remaining returns the resources that are still available to later operations and launches.
 func (p *Pool) Remaining() resource.Resources { return p.remaining }
 
 // Used returns the resources of all launches. A shared volume counts once for each launch.
@@ -35,12 +36,13 @@ func (p *Pool) Used() resource.Resources { return p.used }
 // the agent's total.
 func (p *Pool) Extra() resource.Resources { return p.extra }
 
-// Total returns the accepted resources after all steps, used and unused, without the extra copies.
+// Total returns all resources of the pool, used or not, as the operations have changed them. It leaves out [Pool.Extra].
 func (p *Pool) Total() resource.Resources {
 	return p.remaining.Add(p.resized).Add(p.used).SubSaturating(p.extra)
 }
 
-// Apply applies op to the remaining resources. The result of a Resize is only in Total, and later steps cannot use it.
+// Apply validates op, and applies it to the remaining resources. Later steps cannot use the result of a [Resize], which appears only in
+// [Pool.Total].
 func (p *Pool) Apply(op Op) error {
 	c := p.context()
 	ready, err := prepare(p.remaining, op, c, p.tag)

@@ -6,8 +6,8 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// Saved returns the resources that an agent must remember when it restarts: its volumes and dynamic reservations, but not those of
-// other providers. A shared volume is in it once.
+// Saved returns the part of total that an agent must store to survive a restart: its persistent volumes and dynamic reservations. Pass it
+// to [Restore] at the next start. It has one copy of each shared volume, and no resources with a ProviderID.
 func Saved(total resource.Resources) resource.Resources {
 	return once(total.Filter(isSaved))
 }
@@ -16,9 +16,9 @@ func isSaved(r resource.Resource) bool {
 	return r.ProviderID == "" && (r.IsDynamicallyReserved() || r.IsPersistentVolume())
 }
 
-// Restore makes the saved reservations and volumes again, from the resources that a restarted agent states.
-// It ignores saved entries that Saved does not return. If the agent no longer has enough resources, the
-// error wraps ErrIncompatible, and stated is returned unchanged.
+// Restore reapplies saved reservations and volumes to stated, the resources that a restarted agent is configured with, and returns the
+// agent's total. saved comes from [Saved]; other entries in it are ignored. If the agent no longer has enough resources for them, the error
+// wraps [ErrIncompatible], and stated is returned unchanged.
 func Restore(stated, saved resource.Resources) (resource.Resources, error) {
 	total := stated
 	for r := range saved.All() {

@@ -16,8 +16,9 @@ func Available(total, allocated resource.Resources) resource.Resources {
 	return free.Add(total.Shared())
 }
 
-// Extra returns the copies of shared volumes that are in consumed, but not in remaining. A launch that uses more copies than were offered
-// adds them to the allocation, but never to the agent's total. Other resources are ignored.
+// Extra returns the copies of shared volumes that consumed has beyond those in remaining. An offer has one copy of a shared volume, but
+// each task that uses the volume holds its own. Add the extra copies to the framework's allocation, never to the agent's total. Other
+// resources are ignored.
 func Extra(consumed, remaining resource.Resources) resource.Resources {
 	return consumed.Shared().SubSaturating(remaining.Shared())
 }
@@ -42,10 +43,11 @@ func once(r resource.Resources) resource.Resources {
 	return single
 }
 
-// A UseTracker counts the uses of one agent's volumes. Its owner role and its id identify a volume. A user
-// U can be any comparable value, such as a framework or task id, and may use a volume several times. The zero value is ready to use.
+// A UseTracker counts the references to the persistent volumes of one agent, so that a volume in use is not destroyed or resized. A volume
+// is identified by the role that owns it and its id. A user U can be any comparable value, such as a framework or task id, and may use a
+// volume several times. The zero value is ready to use.
 //
-// A UseTracker is not safe for concurrent use. Its size follows the number of uses.
+// A UseTracker is not safe for concurrent use. Its memory is proportional to the number of current uses.
 type UseTracker[U comparable] struct {
 	total map[volumeKey]int
 	uses  map[use[U]]int
@@ -70,8 +72,8 @@ func (t *UseTracker[U]) Acquire(vol resource.Resource, user U) error {
 	return nil
 }
 
-// Release counts one use less of vol by user. It returns ErrNotVolume if vol is not a persistent volume, and ErrNotInUse if user does
-// not use it.
+// Release undoes one [UseTracker.Acquire] of vol by user. It returns ErrNotVolume if vol is not a persistent volume, and ErrNotInUse if
+// user does not use it.
 func (t *UseTracker[U]) Release(vol resource.Resource, user U) error {
 	if !vol.IsPersistentVolume() {
 		return fmt.Errorf("release: %w: %s", ErrNotVolume, cite(vol))

@@ -12,19 +12,19 @@ import (
 
 // Errors about GPUs.
 var (
-	// ErrDevices means that the device list does not match the stated number of gpus.
+	// ErrDevices means that GPUs.Devices or CUDA_VISIBLE_DEVICES does not match the configured number of gpus, or the host's devices.
 	ErrDevices = errors.New("detect: the device list does not match the stated gpus")
-	// ErrTooManyGPUs means that more gpus are stated than the host has.
+	// ErrTooManyGPUs means that more gpus are configured than the host has.
 	ErrTooManyGPUs = errors.New("detect: more gpus stated than detected")
 )
 
-// GPUs says whether to use GPUs, and which ones.
+// GPUs configures the detection of GPUs. The zero value disables it.
 type GPUs struct {
-	// Enabled switches on the detection and the checks of gpus. Without it, stated gpus are not checked, and none are
-	// detected.
+	// Enabled detects the GPUs, or checks them against the host if Options.Resources sets gpus. Otherwise none are detected, and configured
+	// gpus are accepted unchecked.
 	Enabled bool
-	// Devices has the indices of the devices to offer, one for each gpu. It is required if gpus are stated, and
-	// otherwise not allowed.
+	// Devices lists the indexes of the GPUs to offer, one for each of the gpus in Options.Resources. It is required if Enabled is set and
+	// those gpus are above 0. Otherwise it must be empty.
 	Devices []uint
 }
 
@@ -82,8 +82,11 @@ func checkDevices(devices []uint, stated resource.Scalar, count func() (int, err
 // maxDevices is more GPUs than a machine has.
 const maxDevices = 4096
 
-// Devices returns the names of n devices, for agent.Config.GPUs. visible is the value of CUDA_VISIBLE_DEVICES for this program. If it is
-// not "", the result has its first n devices, so that several agents can share a machine. Otherwise it has the indices from 0 on.
+// Devices returns the names of the n GPUs that an agent assigns to its tasks, for agent.Config.GPUs. visible is this program's value of
+// CUDA_VISIBLE_DEVICES. If it is "", the names are "0", "1" and so on. Otherwise they are its first n devices, so that several agents can
+// share a machine.
+//
+// The error wraps [ErrDevices] if visible has fewer than n devices, and [ErrTooManyGPUs] if n exceeds 4096.
 func Devices(n int, visible string) ([]string, error) {
 	names := visibleDevices(visible)
 	switch {

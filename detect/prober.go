@@ -9,7 +9,7 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// Names of the probes in Measurement.Probe and ProbeFailure.Probe. The probe of a fact has the name of its attribute.
+// Names of the probes, as in [Measurement.Probe] and [ProbeFailure.Probe]. The probe of an attribute has that attribute's name.
 const (
 	ProbeCPUs   = "cpus"
 	ProbeMem    = "mem"
@@ -20,9 +20,9 @@ const (
 
 // Errors of probes. They are wrapped with the name of the probe.
 var (
-	// ErrUnsupported means that this platform has no such probe. State the resource instead.
+	// ErrUnsupported means that the probe is not implemented on this platform. Set the resource in Options.Resources instead.
 	ErrUnsupported = errors.New("detect: no such probe on this platform")
-	// ErrProbe means that a probe failed and there is no constant for its result (gpus).
+	// ErrProbe means that a probe without a fallback value has failed. Only the probe of GPUs has none.
 	ErrProbe = errors.New("detect: probe failed")
 )
 
@@ -34,47 +34,50 @@ type Prober interface {
 	CPUs(ctx context.Context) (int, error)
 	// MemoryBytes returns the size of the physical memory.
 	MemoryBytes(ctx context.Context) (uint64, error)
-	// DiskBytes returns the size of the filesystem that has path. This is the total size, not the free space.
+	// DiskBytes returns the size of the filesystem that contains path. This is the total size, not the free space.
 	DiskBytes(ctx context.Context, path string) (uint64, error)
 	// GPUs returns the number of devices. It is only called if Options.GPUs.Enabled is set.
 	GPUs(ctx context.Context) (int, error)
 }
 
-// CgroupProber is an optional interface of a [Prober]. [Options.ClampToCgroup] needs it.
+// CgroupProber is an optional interface of a [Prober] that can read a container's limits. Without it, [Options.ClampToCgroup] has no
+// effect, and [Result.Failed] reports that.
 type CgroupProber interface {
 	CgroupLimits(ctx context.Context) (CgroupLimits, error)
 }
 
-// FactProber is an optional interface of a [Prober] for detected attributes.
+// FactProber is an optional interface of a [Prober] that can detect attributes.
 type FactProber interface {
-	// Facts returns the known facts, in the order for the attributes.
+	// Facts returns the detected attributes, in the order in which the agent should list them.
 	Facts(ctx context.Context) []Fact
 }
 
-// CgroupLimits has the lowest limits of the process's control groups and all groups above them. 0 means no limit.
-// On Linux, [System] counts the affinity of the process as a limit of CPUs, too. It counts the MemTotal of /proc/meminfo as a limit
-// if the host has more.
+// CgroupLimits has the effective CPU and memory limits of this process: the lowest ones of its cgroups and their ancestors. 0 means no
+// limit.
+//
+// On Linux, [System] also counts the process's CPU affinity as a limit, and the MemTotal of /proc/meminfo if that is below the physical
+// memory, as under LXC.
 type CgroupLimits struct {
 	CPUs        resource.Scalar // thousandths of a processor
 	MemoryBytes uint64
 }
 
-// Fact is the name and text of an attribute, or the reason why it is unknown.
+// Fact is a detected attribute, such as the operating system, or the error that prevented its detection.
 type Fact struct {
-	Name string // of the attribute
-	Text string // any bytes; characters that an attribute cannot have are replaced by spaces
+	Name string // the attribute's name, such as FactOS
+	Text string // its value; characters that an attribute cannot contain are replaced by spaces
 	Err  error  // if it is set, Text is ignored
 }
 
 // Fixed is a [Prober] that returns its fields. Use it for tests, and for hosts whose values are known.
 type Fixed struct {
 	Processors int
-	Memory     uint64 // bytes, not MiB: 16 << 30 is 16 GiB
-	Disk       uint64 // bytes, for every path
-	Devices    int    // gpus; they count only with Options.GPUs.Enabled
-	Limits     CgroupLimits
-	Known      []Fact
-	Broken     map[string]error // errors by the names of the probes
+	Memory     uint64           // bytes, not MiB: 16 << 30 is 16 GiB
+	Disk       uint64           // bytes, for every path
+	Devices    int              // the number of GPUs; it counts only with Options.GPUs.Enabled
+	Limits     CgroupLimits     // they count only with Options.ClampToCgroup
+	Known      []Fact           // the detected attributes
+	Broken     map[string]error // makes probes fail; the keys are their names, such as ProbeMem
 }
 
 var (

@@ -9,15 +9,15 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// MaxSourceBytes is the largest size of a file in a file:/// text.
+// MaxSourceBytes is the size of the largest file that [ReadSource] reads.
 const MaxSourceBytes = 8 << 20
 
-// ErrTooLarge means that a file exceeds its limit.
+// ErrTooLarge means that a file exceeds its size limit, such as [MaxSourceBytes].
 var ErrTooLarge = errors.New("detect: file too large")
 
-// ReadSource returns the text that an operator's text stands for. For file:///path this is the
-// content of the file, up to MaxSourceBytes. Other texts are returned unchanged. The path is used literally, without
-// percent-decoding. The error wraps ErrTooLarge, or comes from resource.ReadSource or the file system.
+// ReadSource resolves a setting that may name a file. For "file:///path" it returns the contents of that file; the path is not
+// percent-decoded. Any other text is returned as it is. The error wraps [ErrTooLarge] if the file exceeds [MaxSourceBytes], or comes from
+// [resource.ReadSource] or the file system.
 func ReadSource(text string) (string, error) {
 	content, err := resource.ReadSource(text, func(path string) ([]byte, error) {
 		return readFile(localPath(path), MaxSourceBytes)

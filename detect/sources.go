@@ -21,15 +21,18 @@ var (
 	ErrNotMountPoint = errors.New("detect: nothing is mounted there")
 )
 
-// CheckSources calls CheckSourcesIn for the current directory.
+// CheckSources is like [CheckSourcesIn], with the current directory as the work directory.
 func CheckSources(r resource.Resources) error { return CheckSourcesIn("", r) }
 
-// CheckSourcesIn checks the disk sources of r on this host. Call it before an agent uses them.
-// Relative roots are relative to workDir, the agent's work directory. "" means the current directory. The root of a
-// MOUNT source must be a mount point, after symbolic links are resolved. If the root of a PATH source is missing, it is
-// created, with its parents. This happens only if all sources are valid. The error names the entry. It wraps
-// ErrSourceKind, ErrSourceRoot, ErrNotMountPoint or ErrUnsupported (MOUNT without /proc/mounts), or comes from the file
-// system.
+// CheckSourcesIn checks that the additional disks in r, those with a [resource.DiskSource], are usable on this host. Call it before an
+// agent offers them, so that no volume is created in place of a MOUNT disk that is not mounted.
+//
+// The root of a MOUNT disk must be a mount point, after symbolic links are resolved. A missing root of a PATH disk is created with its
+// parents, but only if all disks are valid. Relative roots are relative to workDir, the agent's work directory; "" means the current
+// directory.
+//
+// The error names the invalid entry of r. It wraps [ErrSourceKind], [ErrSourceRoot], [ErrNotMountPoint], [ErrUnsupported] (for a MOUNT disk
+// on a system without /proc/mounts), or an error of the file system.
 func CheckSourcesIn(workDir string, r resource.Resources) error {
 	return checkSources(workDir, r, procFS{os.DirFS("/")})
 }

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// System returns a Prober for this host. It measures the processors of all groups, the physical memory, and volumes.
-// GPUs and control groups give ErrUnsupported.
+// System returns a [Prober] for this host, which is also a [FactProber]. On Linux it reads processors, cgroups and NVIDIA devices from
+// /proc and /sys, and gets the sizes of memory and file systems from system calls. Probes that a platform lacks return [ErrUnsupported].
 func System() Prober { return windowsHost{} }
 
 type windowsHost struct{}

@@ -10,14 +10,14 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// Warning reports a stated text that is valid, but probably a mistake:
+// Warning reports a setting in [Options] that is valid, but probably a mistake:
 //
-//   - the name of a resource that is similar to a predefined one, whose detected amount is then used;
+//   - a misspelled resource name, such as cpu:1, which leaves the agent with all its detected cpus;
 //   - attributes with a comma between them, which are read as one;
 //   - an attribute such as cuda:12.10, which is read as the number 12.1.
 type Warning struct {
-	Stated, Meant string             // such as "cpu" and "cpus", or "rack:a,zone:b" and "rack:a;zone:b"
-	Detected      resource.Resources // the agent's resources with the name in Meant
+	Stated, Meant string             // what was written, and its probable meaning: "cpu" and "cpus", or "rack:a,zone:b" and "rack:a;zone:b"
+	Detected      resource.Resources // what the agent now has of the resource named Meant
 
 	readAs string // what an attribute has become
 }

@@ -7,38 +7,41 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// ErrDeposed is the cause of a lost lead if no better cause is known.
+// ErrDeposed means that a master is no longer the leader. Pass it to [Candidate.Lost] if no more specific cause is known.
 var ErrDeposed = errors.New("transport: deposed")
 
-// A Contender elects one master among the candidates. It can be built on anything that grants leases: etcd, a lock
-// in a database, or one process ([github.com/proffer-go/proffer/transport/inproc.Election]). All methods may be called from any goroutine.
-// [github.com/proffer-go/proffer/transport/transporttest.RunElections] checks every promise of this file.
+// A Contender runs the leader election among masters. It can be built on anything that grants leases: etcd, a lock in a database, or one
+// process ([github.com/proffer-go/proffer/transport/inproc.Election]). It is safe for concurrent use.
+// [github.com/proffer-go/proffer/transport/transporttest.RunElections] is a conformance test for a Contender and its [Detector].
 //
-// An election alone does not stop a former leader that has not noticed its end. The registry does: it refuses the commits of former leaders
-// (package [github.com/proffer-go/proffer/offer/registry]).
+// An election alone cannot stop a former leader that still believes it leads. The registry, the masters' persistent store, does that
+// fencing: it rejects the commits of former leaders (package [github.com/proffer-go/proffer/offer/registry]).
 type Contender interface {
-	// Contend makes self a candidate until it is elected, withdraws or can no longer be elected. ctx limits only the start. After a
-	// nil error, c is told the outcome. withdraw ends the candidacy or the lead; after it, c gets at most one call that was already
-	// under way. withdraw may be called more than once, and from within a call of c.
+	// Contend enters self into the election, and returns without waiting for the outcome. If the error is nil, c is told the outcome. ctx
+	// limits only this call, not the candidacy.
+	//
+	// withdraw ends the candidacy, or resigns the leadership. After it, c gets at most one call that was already in progress. withdraw is
+	// idempotent, and may be called from a method of c.
 	Contend(ctx context.Context, self msg.Node, c Candidate) (withdraw func(), err error)
 }
 
-// A Candidate is told the outcome of its candidacy, one call at a time. Calls must return soon. They may come before Contend
-// returns, and on its caller's stack.
+// A Candidate receives the outcome of [Contender.Contend]. Its methods are called one at a time, and must return quickly. They may be
+// called before Contend returns, even synchronously from within it.
 type Candidate interface {
-	// Elected reports that self leads. It is called at most once.
+	// Elected reports that the candidate has become the leader. It is called at most once.
 	Elected()
-	// Lost reports that self no longer leads, or can no longer be sure of it, for example because it lost contact to the lease
-	// service. If possible, Lost is called before another candidate is elected. Without an Elected before it, it means that self
-	// will not lead. Lost is called at most once, and is the last call.
+	// Lost reports that the candidate is no longer the leader, or cannot be sure of it, for example because it lost contact with the lease
+	// service. If possible, Lost is called before another candidate is elected. Without an earlier Elected, it means that the candidacy has
+	// failed. Lost is called at most once, and is the last call.
 	Lost(cause error)
 }
 
-// A Detector finds the leader. All methods may be called from any goroutine.
+// A Detector tells nodes which master is the leader. It is safe for concurrent use.
 type Detector interface {
-	// Detect calls found with the leader as soon as it is known, and after each change; "" means that there is no leader or that it
-	// is unknown. self is the node that asks. ctx limits only the start. Calls come one at a time and must return soon. They may
-	// come before Detect returns, and on its caller's stack. After stop, found gets at most one call that was already under way.
-	// stop may be called more than once, and from within a call of found.
+	// Detect watches the election on behalf of the node self. It calls found with the leader as soon as that is known, and after each
+	// change; "" means that there is no leader, or that it is unknown. ctx limits only this call, not the watch.
+	//
+	// Calls of found come one at a time, and must return quickly. They may come before Detect returns, even synchronously from within it.
+	// After stop, found gets at most one call that was already in progress. stop is idempotent, and may be called from found.
 	Detect(ctx context.Context, self msg.Node, found func(leader msg.Node)) (stop func(), err error)
 }

@@ -12,14 +12,15 @@ import (
 type Reply struct {
 	Operations []msg.Operation // executed in order, before the tasks are launched
 	Tasks      []msg.TaskInfo  // a task without Agent runs on the agent of the offers
-	// RefuseFor is how long the unused rest must not be offered again. 0 means 5 seconds. With offer.NoRefusal it may
-	// be offered again at once.
+	// RefuseFor is the decline filter: how long the unused resources are not offered to the framework again. The default is 5 seconds. With
+	// offer.NoRefusal they may be offered again at once.
 	RefuseFor time.Duration
 }
 
-// Answer accepts or declines offers. To use several offers together, they must have the same agent and role. Declined
-// offers may be of different agents and roles. Answer only reads the ID and the Agent of an offer. It returns the error
-// of the driver's call.
+// Answer accepts offers with the tasks and operations of r, or declines them if r has none. Most schedulers use [Plan] instead.
+//
+// To use several offers together, they must have the same agent and role. Declined offers may be of different agents and roles. Answer only
+// reads the ID and the Agent of an offer. It returns the error of the driver's call.
 //
 // The resources of r must be in the offers exactly, with their reservations. [Plan] finds them for you.
 func Answer(d Driver, r Reply, offers ...msg.Offer) error {

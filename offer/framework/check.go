@@ -9,7 +9,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// ErrBroken means that a session's state is inconsistent, because of a defect in this package.
+// ErrBroken means that a session's state is inconsistent, because of a bug in this package.
 var ErrBroken = errors.New("framework: broken invariant")
 
 type rule struct {
@@ -26,7 +26,7 @@ func check(rules ...rule) error {
 	return nil
 }
 
-// Check returns an error that wraps ErrBroken if an invariant is broken.
+// Check verifies the session's invariants, for tests. The error wraps [ErrBroken].
 func (s *SchedulerSession) Check() error {
 	running := s.status == msg.DriverRunning
 	seeking := running && s.peer != "" && !s.subscribed && !s.dialing
@@ -53,7 +53,7 @@ func (s *SchedulerSession) hintsValid() bool {
 	return true
 }
 
-// Check returns an error that wraps ErrBroken if an invariant is broken.
+// Check verifies the session's invariants, for tests. The error wraps [ErrBroken].
 func (s *ExecutorSession) Check() error {
 	running := s.status == msg.DriverRunning
 	seen := map[msg.UUID]bool{}

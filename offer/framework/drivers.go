@@ -13,10 +13,10 @@ import (
 // maxMessage is the largest number of bytes in one framework message (docs/design.md §4).
 const maxMessage = 1 << 20
 
-// NewDriver returns the driver that queues its calls on q.
+// NewDriver returns a [Driver] that passes its calls to q. Only hosts need it.
 func NewDriver(q Queue) Driver { return driver{q} }
 
-// NewExecutorDriver returns the executor's driver that queues its calls on q.
+// NewExecutorDriver returns an [ExecutorDriver] that passes its calls to q. Only hosts need it.
 func NewExecutorDriver(q Queue) ExecutorDriver { return executorDriver{q} }
 
 type driver struct{ queue Queue }

@@ -13,8 +13,8 @@ func (p *peering) dump(line func(key, value string)) {
 	line("peer tries", strconv.Itoa(p.tries))
 }
 
-// Dump calls line for each fact of the session's state, for people and for comparisons. Equal states give equal lines.
-// Keys are unique, but not sorted. Dump changes nothing.
+// Dump describes the session's state for debugging and comparisons, by calling line with each key and value. Equal states give equal lines.
+// Keys are unique, but not sorted. Dump does not modify the session.
 func (s *SchedulerSession) Dump(line func(key, value string)) {
 	line("session status", statusText(s.status))
 	line("session subscribed", strconv.FormatBool(s.subscribed))
@@ -26,7 +26,7 @@ func (s *SchedulerSession) Dump(line func(key, value string)) {
 	s.peering.dump(line)
 }
 
-// Dump calls line for each fact of the session's state; see SchedulerSession.Dump.
+// Dump is like [SchedulerSession.Dump].
 func (s *ExecutorSession) Dump(line func(key, value string)) {
 	line("session status", statusText(s.status))
 	line("session subscribed", strconv.FormatBool(s.subscribed))

@@ -2,32 +2,31 @@ package framework
 
 import "github.com/proffer-go/proffer/offer/msg"
 
-// Executor is the program that runs a framework's tasks on an agent. Its callbacks come one at a time, and none
-// comes after [ExecutorDriver.Stop] or [ExecutorDriver.Abort]. A callback must not wait for the end of a task. Run the task in the
-// background, and report its state by the driver.
+// Executor runs a framework's tasks on an agent, which calls its methods. These callbacks never run concurrently, and none comes after
+// [ExecutorDriver.Stop] or [ExecutorDriver.Abort]. A callback must not wait for the end of a task. Run the task in the background, and
+// report its state with [ExecutorDriver.SendStatus].
 //
 // Embed [NopExecutor] to write only the callbacks that you need. If a task is just a Go function, use host.Func instead.
 //
 // An executor can end without Shutdown or Error, for example with its machine or its test. If it has goroutines, make it an [io.Closer]:
 // package host calls Close once, after the last callback, however the executor ends. It ignores the error.
 type Executor interface {
-	// Registered is called at the first subscription, with the executor's framework and agent.
+	// Registered is called when the executor first connects to its agent, with the descriptions of itself, its framework and the agent.
 	Registered(d ExecutorDriver, e msg.ExecutorInfo, f msg.FrameworkInfo, a msg.AgentInfo)
-	// Reregistered is called at every later subscription.
+	// Reregistered is called after each reconnection, as after a restart of the agent.
 	Reregistered(d ExecutorDriver, a msg.AgentInfo)
-	// Disconnected is called when the connection to the agent is lost, but only if the framework checkpoints. Tasks
-	// continue.
+	// Disconnected is called when the connection to the agent is lost, but only if the framework has set Checkpoint. Tasks continue.
 	Disconnected(d ExecutorDriver)
-	// LaunchTask starts a task. For a group it is called once for each task. Report at least the end of the task by
-	// SendStatus.
+	// LaunchTask is called to start a task, and once for each task of a group (but see GroupHandler). Report at least the task's terminal
+	// state with SendStatus, because that frees its resources.
 	LaunchTask(d ExecutorDriver, t msg.TaskInfo)
-	// KillTask asks for the end of a task. Report the end by its terminal status. If p.Grace is 0, the grace period is
-	// that of the task's own policy.
+	// KillTask is called to kill a task. Report its terminal state once it has ended. p.Grace is the time that the task may take to exit
+	// gracefully; if it is 0, the task's own kill policy applies.
 	KillTask(d ExecutorDriver, id msg.TaskID, p msg.KillPolicy)
-	// FrameworkMessage has bytes from the scheduler. Each message arrives at most once.
+	// FrameworkMessage is called with data that the scheduler has sent by Driver.Message. Delivery is at most once.
 	FrameworkMessage(d ExecutorDriver, data []byte)
-	// Shutdown asks the executor to end its tasks and itself. It may still send statuses. The driver aborts after the
-	// call.
+	// Shutdown is called when the executor must kill its tasks and exit. It may still send statuses. The driver is aborted when Shutdown
+	// returns.
 	Shutdown(d ExecutorDriver)
 	// Error is called when the agent has ended the session, with the reason. The driver is already aborted, and no
 	// callback follows.

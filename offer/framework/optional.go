@@ -6,24 +6,25 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// OperationHandler is an optional interface of a [Scheduler]. Implement it if you give the operations of a [Reply] an id.
-// For a Scheduler without it, the driver acknowledges every status.
+// OperationHandler is an optional interface of a [Scheduler] that wants the results of its operations, such as reservations. Only those
+// operations of a [Reply] that have an id get status updates. For a Scheduler without it, the driver acknowledges every status.
 type OperationHandler interface {
-	// OperationUpdate has an operation's status. A status with a uuid is sent again until it is acknowledged, so it may
-	// come more than once. Unless ExplicitAck is set, the driver acknowledges it when this method returns.
+	// OperationUpdate is called with an operation's status. A status with a uuid is sent again until it is acknowledged, so it may come
+	// more than once. Unless ExplicitAck is set, the driver acknowledges it when this method returns.
 	OperationUpdate(d Driver, s msg.OperationStatus)
 }
 
-// InverseOfferHandler is an optional interface of a [Scheduler] that can leave agents before their maintenance.
-// A Scheduler without it does not answer inverse offers. The master never
-// enforces them. Each method is also called if the scheduler lacks the other.
+// InverseOfferHandler is an optional interface of a [Scheduler] that can move its tasks before planned maintenance. An inverse offer asks
+// the framework to vacate an agent. The master never enforces it, and a Scheduler without this interface does not answer it. A scheduler
+// may implement just one of the two methods.
 //
 // A hint does not exclude agents with planned maintenance. If you decline their offers, list them in offer.Shape.Avoid. Otherwise the
-// master may keep room for your tasks there, and they wait much longer.
+// master may hold back resources for your tasks there, and the tasks wait much longer.
 type InverseOfferHandler interface {
-	// InverseOffers asks the framework to leave agents. Answer with AcceptInverseOffers or DeclineInverseOffers.
+	// InverseOffers is called when the framework is asked to vacate agents. Answer with AcceptInverseOffers or DeclineInverseOffers.
 	//
-	// Do not call Revive each time: it also clears the filter of that answer, so the same inverse offers can return at once, in a loop.
+	// Call Revive here at most once for each agent. It also clears the filter of your answer, so the same inverse offers can return at
+	// once; under Mesos's rules that is an endless loop.
 	InverseOffers(d Driver, offers []msg.InverseOffer)
 	// InverseOfferRescinded is called when an inverse offer is no longer valid.
 	InverseOfferRescinded(d Driver, id msg.OfferID)
@@ -39,16 +40,18 @@ type (
 	}
 )
 
-// StandingHandler is an optional interface of a [Scheduler] that wants to know why it gets no offers. Package host then asks the master
-// for that. Mesos and earlier releases do not answer.
+// StandingHandler is an optional interface of a [Scheduler] that wants to know why it gets no offers. The master then reports the
+// framework's [msg.Standing]: for example, that a role is at its quota limit, or that no agent fits a hinted task. Masters of Mesos and of
+// earlier releases report nothing.
 type StandingHandler interface {
-	// StandingChanged is called after each subscription, and within about two seconds of a change.
+	// StandingChanged is called with the current standing after each subscription, and within about two seconds of a change.
 	StandingChanged(d Driver, s msg.Standing)
 }
 
-// EndHandler is an optional interface of a [Scheduler] for which other goroutines wait.
+// EndHandler is an optional interface of a [Scheduler] that must know when its session is over, for example to release goroutines that wait
+// for it.
 type EndHandler interface {
-	// SessionEnded is called once by package host, however the session ends, and also if it cannot begin. cause is nil after a stop.
+	// SessionEnded is called once by package host, however the session ends, and also if it cannot begin. cause is nil after Driver.Stop.
 	// Unlike a callback, it may run on any goroutine.
 	SessionEnded(cause error)
 }
@@ -60,13 +63,14 @@ type GroupHandler interface {
 	LaunchGroup(d ExecutorDriver, tasks []msg.TaskInfo)
 }
 
-// HostDriver is the [Driver] that package host gives to a scheduler. Get it by a type assertion. Any goroutine may call its methods.
+// HostDriver is the [Driver] that package host gives to a scheduler. It adds timers. Get it by a type assertion, d.(HostDriver). It is safe
+// for concurrent use.
 type HostDriver interface {
 	Driver
 	// After calls f after d, in real or virtual time. f runs like a callback: one at a time, and never after Stop or Abort. Use it to
 	// repeat Reconcile or Kill.
 	After(d time.Duration, f func())
-	// Framework returns the description that the program gave last, at the start or to UpdateFramework. A refusal of the master
-	// undoes an update. The ID is set only if the scheduler has taken over a framework.
+	// Framework returns the FrameworkInfo that the program last gave, at the start or to UpdateFramework. An update that the master rejects
+	// is undone. ID is set only if the scheduler has taken over an existing framework.
 	Framework() msg.FrameworkInfo
 }

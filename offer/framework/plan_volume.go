@@ -12,21 +12,23 @@ import (
 )
 
 // Volume is a persistent volume that a task needs; pass it to [Planner.Launch]. Its files stay on the agent when the task ends. The task
-// finds them in the directory ID of its sandbox.
+// finds them in its sandbox (its working directory), in a subdirectory named ID.
 //
-// If the agent has a volume with this ID, of the offer's role or else of a role above it, the task gets that one as it is. While it is
-// in use, the task does not fit. Otherwise the plan creates an empty volume, on whichever agent is offered. So a task that needs the
-// files of an earlier one must leave MiB at 0, or take only offers of the same machine.
+// If the agent has a volume with this ID, of the offer's role or else of a role above it, the task gets that one as it is. While it is in
+// use and not shared, the task does not fit. If its directory is missing on the agent, the launch fails. If the agent has no such volume,
+// the plan creates one, on whichever agent is offered, and that is normally empty. So a task that needs the files of an earlier one must
+// leave MiB at 0, or take only offers of the same machine.
 //
 // A new volume belongs to the offer's role. It is made of that role's reserved disk if possible, and else the plan reserves some. Disk of
 // a parent role needs Capabilities.ReservationRefinement. The agent's own disk comes before a PATH disk. A MOUNT disk is taken only if
 // MiB is its whole size. The order of a task's volumes does not matter: the largest chooses first, and if the others then do not fit,
 // the plan tries other assignments, up to a limit that only many volumes on many disks reach.
 //
-// Mesos and older masters do not say that a volume is in use. There a launch with MiB then fails, and the disk for it stays reserved.
+// Masters of Mesos and of earlier releases do not report that a volume is in use. With them, a launch that sets MiB then fails, and the
+// disk for it stays reserved.
 type Volume struct {
-	ID  string
-	MiB int // the size of a new volume; 0: create none, so the task fits only where the volume is
+	ID  string // names the volume; unique for one role on one agent
+	MiB int    // the size if the volume must be created; with 0, the task fits only where the volume exists
 	// Shared lets several tasks use a new volume at once. Each of their frameworks needs Capabilities.SharedResources. Other volumes are
 	// not offered while they are in use.
 	Shared bool

@@ -2,10 +2,10 @@ package framework
 
 import "github.com/proffer-go/proffer/offer/msg"
 
-// SchedulerReady has the effects that a [SchedulerSession] wants. The host carries them out. It passes the same value to
-// each Ready, which empties and reuses the slices.
+// SchedulerReady has the effects that the host of a [SchedulerSession] must carry out. The host passes the same value to each Ready, which
+// empties and reuses the slices.
 type SchedulerReady struct {
-	Dials     []msg.Node     // answer each: msg.LinkUp, or msg.LinkDown with Link 0
+	Dials     []msg.Node     // connect to each, and report a msg.LinkUp, or a msg.LinkDown with Link 0
 	Sends     []msg.Envelope // send them in this order
 	Closes    []msg.Link     // close a link after its Sends
 	Callbacks []Callback     // one at a time, in this order; see Callback
@@ -22,7 +22,7 @@ func (r *SchedulerReady) any() bool {
 	return len(r.Dials)+len(r.Sends)+len(r.Closes)+len(r.Callbacks) > 0 || r.Done
 }
 
-// ExecutorReady has the effects that an [ExecutorSession] wants. The rules are the same as for [SchedulerReady].
+// ExecutorReady has the effects that the host of an [ExecutorSession] must carry out. Its fields are as in [SchedulerReady].
 type ExecutorReady struct {
 	Dials     []msg.Node
 	Sends     []msg.Envelope

@@ -20,12 +20,12 @@ const (
 	broken                  // a function has failed, so none is called again
 )
 
-// Always calls check after every step of the cluster from now on. Use it for harm that heals before the end of a test, such as two
-// writers of one database. The first error fails the test, and the report shows the cluster at that moment. In [CheckScheduler], call
-// Always in the function that adds the scheduler. A failure is then shrunk to the fewest faults, like any other.
+// Always adds an invariant: from now on, check is called after every step of the cluster. Use it for violations that are over by the end of
+// a test, such as two writers of one database. The first error fails the test, and the report shows the cluster at that moment. In
+// [CheckScheduler], call Always in the function that adds the scheduler. A failure is then shrunk to the fewest faults, like any other.
 //
-// check may call [Cluster.Tasks], [Cluster.Snapshot] and the other questions and checks. They do not settle first. check must not cause
-// faults or let time pass. It also runs during faults, so see whether there is a [Cluster.Leader] before you ask the master.
+// check may call [Cluster.Tasks], [Cluster.Snapshot] and the other query and Check methods, which then do not settle first. check must not
+// cause faults or let time pass. It also runs during faults, so check that there is a [Cluster.Leader] before you ask the master.
 //
 // In a step, each node handles what is due. With [Live], a step is all that happens at one time, and the test must let time pass with
 // [Cluster.Advance] and not by sleeping.

@@ -151,9 +151,8 @@ func (c *Cluster) nameMaster(id msg.MasterID) {
 	c.events.shorten(string(id), func() string { c.events.masters++; return fmt.Sprintf("M%d", c.events.masters) })
 }
 
-// Events returns the events so far, one line each: events of master and agents, links, callbacks, refused inputs, and
-// actions of the test. It keeps at least the latest 10,000. Ids that were assigned by master number n begin with M<n>.
-// With New, equal runs give equal lines.
+// Events returns the events so far, one line each: events of master and agents, links, callbacks, rejected inputs, and actions of the test.
+// It keeps at least the latest 10,000. Ids that were assigned by master number n begin with M<n>. With New, equal runs give equal lines.
 func (c *Cluster) Events() []string {
 	c.events.mu.Lock()
 	defer c.events.mu.Unlock()

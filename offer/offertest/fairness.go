@@ -21,11 +21,12 @@ const (
 	ResourceMonotonicity   Property = "resource monotonicity"   // no user loses when the cluster grows
 )
 
-// CheckFairness tests a configuration against the properties of the DRF paper that are not listed in except. It reports each
-// broken property once, with the smallest case that it found.
+// CheckFairness searches for violations of the fairness properties from the DRF paper, such as [SharingIncentive], by the allocator that
+// newConfig configures. It skips the properties in except. It fails the test once for each violated property, with the smallest
+// counterexample that it found.
 //
-// A case is one agent with cpus and mem, and two or three users. Each user has a role of its own and endless equal tasks that
-// need both resources. On a real allocator from newConfig, the users start one task on each offer until none fits.
+// A case is one agent with cpus and mem, and two or three users. Each user has a role of its own and an unlimited backlog of equal tasks
+// that need both resources. On a real allocator from newConfig, the users start one task on each offer until none fits.
 //
 // The search begins with random cases. Their tasks need up to 16 times as much of one resource as of the other. Where a user loses
 // tasks, the search enlarges the cluster and changes the tasks toward the largest loss. It has a fixed seed, so the result is the
@@ -34,9 +35,9 @@ const (
 // A pass is no proof: it means that the search found no counterexample. The cases have no gpus, so a share that ignores gpus passes.
 // They have no weights either; see [CheckWeights].
 //
-// The paper divides tasks freely, but here they are whole. So each check allows for one task of every user: a user must lack
-// more tasks than it takes to use those resources up, or than fit into its equal part of them for [SharingIncentive] and
-// [BottleneckFairness]. [ParetoEfficiency] needs no allowance.
+// The paper allows fractions of tasks, but here tasks are whole, so the checks tolerate rounding. The slack is the resources of one task of
+// every user. A user's shortfall counts only if it exceeds the number of its tasks that would use the slack up. For [SharingIncentive] and
+// [BottleneckFairness], it must exceed the number that fit into the user's equal part of the slack. [ParetoEfficiency] has no tolerance.
 func CheckFairness(t TB, newConfig func() offer.Config, except ...Property) {
 	t.Helper()
 	verdicts, err := judgeFairness("", newConfig, except)
@@ -52,16 +53,17 @@ func CheckFairness(t TB, newConfig func() offer.Config, except ...Property) {
 
 // Verdict says whether a policy has a property of [CheckFairness].
 type Verdict struct {
-	Policy   string
+	Policy   string // the name that was given to Fairness
 	Property Property
 	Holds    bool   // the search found no counterexample
-	Case     string // otherwise the smallest case that was found, for people
+	Case     string // if Holds is false, a description of the smallest counterexample
 }
 
 // Verdicts is a list of verdicts. Append the lists of several policies to compare them.
 type Verdicts []Verdict
 
-// Fairness returns the verdicts of [CheckFairness], under the name policy. It fails if the configuration gives no allocator.
+// Fairness runs the search of [CheckFairness], and returns its verdicts instead of failing a test. policy is the name for them in the table
+// of [Verdicts.String]. It returns an error if no allocator can be made from the configuration.
 func Fairness(policy string, newConfig func() offer.Config) (Verdicts, error) {
 	return judgeFairness(policy, newConfig, nil)
 }

@@ -20,11 +20,11 @@ var (
 	racks        = []string{"", "r1", "r2"}
 )
 
-// Roles generates the names of 6 roles in two trees, with a depth of at most 3.
+// Roles returns a rapid generator of role names. There are 6, in two trees with a depth of at most 3.
 func Roles() *rapid.Generator[role.Name] { return rapid.SampledFrom(roleNames) }
 
-// Resources generates the resources of an agent in the tiny cluster: one to four pieces in whole quantities. Among them
-// are reservations of one and two levels, revocable cpus, ports, a mounted disk, gpus and one shared volume.
+// Resources returns a rapid generator of one agent's resources: one to four entries with small whole amounts. Among them are reservations
+// of one and two levels, revocable cpus, ports, a mounted disk, gpus and one shared volume.
 func Resources() *rapid.Generator[resource.Resources] {
 	return rapid.Custom(func(t *rapid.T) resource.Resources {
 		var sum resource.Resources
@@ -96,13 +96,13 @@ func piece(t *rapid.T) resource.Resource {
 	return scalar("gpus", 3)
 }
 
-// Agents generates one of 6 agents. The hostname of each is "h" and its id.
+// Agents returns a rapid generator of agents, each with one of 6 ids. An agent's hostname is "h" followed by its id.
 func Agents() *rapid.Generator[offer.AgentSpec] {
 	return rapid.Custom(func(t *rapid.T) offer.AgentSpec { return agentCall(t).agentSpec() })
 }
 
-// Frameworks generates one of 6 frameworks with some of the roles. Some roles may be suppressed. It may have any
-// capabilities that matter in one region, and sometimes a minimum offer or a constraint.
+// Frameworks returns a rapid generator of frameworks, each with one of 6 ids and some of the [Roles]. Some roles may be suppressed. A
+// framework may have any capabilities that matter within one region, and sometimes a minimum offer size or a constraint.
 func Frameworks() *rapid.Generator[offer.FrameworkSpec] {
 	return rapid.Custom(func(t *rapid.T) offer.FrameworkSpec { return frameworkCall(t).frameworkSpec() })
 }
@@ -113,7 +113,7 @@ var (
 	limitTexts     = append([]string{"cpus:0;mem:0", "mem:0"}, guaranteeTexts...)
 )
 
-// Quotas generates a guarantee, a limit, both or neither for one of the roles.
+// Quotas returns a rapid generator of quota for one of the [Roles]: a guarantee, a limit, both or neither.
 func Quotas() *rapid.Generator[quota.Config] {
 	return rapid.Custom(func(t *rapid.T) quota.Config {
 		c := quotaCall(t)
@@ -125,7 +125,7 @@ func Quotas() *rapid.Generator[quota.Config] {
 	})
 }
 
-// Calls generates scripts of up to 40 calls that begin with two agents and two frameworks.
+// Calls returns a rapid generator of scripts with up to 40 calls. Each begins by adding two agents and two frameworks.
 func Calls() *rapid.Generator[Script] {
 	call := rapid.Custom(anyCall)
 	return rapid.Custom(func(t *rapid.T) Script {

@@ -15,29 +15,31 @@ import (
 	"github.com/proffer-go/proffer/transport/host"
 )
 
-// Mistake is a common mistake of schedulers that [CheckScheduler] finds by itself. [WithoutChecks] accepts one.
+// Mistake is a common bug of schedulers that [CheckScheduler] detects without any check of yours. To tolerate one, use [WithoutChecks].
 type Mistake string
 
 // The mistakes.
 const (
-	// UnansweredOffer means that the scheduler holds an offer for five minutes. With WithRules it also means that it
-	// holds one until the master's timeout.
+	// UnansweredOffer means that the scheduler holds an offer for five minutes without answering. With WithRules, it also covers an offer
+	// that is held until the master's timeout rescinds it.
 	UnansweredOffer Mistake = "UnansweredOffer"
 	// ReusedTaskID means that the framework launches two tasks with one id, also after a restart of its scheduler.
 	ReusedTaskID Mistake = "ReusedTaskID"
-	// UnknownTask means that a task runs in the end, and the restarted scheduler was never told about it.
+	// UnknownTask means that a task still runs at the end, and the restarted scheduler has never learned of it. Call Reconcile after each
+	// subscription.
 	UnknownTask Mistake = "UnknownTask"
 	// NoReconciliation means that the scheduler has missed the end or the return of a task, and has not called Reconcile
 	// since it last subscribed.
 	NoReconciliation Mistake = "NoReconciliation"
-	// ForgottenKill means that a task runs in the end, because the scheduler did not repeat a kill that was lost.
+	// ForgottenKill means that a task still runs at the end, because the scheduler did not repeat a Kill that was lost.
 	ForgottenKill Mistake = "ForgottenKill"
 	// UnacknowledgedUpdate means that a scheduler with ExplicitAck never acknowledges an update.
 	UnacknowledgedUpdate Mistake = "UnacknowledgedUpdate"
-	// CallFlood means more than 600 calls in a minute. Each agent allows 120 more, and each change of a task 20.
+	// CallFlood means that the scheduler makes too many calls in one minute: more than 600, plus 120 for each agent, plus 20 for each
+	// change of a task's state.
 	CallFlood Mistake = "CallFlood"
-	// NoRest means that ten minutes after the last fault the scheduler still kills task after task, launches tasks that
-	// are refused, or makes a call every second although no task changes. Answers to offers do not count.
+	// NoRest means that the scheduler does not converge. Ten minutes after the last fault it still keeps killing tasks, launches tasks that
+	// are rejected, or makes a call every second although no task changes. Answers to offers do not count.
 	NoRest Mistake = "NoRest"
 )
 

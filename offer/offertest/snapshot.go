@@ -17,29 +17,29 @@ import (
 // Snapshot is the state of a cluster at one moment. It does not change afterwards.
 type Snapshot struct {
 	Elapsed time.Duration
-	// HasMaster is true if a master runs, and Leading if it leads. Master, Books and Done are its books.
+	// HasMaster reports whether a master is running, and Leading whether it is the leader. Master, Books and Done are that master's view.
 	HasMaster, Leading bool
 	Master             master.Snapshot
-	// Books has the allocator's report for each agent, in the order of Master.Agents.
+	// Books has the allocator's resource accounting for each agent, in the order of Master.Agents.
 	Books []offer.AgentReport
 	// Done has the latest tasks that ended and were acknowledged.
 	Done []master.TaskReport
-	// DoneOperations has the latest 10,000 operations with an id that left the books of a master, or were refused.
+	// DoneOperations has the latest 10,000 operations with an id that a master has finished tracking, or has rejected.
 	DoneOperations []master.OperationReport
 	// Agents has the state of each agent from its own view, in the order in which they were added.
 	Agents []AgentState
 	// Schedulers has the running schedulers.
 	Schedulers []msg.Node
-	// Links has the linked pairs of master and agent, and of master and scheduler.
+	// Links has the connected pairs of master and agent, and of master and scheduler.
 	Links [][2]msg.Node
 	// Faults describes the current partitions and stalls.
 	Faults []string
 }
 
-// AgentState is the state of an agent from its own view.
+// AgentState is an agent's own view of its state, which may differ from the master's.
 type AgentState struct {
 	Name  msg.Node
-	Runs  bool // false: the other fields are zero
+	Runs  bool // whether its process is running; if not, the fields below are zero
 	ID    offer.AgentID
 	State agent.State
 	Total resource.Resources
@@ -189,9 +189,9 @@ func nodes(agents []master.AgentReport) string {
 
 func orNone(s string) string { return cmp.Or(s, "none") }
 
-// Dump returns the text that a failing test logs: the snapshot and the last events, one line each, in a fixed order.
-// Routine events, such as declined offers, are folded into one line. Earlier faults and changes of tasks are shown, too.
-// Ids that were assigned by master number n begin with M<n>. The runs of executors are X<n>.
+// Dump returns the text that a failing test logs: the snapshot and the last events, one line each, in a fixed order. Routine events, such
+// as declined offers, are folded into one line. Earlier faults and changes of tasks are shown, too. Ids that were assigned by master number
+// n begin with M<n>. Each start of an executor is named X<n>.
 func (c *Cluster) Dump() string {
 	c.t.Helper()
 	state := c.Snapshot().String()

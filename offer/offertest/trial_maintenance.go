@@ -16,9 +16,9 @@ import (
 //     offers. When the window begins, the agent is shut down, whatever they have answered. Afterwards it returns with a new id.
 //   - An agent is crashed, powered off or partitioned for 16 to 45 minutes, which is longer than executors wait for it.
 //
-// These faults shrink like all others, and [WithFaults] replays them with or without this option.
+// These faults are shrunk like all others, and [WithFaults] replays them with or without this option.
 //
-// To stay on a machine during its maintenance is no [Mistake], because a task with a volume must. If your tasks should leave in time,
+// Staying on a machine during its maintenance is not a [Mistake], because a task with a volume has to. If your tasks should leave in time,
 // check that with [Cluster.Always].
 func WithMaintenance() Option { return func(c *config) { c.maintenance = true } }
 

@@ -12,12 +12,12 @@ import (
 // CheckWeights tests that busy roles hold shares in the ratio of their weights. It reports the first case in which they do not.
 // [CheckPolicy] is less strict: it accepts a policy that ignores weights.
 //
-// In each case, frameworks with endless equal tasks fill one agent, on a real allocator from newConfig. They start one task on each
-// offer. The cases have whole and fractional weights, roles with several frameworks, and trees. In a tree, sub-roles divide the part
-// of their parent, and the parent's own frameworks count as one more sub-role of weight 1.
+// In each case, frameworks with an unlimited backlog of equal tasks fill one agent, on a real allocator from newConfig. They start one task
+// on each offer. The cases have whole and fractional weights, roles with several frameworks, and trees. In a tree, sub-roles divide the
+// part of their parent, and the parent's own frameworks count as one more sub-role of weight 1.
 //
-// The check allows for whole tasks, and for the luck of a policy that draws lots, such as [offer.Lottery]. So a role may miss its part
-// by 1.3% of the cluster at most.
+// The check tolerates rounding to whole tasks, and the variance of a randomized policy such as [offer.Lottery]. So a role may miss its fair
+// share by at most 1.3% of the cluster.
 func CheckWeights(t TB, newConfig func() offer.Config) {
 	t.Helper()
 	for _, c := range weightCases {

@@ -16,8 +16,8 @@ import (
 //
 // If the agent has a volume with this ID, of the offer's role or else of a role above it, the task gets that one as it is. While it is in
 // use and not shared, the task does not fit. If its directory is missing on the agent, the launch fails. If the agent has no such volume,
-// the plan creates one, on whichever agent is offered, and that is normally empty. So a task that needs the files of an earlier one must
-// leave MiB at 0, or take only offers of the same machine.
+// the plan creates a new one, on whichever agent is offered. So a task that needs the files of an earlier one must leave MiB at 0, or take
+// only offers of the same machine.
 //
 // A new volume belongs to the offer's role. It is made of that role's reserved disk if possible, and else the plan reserves some. Disk of
 // a parent role needs Capabilities.ReservationRefinement. The agent's own disk comes before a PATH disk. A MOUNT disk is taken only if

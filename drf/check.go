@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// Check implements Orderer: it walks the whole tree, so it is for tests and for tools.
+// Check verifies the Sorter's internal state, and returns an error that wraps [ErrInconsistent] if it finds a bug. It walks the whole tree,
+// so use it only in tests and tools.
 func (s *Sorter) Check() error {
 	seen := census{}
 	if err := s.checkNode(0, &seen); err != nil {

@@ -8,10 +8,11 @@ import (
 // An owner marks the nodes that one Sorter may write to. It has a size so that each has an address of its own.
 type owner struct{ _ byte }
 
-// Clone implements Orderer. It is cheap: one small allocation for each internal node. A later change copies the nodes on its path.
+// Clone returns an independent copy, whose dynamic type is *Sorter. The copy shares memory with s until either changes (copy-on-write), so
+// it costs only one small allocation for each path that has descendants.
 //
-// Several goroutines may read a clone at once if none changes it. This does not hold for NewRandom and for WithLateWeightLost,
-// because there Ascend changes the Sorter.
+// Several goroutines may read a clone at once if none changes it. This does not hold with [NewRandom] or [WithLateWeightLost], because
+// there Ascend modifies the Sorter.
 func (s *Sorter) Clone() Orderer {
 	s.refresh()
 	c := *s

@@ -1,28 +1,28 @@
 package drf
 
-// A TieBreak decides between siblings of equal share.
+// A TieBreak decides the order of siblings with equal shares. Choose one with [WithTieBreak]. Remaining ties are broken by name.
 type TieBreak uint8
 
 const (
-	// LeastRecentlyServed puts the client first that was served longest ago, or never.
+	// LeastRecentlyServed prefers the client whose last Grant is oldest. Clients that were never served come first. It is the default.
 	LeastRecentlyServed TieBreak = iota
-	// Count puts the client first that was served least often, as Mesos does.
+	// Count prefers the client with the fewest calls of Grant. Mesos compatibility: [Strict] selects it.
 	Count
-	// LongestWaiting is like LeastRecentlyServed, but a new client waits only since it was added. So newcomers do not win every tie.
+	// LongestWaiting is like LeastRecentlyServed, but a new client counts as waiting since it was added, so it does not win every tie.
 	LongestWaiting
 )
 
-// Bounds limits how large an [Orderer] can become.
+// Bounds limits the size of a [Sorter]. A call that would exceed a bound returns [ErrTooMany]. Set the bounds with [WithBounds].
 type Bounds struct {
-	Clients int // clients at a time
-	Weights int // paths with a weight other than 1
-	Depth   int // components of a path
+	Clients int // number of clients
+	Weights int // number of paths with a weight other than 1
+	Depth   int // number of components in a path
 }
 
 // DefaultBounds applies unless WithBounds changes it.
 var DefaultBounds = Bounds{Clients: 1 << 20, Weights: 1 << 20, Depth: 64}
 
-// An Option changes one rule of an [Orderer].
+// An Option configures [New], [NewRandom] or [NewPool].
 type Option func(*config)
 
 type config struct {
@@ -35,7 +35,8 @@ type config struct {
 	bounds      Bounds
 }
 
-// Exclude ignores the resource names of these indices in every share. Use it for scarce resources such as gpus.
+// Exclude leaves the resources with these [Vec] indices out of all shares. Use it for a scarce resource, such as GPUs, where holding even
+// one would give a client a high share.
 func Exclude(names ...int) Option {
 	return func(c *config) {
 		for _, i := range names {
@@ -49,21 +50,26 @@ func Exclude(names ...int) Option {
 	}
 }
 
-// WithTieBreak chooses the second key of the order; the default is LeastRecentlyServed.
+// WithTieBreak sets how siblings with equal shares are ordered. The default is [LeastRecentlyServed].
 func WithTieBreak(t TieBreak) Option { return func(c *config) { c.tie = t } }
 
-// WithStrictShare computes shares from units instead of thousandths, so that they round exactly as in Mesos.
+// WithStrictShare computes shares from whole units instead of thousandths, which changes only their floating-point rounding.
+// Mesos compatibility: it makes shares round exactly as in Mesos.
 func WithStrictShare() Option { return func(c *config) { c.strictShare = true } }
 
-// WithLateWeightLost copies a fault of Mesos: an internal node without a client of its own keeps its old weight, if an order has
-// used it already.
+// WithLateWeightLost ignores a new weight for a path that has descendants but no client of its own, once Ascend has used the old weight.
+// Mesos compatibility: it reproduces a bug of Mesos.
 func WithLateWeightLost() Option { return func(c *config) { c.lateLost = true } }
 
-// WithRescaling prevents that a blocked sibling starves a leaf. Before it sums the holdings of siblings, it scales them down to the
-// smallest share among the siblings that can still take something.
+// WithRescaling keeps a client from starving because its sibling holds much of another resource.
+//
+// Suppose "eng/web" holds all CPUs, and "eng/ml" waits for GPUs. By default "eng" then has a share of 1, so other teams get every GPU. With
+// this option, a parent's share is computed after scaling each child's holdings down to the lowest share among the children that can still
+// use resources: those that are active and not blocked ([Sorter.SetBlocked]).
 func WithRescaling() Option { return func(c *config) { c.rescale = true } }
 
-// WithFlat reads every path as one name, also if it has slashes. Use it for clients that are framework ids.
+// WithFlat turns off the hierarchy: a slash in a path is an ordinary character, and all clients are siblings. Use it if the paths are
+// arbitrary ids.
 func WithFlat() Option { return func(c *config) { c.flat = true } }
 
 // WithBounds replaces DefaultBounds. A field that is 0 or less keeps its default.
@@ -81,7 +87,8 @@ func WithBounds(b Bounds) Option {
 	}
 }
 
-// Strict follows all rules of Mesos: WithTieBreak(Count), WithStrictShare and WithLateWeightLost.
+// Strict combines WithTieBreak([Count]), [WithStrictShare] and [WithLateWeightLost]. Mesos compatibility: use it only to reproduce the
+// order of Mesos.
 func Strict() Option {
 	return func(c *config) {
 		c.tie, c.strictShare, c.lateLost = Count, true, true

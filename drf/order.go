@@ -223,8 +223,8 @@ func (s *Sorter) current(at int32) {
 	}
 }
 
-// Before reports whether Ascend would emit c before d; both must be listed. It is for who has few clients to put in order
-// out of many. It is not for the order of NewRandom, which is drawn as a whole.
+// Before reports whether [Sorter.Ascend] would yield c before d. Use it to sort a few clients without iterating over all of them. Both
+// clients must be active. The result is meaningless for a Sorter from [NewRandom].
 func (s *Sorter) Before(c, d Client) bool {
 	s.settle(0)
 	x, y := s.clients[c], s.clients[d]

@@ -34,9 +34,12 @@ type kin struct {
 	part uint64
 }
 
-// NewRandom returns an empty Sorter with a random order, a weighted lottery. The chance of an active leaf is its part of the
-// weights of its active siblings, multiplied by the same part of every node above it. Holdings have no
-// effect on it. The order depends only on the seed, on the run and agent of BeginAgent, and on the active clients and weights.
+// NewRandom returns an empty Sorter that orders clients by a weighted lottery, regardless of their holdings. At each level of the tree, a
+// path's chance is its weight divided by the total weight of the paths there that have an active client. A client's chance to be first is
+// the product of these chances along its path.
+//
+// The draw is deterministic. It depends only on the seed, the arguments of [Sorter.BeginAgent], and the active clients and their weights.
+// So call BeginAgent with new arguments for each new draw.
 func NewRandom(seed uint64, opts ...Option) *Sorter {
 	s := New(opts...)
 	s.lottery = &lottery{seed: seed, stale: true}

@@ -10,9 +10,9 @@ type scaled struct {
 	stale bool
 }
 
-// SetBlocked marks a client that cannot take anything now, because it is at a limit or declines every offer.
-// WithRescaling ignores blocked clients when it looks for the smallest share. Otherwise a client that only declines would move its
-// greedy siblings before all others. Without that option SetBlocked has no effect.
+// SetBlocked marks a client that cannot use more resources now, for example because it is at its limit or declines every offer. It has an
+// effect only with [WithRescaling], which then ignores the client when it looks for the lowest share among siblings. Otherwise an idle
+// client would hide the usage of its siblings. Ascend still yields blocked clients.
 func (s *Sorter) SetBlocked(c Client, on bool) error {
 	id, ok := s.clients[c]
 	if !ok {

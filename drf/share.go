@@ -1,8 +1,7 @@
 package drf
 
-// A Pool has the totals of the whole cluster, without the excluded names. Shares are fractions of these totals.
-// The framework sorter of a role divides by the whole cluster too, not by the role's part.
-// The zero value is an empty cluster: every share is 0.
+// A Pool computes dominant shares without a [Sorter]. It holds the totals of a cluster, and shares are fractions of these totals. The zero
+// value is an empty cluster, in which every share is 0.
 type Pool struct {
 	totals  Vec
 	by      []float64 // by index of the name: the divisor, 0 where the name does not count
@@ -10,7 +9,7 @@ type Pool struct {
 	options *config // NewPool's, for SetTotals; nil: none
 }
 
-// NewPool returns the pool of the totals t under the options that concern shares: Exclude and WithStrictShare.
+// NewPool returns a Pool for a cluster with the totals t. Of the options, only [Exclude] and [WithStrictShare] have an effect.
 func NewPool(t *Vec, opts ...Option) Pool {
 	c := newConfig(opts)
 	p := Pool{options: &c}
@@ -18,7 +17,7 @@ func NewPool(t *Vec, opts ...Option) Pool {
 	return p
 }
 
-// SetTotals replaces the totals and keeps the options. It allocates nothing once the pool has had as many names.
+// SetTotals replaces the totals and keeps the options. It allocates only if t has more resources than any earlier totals.
 func (p *Pool) SetTotals(t *Vec) {
 	c := p.options
 	if c == nil {
@@ -34,7 +33,7 @@ func (p *Pool) Share(held *Vec, weight float64) float64 {
 	return max(p.largest(held.N[:], 0), p.largest(held.More, inline)) / weight
 }
 
-// SlimShare is Share for a Slim.
+// SlimShare is like [Pool.Share], for holdings in a [Slim].
 func (p *Pool) SlimShare(held *Slim, weight float64) float64 {
 	largest := p.largest(held.n[:], 0)
 	if r := held.rest; r != nil {

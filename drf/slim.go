@@ -5,15 +5,16 @@ import "math"
 // slim is the number of quantities a Slim holds without a Vec of its own.
 const slim = 4
 
-// A Slim is like a [Vec], but needs less than half the memory. Use it if you keep very many. It stores the names 0 to 3 directly, because
-// every cluster has them. The other names are in a Vec, which is allocated on first use. The zero value holds nothing. A plain copy shares
-// that Vec: use Clone if you change one of the copies.
+// A Slim is like a [Vec], but needs less than half the memory if only the indices 0 to 3 are used. Use it if you store very many vectors.
+// Higher indices are stored in a Vec that is allocated on first use. The zero value is empty.
+//
+// A copy by assignment shares that Vec with the original. Use [Slim.Clone] if you will modify either.
 type Slim struct {
 	n    [slim]int64
 	rest *Vec // names from 4 on, each at its own index; nil: never held any
 }
 
-// Get returns the quantity of name i, 0 where s holds none. i must not be negative.
+// Get returns the amount at index i, or 0 if it was never set. i must not be negative.
 func (s *Slim) Get(i int) int64 {
 	switch {
 	case i < slim:
@@ -25,7 +26,7 @@ func (s *Slim) Get(i int) int64 {
 	}
 }
 
-// Set makes q the quantity of name i. i must not be negative.
+// Set sets the amount at index i to q. i must not be negative.
 func (s *Slim) Set(i int, q int64) {
 	switch {
 	case i < slim:
@@ -35,7 +36,7 @@ func (s *Slim) Set(i int, q int64) {
 	}
 }
 
-// Add adds d to s in place. The caller sees to it that no sum wraps.
+// Add adds d to s in place. It does not check for overflow.
 func (s *Slim) Add(d *Vec) {
 	for i := range s.n {
 		s.n[i] += d.N[i]
@@ -46,7 +47,7 @@ func (s *Slim) Add(d *Vec) {
 	}
 }
 
-// Sub takes d from s in place; what s lacks becomes negative.
+// Sub subtracts d from s in place. Amounts can become negative.
 func (s *Slim) Sub(d *Vec) {
 	for i := range s.n {
 		s.n[i] -= d.N[i]
@@ -75,7 +76,7 @@ func (s *Slim) Equal(d *Vec) bool {
 	return v.Equal(d)
 }
 
-// View returns the holdings for reading, until s changes. It shares memory with s.
+// View returns the amounts as a Vec that may share memory with s. Do not modify it, or use it after s has changed.
 func (s *Slim) View() Vec {
 	var v Vec
 	if s.rest != nil {

@@ -10,10 +10,11 @@ import (
 
 var _ Orderer = (*Sorter)(nil)
 
-// A Sorter keeps the tree of clients, and orders it by weighted dominant share ([New]) or by random draws ([NewRandom]).
+// A Sorter is an [Orderer] that orders a tree of clients by weighted dominant share ([New]) or by lottery ([NewRandom]). The zero value is
+// not usable. Methods that take a [Client] and return an error return [ErrUnknown] if it was not added.
 //
-// A change costs one key for each level of the path. New totals change every share: [Sorter.Ascend] then computes the keys of each level
-// that it reaches, and moves only the nodes whose place changes.
+// A change of a client's holdings repositions one node for each component of its path. New totals change every share, so the next
+// [Sorter.Ascend] recomputes the shares of all siblings that it reaches.
 type Sorter struct {
 	config
 	owner   *owner
@@ -43,8 +44,8 @@ type Sorter struct {
 	scratch scratch
 }
 
-// New returns an empty Sorter that orders by weighted dominant share. By default the least recently served of equal clients comes
-// first, new weights always take effect, and no resource is excluded.
+// New returns an empty Sorter that orders clients by weighted dominant share, lowest first. By default every resource counts, and ties go
+// to the least recently served client. All shares are 0 until [Sorter.SetTotals] is called.
 func New(opts ...Option) *Sorter {
 	s := &Sorter{
 		config:    newConfig(opts),
@@ -58,7 +59,8 @@ func New(opts ...Option) *Sorter {
 	return s
 }
 
-// Add implements Orderer.
+// Add adds client c at path, such as "eng/ml", without holdings. [Sorter.Ascend] yields it only if it is active. The error wraps
+// [ErrExists] if c was added already or the path has a client, [ErrPath] or [ErrTooMany].
 func (s *Sorter) Add(c Client, path string, active bool) error {
 	if _, ok := s.clients[c]; ok {
 		return fmt.Errorf("add client %d at %q: client: %w", c, path, ErrExists)
@@ -82,7 +84,7 @@ func (s *Sorter) Add(c Client, path string, active bool) error {
 	return nil
 }
 
-// Remove implements Orderer.
+// Remove removes a client, and forgets its holdings and its history for tie-breaking. The weight of its path remains.
 func (s *Sorter) Remove(c Client) error {
 	id, ok := s.clients[c]
 	if !ok {
@@ -98,7 +100,7 @@ func (s *Sorter) Remove(c Client) error {
 	return nil
 }
 
-// SetActive implements Orderer.
+// SetActive sets whether [Sorter.Ascend] yields a client. The holdings of an inactive client still count in the shares of its ancestors.
 func (s *Sorter) SetActive(c Client, on bool) error {
 	id, ok := s.clients[c]
 	if !ok {
@@ -108,8 +110,11 @@ func (s *Sorter) SetActive(c Client, on bool) error {
 	return nil
 }
 
-// SetWeight implements Orderer. If a client has descendants, its weight applies to the whole subtree against its siblings. Inside
-// the subtree the client itself has weight 1.
+// SetWeight sets the weight of a path, which need not have a client yet. A weight of 1 restores the default. The error wraps [ErrWeight],
+// [ErrPath] or [ErrTooMany].
+//
+// The weight applies to the path's whole subtree, relative to its siblings. If the path has both a client and descendants, that client
+// competes with the path's children with weight 1.
 func (s *Sorter) SetWeight(path string, w float64) error {
 	if !(w > 0) || math.IsInf(w, 0) {
 		return fmt.Errorf("weight %v of %q: %w", w, path, ErrWeight)
@@ -132,7 +137,8 @@ func (s *Sorter) SetWeight(path string, w float64) error {
 	return nil
 }
 
-// Grant implements Orderer.
+// Grant adds d to a client's holdings, and records for tie-breaking that the client was served. It does not check d against the totals. It
+// returns [ErrQuantity] if an amount is negative or a sum would overflow.
 func (s *Sorter) Grant(c Client, d *Vec) error {
 	id, ok := s.clients[c]
 	if !ok {
@@ -145,7 +151,8 @@ func (s *Sorter) Grant(c Client, d *Vec) error {
 	return nil
 }
 
-// Release implements Orderer.
+// Release subtracts d from a client's holdings. It does not affect tie-breaking. It returns [ErrNotHeld] if the client holds less than d,
+// and [ErrQuantity] if an amount is negative.
 func (s *Sorter) Release(c Client, d *Vec) error {
 	id, ok := s.clients[c]
 	if !ok {
@@ -158,8 +165,9 @@ func (s *Sorter) Release(c Client, d *Vec) error {
 	return nil
 }
 
-// Restore sets the holdings of a client that was just added, and how often it was served before. It is for an Orderer that is made
-// only when it is first needed. Errors wrap ErrUnknown or ErrQuantity.
+// Restore gives a client that was just added its existing holdings, and the number of times that it was served before. Use it to build a
+// Sorter from state that you have tracked elsewhere. Unless the tie-break is [Count], any number above 0 counts as served just now. The
+// error wraps [ErrUnknown] or [ErrQuantity].
 func (s *Sorter) Restore(c Client, held *Vec, services uint64) error {
 	if err := s.Update(c, &nothing, held); err != nil {
 		return err
@@ -176,7 +184,8 @@ func (s *Sorter) Restore(c Client, held *Vec, services uint64) error {
 	return nil
 }
 
-// Update implements Orderer.
+// Update replaces the amount from by the amount to in a client's holdings. Unlike [Sorter.Grant], it does not affect tie-breaking. The
+// error wraps [ErrNotHeld] if the client holds less than from, or [ErrQuantity].
 func (s *Sorter) Update(c Client, from, to *Vec) error {
 	id, ok := s.clients[c]
 	if !ok {
@@ -195,7 +204,10 @@ func (s *Sorter) Update(c Client, from, to *Vec) error {
 	return nil
 }
 
-// SetTotals implements Orderer. Quotients are exact up to totals of 2^53 thousandths.
+// SetTotals sets the resources of the whole cluster; shares are fractions of these totals. It does nothing if version is the same as in the
+// previous call, so change the version whenever t changes. It returns [ErrQuantity] if an amount is negative.
+//
+// Equal fractions give equal shares for totals of up to 2^53 thousandths.
 func (s *Sorter) SetTotals(t *Vec, version uint64) error {
 	if version == s.version && s.epoch > 0 {
 		return nil
@@ -213,9 +225,11 @@ func (s *Sorter) SetTotals(t *Vec, version uint64) error {
 	return nil
 }
 
-// SetShare replaces the dominant share; nil brings it back. share gets the holdings of a client or a subtree, and the totals, both
-// with excluded names. It must not change them, must depend on nothing else, and must not return NaN. The Sorter divides the result
-// by the weight.
+// SetShare replaces the dominant share by your own measure; nil restores the default. The Sorter divides the measure by the weight, and
+// serves the lowest result first.
+//
+// share receives the holdings of a client or subtree, and the cluster's totals. Both include the resources passed to [Exclude]. It must be
+// a pure function of its arguments, and must not modify them or return NaN.
 func (s *Sorter) SetShare(share func(held, total Vec) float64) {
 	s.custom = share
 	if s.epoch > 0 {
@@ -223,9 +237,11 @@ func (s *Sorter) SetShare(share func(held, total Vec) float64) {
 	}
 }
 
-// SetPast adds a share of the past to each client and each subtree, before the weight divides it. That changes the order, but not what
-// Share returns. past gets each path that exists now, and must not return NaN. A client with descendants also competes with them, under
-// its path with "/." appended. Later clients begin without a past.
+// SetPast makes historical usage count in the order. It calls past for each existing path, and from then on adds the result to that path's
+// share before dividing by the weight. [Sorter.Share] does not include it. Paths that are added later start with 0.
+//
+// past must not return NaN. For a client that has descendants, past is also called with its path plus "/.", which stands for that client as
+// it competes with its children.
 func (s *Sorter) SetPast(past func(path string) float64) {
 	for id := 1; id < len(s.nodes); id++ {
 		n := s.nodes[id]
@@ -239,7 +255,7 @@ func (s *Sorter) SetPast(past func(path string) float64) {
 	}
 }
 
-// SetPastOf is like SetPast for one path, and does not visit the others. It ignores a path that does not exist.
+// SetPastOf is like [Sorter.SetPast], but sets the historical share of only one path. It ignores a path that does not exist.
 func (s *Sorter) SetPastOf(path string, share float64) {
 	id, exists := s.paths[path]
 	if above, isVirtual := strings.CutSuffix(path, "/"+virtualName); isVirtual && !exists {
@@ -254,14 +270,17 @@ func (s *Sorter) SetPastOf(path string, share float64) {
 	}
 }
 
-// BeginAgent implements Orderer. It names the draw of NewRandom; New gives every agent the same order.
+// BeginAgent selects the random draw of a Sorter from [NewRandom]: [Sorter.Ascend] repeats the same order until run or agent changes. The
+// allocator passes the number of its cycle and a hash of the agent. A Sorter from [New] ignores the call.
 func (s *Sorter) BeginAgent(run, agent uint64) {
 	if s.lottery != nil {
 		s.lottery.run, s.lottery.agent = run, agent
 	}
 }
 
-// Ascend implements Orderer. It allocates nothing.
+// Ascend calls yield for each active client, in the order in which they should be served, until yield returns false. It visits the tree
+// depth first, so under [New] the clients of one subtree are adjacent. yield may call no method of s but [Sorter.Share]. Ascend allocates
+// nothing.
 func (s *Sorter) Ascend(yield func(Client) bool) {
 	if s.unread {
 		s.reads++
@@ -275,7 +294,7 @@ func (s *Sorter) Ascend(yield func(Client) bool) {
 	s.walk(0, yield)
 }
 
-// Share implements Orderer.
+// Share returns the dominant share of a client's own holdings, divided by its weight. It returns 0 for an unknown client.
 func (s *Sorter) Share(c Client) float64 {
 	id, ok := s.clients[c]
 	if !ok {

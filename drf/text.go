@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// String draws the tree, one line for each node: name, share, service count, and the weight if it is not 1. Children come in the
-// order of service, and after them the children without an active leaf, by name.
+// String formats the tree for debugging. Each line shows a path's last component, its share, its tie-break counter ("served"), and its
+// weight unless that is 1. Siblings appear in the order in which they are served; subtrees without an active client come last.
 func (s *Sorter) String() string {
 	var b strings.Builder
 	s.settle(0)

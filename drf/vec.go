@@ -5,17 +5,17 @@ import "slices"
 // inline is the number of quantities a Vec holds without a slice of its own.
 const inline = 8
 
-// A Vec is one quantity per resource name, in thousandths (1000 is one cpu, one MiB).
-// Name i is N[i] for i below 8 and More[i-8] from there on; names beyond the end of More count 0.
-// The caller interns names to indices. The zero value is "nothing of anything".
+// A Vec has one amount for each kind of resource, in thousandths: 1000 is one CPU, or one MiB. The caller gives each resource name an
+// index. Index i is stored in N[i] if it is below 8, and otherwise in More[i-8]. Amounts beyond the end of More are 0, and the zero value
+// is empty.
 //
-// A plain copy of a Vec shares More: use Clone where both copies live on.
+// A copy by assignment shares More with the original. Use [Vec.Clone] if you will modify either.
 type Vec struct {
 	N    [inline]int64
 	More []int64
 }
 
-// Get returns the quantity of name i, 0 where v holds none. i must not be negative.
+// Get returns the amount at index i, or 0 if i is beyond the end of v. i must not be negative.
 func (v *Vec) Get(i int) int64 {
 	switch {
 	case i < inline:
@@ -27,7 +27,7 @@ func (v *Vec) Get(i int) int64 {
 	}
 }
 
-// Set makes q the quantity of name i, growing More where needed. i must not be negative.
+// Set sets the amount at index i to q, and grows More if necessary. i must not be negative.
 func (v *Vec) Set(i int, q int64) {
 	if i < inline {
 		v.N[i] = q
@@ -37,7 +37,7 @@ func (v *Vec) Set(i int, q int64) {
 	v.More[i-inline] = q
 }
 
-// Add adds d to v in place. The caller sees to it that no sum wraps.
+// Add adds d to v in place. It does not check for overflow.
 func (v *Vec) Add(d *Vec) {
 	for i := range v.N {
 		v.N[i] += d.N[i]
@@ -51,7 +51,7 @@ func (v *Vec) Add(d *Vec) {
 	}
 }
 
-// Sub takes d from v in place; what v lacks becomes negative.
+// Sub subtracts d from v in place. Amounts can become negative.
 func (v *Vec) Sub(d *Vec) {
 	for i := range v.N {
 		v.N[i] -= d.N[i]
@@ -88,7 +88,7 @@ func (v *Vec) Equal(d *Vec) bool {
 	return true
 }
 
-// Contains reports whether v holds at least d of every name.
+// Contains reports whether v has at least as much of every resource as d.
 func (v *Vec) Contains(d *Vec) bool {
 	for i := range v.N {
 		if v.N[i] < d.N[i] {
@@ -103,13 +103,13 @@ func (v *Vec) Contains(d *Vec) bool {
 	return true
 }
 
-// Len is the number of names v has room for: every name from Len on counts 0.
+// Len returns the number of amounts that v stores, which is at least 8. All amounts from that index on are 0.
 func (v *Vec) Len() int { return inline + len(v.More) }
 
 // Clone returns a copy that shares nothing with v.
 func (v *Vec) Clone() Vec { return Vec{N: v.N, More: slices.Clone(v.More)} }
 
-// Reset makes every quantity 0 and keeps the room.
+// Reset sets every amount to 0, and keeps the allocated memory.
 func (v *Vec) Reset() {
 	v.N = [inline]int64{}
 	clear(v.More)

@@ -13,16 +13,17 @@ const (
 	DefaultMaxLength = 1024 // bytes of a name
 )
 
-// Bounds limit the roles of a framework. A valid name may still be too long or too deep for a master, which keeps all roles in a tree.
-// So check the roles of unknown frameworks with Check or CheckList. A field that is 0 or less has its default.
+// Bounds limits the number and size of role names, so that an untrusted framework cannot exhaust a master's memory. [Parse] and
+// [Name.Validate] do not apply these limits; [Bounds.Check] and [Bounds.CheckList] do. A field that is 0 or less has its default.
 type Bounds struct {
-	Roles  int // roles in one list
-	Depth  int // components of one name
-	Length int // bytes of one name
+	Roles  int // number of roles in one list; default 256
+	Depth  int // number of components in one name; default 16
+	Length int // number of bytes in one name; default 1,024
 }
 
-// Check returns ErrInvalid if n is not a valid name, and ErrTooLong or ErrTooDeep if it exceeds b. Names with invisible characters are
-// accepted, because older releases may have stored them. CheckList refuses them.
+// Check validates n. The error wraps [ErrTooLong] or [ErrTooDeep] if n exceeds b, and [ErrInvalid] if it is not a valid name.
+//
+// Compatibility: unlike [Bounds.CheckList], it accepts invisible characters, because older releases may have stored such names.
 func (b Bounds) Check(n Name) error {
 	// Length first, so that a huge text costs nothing more.
 	if most := orDefault(b.Length, DefaultMaxLength); len(n) > most {
@@ -34,7 +35,8 @@ func (b Bounds) Check(n Name) error {
 	return usertext.AllowStored(n.Validate())
 }
 
-// CheckList applies Check to each name, and ValidateList to the list. It returns ErrTooMany for more than b.Roles names.
+// CheckList validates the roles of one framework. It returns the errors of [Bounds.Check] and [ValidateList], and [ErrTooMany] for more
+// than b.Roles names.
 func (b Bounds) CheckList(names []Name) error {
 	if most := orDefault(b.Roles, DefaultMaxRoles); len(names) > most {
 		return fmt.Errorf("%w: %d, at most %d are allowed", ErrTooMany, len(names), most)

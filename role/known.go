@@ -2,9 +2,10 @@ package role
 
 import "slices"
 
-// Known lists the roles a master knows: every name of the groups, and every ancestor of one, sorted, each once.
-// The groups are who is subscribed to, reserved to, weighted, under quota.
-// Empty names are left out. The result is the caller's.
+// Known returns all names in the given lists and all their ancestors, sorted and without duplicates or empty names. The result is a new
+// slice.
+//
+// For example, a master's known roles are the union of the roles that have frameworks, reservations, weights or quota.
 func Known(groups ...[]Name) []Name {
 	var all []Name
 	for _, group := range groups {

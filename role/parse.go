@@ -10,12 +10,12 @@ import (
 	"github.com/proffer-go/proffer/internal/base/usertext"
 )
 
-// The errors of this package. Returned errors wrap them and repeat the text.
+// The errors of this package. Returned errors wrap them and quote the offending input, so test for them with [errors.Is].
 var (
-	// ErrInvalid means that the text breaks a rule for names.
+	// ErrInvalid means that a text is not a valid role name; see [Parse].
 	ErrInvalid = errors.New("invalid role")
-	// ErrInvisible means that the name has an invisible character. The error is also ErrInvalid. This is checked last: a name with this
-	// error is valid otherwise, and an older release may have stored it.
+	// ErrInvisible means that a name has an invisible character, such as a zero-width space. The returned error also wraps ErrInvalid. It
+	// is checked last, so the name is otherwise valid, and an older release may have stored it.
 	ErrInvisible = usertext.ErrInvisible
 	// ErrDuplicate means that a list has a role twice.
 	ErrDuplicate = errors.New("role listed twice")
@@ -32,12 +32,11 @@ var (
 // quoteMax is the number of bytes of an invalid text that an error repeats.
 const quoteMax = 80
 
-// Parse checks that s is a valid role name and returns it. It trims nothing. The error wraps
-// ErrInvalid. Bounds limit length and depth.
+// Parse returns s as a role name, or an error that wraps [ErrInvalid].
 //
-// The manual has the [rules for names].
-//
-// [rules for names]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#1-names-of-roles
+// A valid name is "*", or UTF-8 components separated by single slashes. A component must not be empty, ".", ".." or "*", begin with "-", or
+// contain white space, control characters or invisible characters. Parse does not trim s, and does not limit its length or depth; see
+// [Bounds].
 func Parse(s string) (Name, error) {
 	n := Name(s)
 	if err := n.Validate(); err != nil {
@@ -46,9 +45,9 @@ func Parse(s string) (Name, error) {
 	return n, nil
 }
 
-// ParseList reads a comma-separated list of role names.
-// Items are not trimmed, empty items are ignored, and duplicates stay. The error wraps ErrInvalid and names the first invalid item.
-// Quotes, # and = are invalid here, because people type such lists.
+// ParseList parses a comma-separated list of role names, such as the value of a flag. It does not trim items, skips empty ones, and keeps
+// duplicates. Unlike [Parse], it also rejects quotes, # and =, which in typed input are usually mistakes. The error wraps [ErrInvalid], and
+// names the first invalid item.
 func ParseList(s string) ([]Name, error) {
 	s, err := usertext.TrimMark(s)
 	if err != nil {

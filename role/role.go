@@ -1,11 +1,14 @@
-// Package role names your teams, and has their hierarchy and their weights.
+// Package role defines the names, hierarchy and weights of the teams that share a cluster.
 //
-// A role is a group of users that shares resources. Slashes in the names make a tree: "eng/web" is below "eng".
+// A role is the name under which a team, tenant or project gets resources. Slashes make a hierarchy: "eng/web" is a sub-role of its parent
+// "eng". Roles need not be created; any valid name can be used. A role's weight sets its share when resources are contended: weight 2 gets
+// twice as much as a sibling with the default weight of 1.
 //
-// Begin with [Name], and with [Parse] for a name that a user has typed ([docs/roles.md §1]). A [Weight] sets the share of a role
-// ([docs/roles.md §2]). For a guarantee or a limit, see [github.com/proffer-go/proffer/role/quota.Parse].
+// Begin with [Name], and use [Parse] to validate a name from user input ([docs/roles.md §1]). To apply a [Weight], pass it to the
+// SetWeights method of an allocator ([docs/roles.md §2]). Minimums and maximums for roles are in package
+// [github.com/proffer-go/proffer/role/quota].
 //
-// Everything here is a value or a pure function, so any number of goroutines may use it at once.
+// The package has only values and pure functions, so it is safe for concurrent use.
 //
 // [docs/roles.md §1]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#1-names-of-roles
 // [docs/roles.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#2-shares-and-weights
@@ -13,13 +16,13 @@ package role
 
 import "strings"
 
-// A Name is a role: "*" or a path such as "eng/web". The zero value is not a role.
+// A Name is the name of a role: "*", or a slash-separated path such as "eng/web". The empty string is not a valid role.
 //
-// Compare names with ==; they sort in byte order. Only [Parse] and [Name.Validate] check the rules for names. The other methods accept any
-// text and split it at its slashes.
+// Names can be compared with == and <. A conversion from a string checks nothing, so use [Parse] or [Name.Validate] for user input. The
+// other methods accept any text, and split it at its slashes.
 type Name string
 
-// Default is the role "*". Every framework may use it, and resources cannot be reserved to it.
+// Default is the role "*", for work that belongs to no particular team. Any framework may use it, but resources cannot be reserved for it.
 const Default Name = "*"
 
 // separator stands between the components of a name.
@@ -28,8 +31,8 @@ const separator = "/"
 // IsDefault reports whether n is "*".
 func (n Name) IsDefault() bool { return n == Default }
 
-// IsStrictSubroleOf reports whether n is below r, at any depth.
-// No role is below itself, and none is below "*".
+// IsStrictSubroleOf reports whether n is a descendant of r, at any depth: "eng/web/ci" is a strict sub-role of "eng". No role is a strict
+// sub-role of itself or of "*".
 func (n Name) IsStrictSubroleOf(r Name) bool {
 	if r == "" || r == Default {
 		return false
@@ -37,7 +40,7 @@ func (n Name) IsStrictSubroleOf(r Name) bool {
 	return len(n) > len(r) && n[:len(r)] == r && n[len(r)] == '/'
 }
 
-// IsWithin reports whether n is r or below it.
+// IsWithin reports whether n is r or a descendant of r.
 func (n Name) IsWithin(r Name) bool { return n == r || n.IsStrictSubroleOf(r) }
 
 // Parent returns the role directly above n, and false if there is none.
@@ -62,7 +65,7 @@ func (n Name) Ancestors() []Name {
 	return above
 }
 
-// Top returns the first component of n, which is the role of the top level above n, or n itself.
+// Top returns the top-level role that contains n: "eng" for both "eng/web" and "eng".
 func (n Name) Top() Name {
 	top, _, _ := strings.Cut(string(n), separator)
 	return Name(top)

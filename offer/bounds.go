@@ -6,20 +6,21 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Bounds limits the memory that callers can make an [Allocator] use. A field that is 0 has the default.
+// Bounds limits the size of an [Allocator], so that untrusted frameworks and agents cannot exhaust its memory. A call that would exceed a
+// bound returns [ErrTooMany], unless the field's comment says otherwise. A field that is 0 has its default.
 type Bounds struct {
-	Agents         int         // 1,000,000
-	Frameworks     int         // 10,000
-	Roles          int         // 100,000 known roles
-	Names          int         // distinct resource names: 256
-	Offers         int         // outstanding per framework: 100,000; at the bound it gets no new offers
-	Filters        int         // refusals per framework: 1,000,000; at the bound a refusal sets no filter
-	KeptWhole      int         // jobs that keep room on agents until tasks end: as many as Rules.KeepWhole allows
-	Constraints    int         // per framework and role: 1,000
-	ConstraintText int         // bytes of a name, value or pattern in a constraint: 4,096
-	PatternProgram int         // instructions of a pattern: 100
-	Minimums       int         // alternatives in FrameworkSpec.MinAllocatable, per framework and role: 1,000
-	PerRole        role.Bounds // roles per framework, depth and length of a role: the defaults of package role
+	Agents         int         // default 1,000,000
+	Frameworks     int         // default 10,000
+	Roles          int         // known roles; default 100,000
+	Names          int         // distinct resource names; default 256
+	Offers         int         // outstanding offers per framework, beyond which it gets no more; default 100,000
+	Filters        int         // decline filters per framework, beyond which new ones are ignored; default 1,000,000
+	KeptWhole      int         // waiting jobs with kept room ([Rules.KeepWhole]), beyond which others get none; default unlimited
+	Constraints    int         // constraints per framework and role; default 1,000
+	ConstraintText int         // bytes of a name, value or pattern in a constraint; default 4,096
+	PatternProgram int         // instructions of a constraint's compiled regular expression; default 100
+	Minimums       int         // alternatives in [FrameworkSpec.MinAllocatable], per framework and role; default 1,000
+	PerRole        role.Bounds // roles per framework, and the depth and length of their names; its errors are those of package role
 }
 
 func (b Bounds) withDefaults() Bounds {

@@ -80,10 +80,10 @@ func (cs *Constraints) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// MarshalJSON writes a group as Constraints do.
+// MarshalJSON writes g in the JSON form that [Constraints] describes.
 func (g ConstraintGroup) MarshalJSON() ([]byte, error) { return json.Marshal(wireGroup(g)) }
 
-// UnmarshalJSON reads a group as Constraints do.
+// UnmarshalJSON reads one group in the JSON form that [Constraints] describes.
 func (g *ConstraintGroup) UnmarshalJSON(b []byte) error {
 	var w wireGroup
 	if err := readConstraint(b, &w); err != nil {
@@ -93,8 +93,8 @@ func (g *ConstraintGroup) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// MarshalJSON writes a constraint as Constraints do. It returns ErrConstraint if the selector or predicate is not known, or a text is
-// not valid UTF-8.
+// MarshalJSON writes c in the JSON form that [Constraints] describes. It returns [ErrConstraint] if the selector or predicate is not known,
+// or a text is not valid UTF-8.
 func (c Constraint) MarshalJSON() ([]byte, error) {
 	if int(c.By) >= len(pseudoAttributes) || c.Is < Exists || int(c.Is) >= len(predicates) {
 		return nil, fmt.Errorf("selector %d, predicate %d: %w", c.By, c.Is, ErrConstraint)
@@ -136,7 +136,7 @@ type wireConstraint struct {
 	Predicate map[string]map[string]*string `json:"predicate"`
 }
 
-// UnmarshalJSON reads a constraint as Constraints do.
+// UnmarshalJSON reads one constraint in the JSON form that [Constraints] describes.
 func (c *Constraint) UnmarshalJSON(b []byte) error {
 	var w wireConstraint
 	if err := readConstraint(b, &w); err != nil {

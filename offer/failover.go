@@ -1,16 +1,18 @@
 package offer
 
-// Failover says what the last failover still holds up, and what the next one must protect.
+// Failover describes how [Allocator.Recover] still delays offers, and what to store for the next failover. [Allocator.Failover] returns it.
 type Failover struct {
-	WithholdsRoom bool // free room is not offered yet; guarantees may be exempt
-	HoldsLimits   bool // roles with a limit wait for missing agents
+	WithholdsRoom bool // free resources are not offered yet, except perhaps for guarantees
+	HoldsLimits   bool // roles with a quota limit are waiting for missing agents
 
-	// LargeJobWaits says that a gang, or a task that smaller ones could starve, waits for room ([Rules.KeepWhole]). Store it for
-	// [Allocator.NoLargeJobWaited]. Running tasks count as pieces of one cpu, unless [Allocator.DescribeTask] has told their sizes.
+	// LargeJobWaits reports that a gang, or a task that smaller ones could starve, is waiting for capacity ([Rules.KeepWhole]). Store it,
+	// and if it was false, call [Allocator.NoLargeJobWaited] on the next allocator. Running tasks are assumed to need one CPU each, unless
+	// [Allocator.DescribeTask] gave their sizes.
 	LargeJobWaits bool
 }
 
-// Failover is cheap enough to be called after each Poll.
+// Failover reports which offers are still delayed after [Allocator.Recover], and whether a successor of this allocator would have to
+// protect a waiting large job. It changes nothing, and is cheap enough to call after each Poll.
 func (a *Allocator) Failover() Failover {
 	return Failover{
 		WithholdsRoom: a.keeper.IsRecovering() || a.sched.gate() == GateHeld,
@@ -19,8 +21,9 @@ func (a *Allocator) Failover() Failover {
 	}
 }
 
-// NoLargeJobWaited says after [Allocator.Recover] that [Failover.LargeJobWaits] was false for the predecessor. Free room is then
-// offered at once, as far as quota allows.
+// NoLargeJobWaited stops withholding free resources for large jobs, which [Allocator.Recover] otherwise does for 10 to 30 seconds. Call it
+// after Recover if the previous allocator last reported [Failover.LargeJobWaits] as false. The wait for missing agents, which protects
+// quota, goes on.
 func (a *Allocator) NoLargeJobWaited(now Time) {
 	a.advance(now)
 	a.keeper.NoLargeJobWaited()

@@ -11,27 +11,28 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Hoard lists the offers that one client has not answered yet.
+// Hoard describes the unanswered offers of one framework in one role, and who could use their resources. [Allocator.Hoarding] returns it.
 type Hoard struct {
 	Framework FrameworkID
 	Role      role.Name
-	Offers    []OfferID // sorted
-	Oldest    Time      // time of the first offer
-	For       time.Duration
-	Resources resource.Resources
-	From      []Deprived // sorted by framework and role
+	Offers    []OfferID          // sorted
+	Oldest    Time               // when the oldest of them was made
+	For       time.Duration      // the age of that offer
+	Resources resource.Resources // the sum of the offers
+	From      []Deprived         // the clients that could use these resources, sorted by framework and role
 }
 
-// Deprived is a client that would be offered some of these resources if they were free.
+// Deprived is a client that could be offered some resources of a [Hoard], if they were free.
 type Deprived struct {
 	Framework FrameworkID
 	Role      role.Name
-	Agents    []AgentID          // sorted
-	Resources resource.Resources // what it would be offered there if it were the first client on each agent
+	Agents    []AgentID          // the agents with those resources, sorted
+	Resources resource.Resources // its offers of those agents, if it were served first on each
 }
 
-// Hoarding lists the clients with unanswered offers, the oldest offer first, and the clients that would get those resources. It
-// changes nothing. It needs a Fork and asks every other client about each offered agent: call it for operators, not in every cycle.
+// Hoarding lists the clients that hold unanswered offers, oldest offer first, and for each the other clients that could use those
+// resources. It changes nothing. It forks the allocator, and checks every client against each offered agent, so call it for diagnosis, not
+// in every cycle.
 func (a *Allocator) Hoarding(now Time) []Hoard {
 	var rows []Hoard
 	for f := a.Fork(); f != nil; f = f.lender.borrowers {

@@ -47,9 +47,9 @@ func (a *Allocator) useChanged(u *use, grown bool) {
 	}
 }
 
-// SetAgentLending says whether an agent lends its resources; a new one does. Turn that off if you cannot stop tasks there. [Preemptible]
-// frameworks then lose their offers of the agent, and what they still use there is offered to nobody else. It returns ErrUnknownAgent if
-// the agent is not known.
+// SetAgentLending sets whether [Preemptible] frameworks may borrow an agent's resources ([Rules.Lend]). By default they may. Turn it off if
+// you cannot preempt tasks there. Borrowers then lose their offers of the agent, and the resources that they still use there are not
+// offered to others. It returns [ErrUnknownAgent] if the agent is not known.
 func (a *Allocator) SetAgentLending(now Time, id AgentID, on bool) error {
 	g := a.agents.get(id)
 	if g == nil {

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// A Match tells which agents constraints allow, for programs that choose agents themselves. Several goroutines may use it at once.
+// A Match is a compiled list of constraint groups, for programs that choose agents without an [Allocator]. Make one with [NewMatch]. It is
+// safe for concurrent use.
 type Match struct{ groups []*group }
 
 // maxMatchProgram limits the instructions of a pattern in a Match. It is enough for the longest list of names that a pattern can hold.
@@ -19,8 +20,8 @@ type matchTooLarge string
 func (e matchTooLarge) Error() string { return string(e) }
 func (matchTooLarge) Unwrap() error   { return ErrTooMany }
 
-// NewMatch checks and compiles groups. It uses only their Attributes, and compares them like an [Allocator] with Rules.EveryAttribute.
-// It returns [ErrConstraint] if a group also limits what is offered, and [ErrTooMany] if the groups are too large.
+// NewMatch validates and compiles groups. They match like those of an [Allocator] with [Rules.EveryAttribute]. It returns [ErrConstraint]
+// if a constraint is invalid or a group sets a field other than Attributes, and [ErrTooMany] if the groups are too large.
 func NewMatch(groups []ConstraintGroup) (Match, error) {
 	for i := range groups {
 		if groups[i].narrows() {
@@ -38,7 +39,7 @@ func NewMatch(groups []ConstraintGroup) (Match, error) {
 	return Match{k.groups}, nil
 }
 
-// Allows reports whether the attributes of some group hold for the agent that s describes.
+// Allows reports whether the agent s matches at least one group. A Match without groups allows no agent.
 func (m Match) Allows(s AgentSpec) bool {
 	g := agent{id: s.ID, hostname: s.Hostname, region: s.Region, zone: s.Zone, attrs: s.Attributes}
 	return slices.ContainsFunc(m.groups, func(gr *group) bool { return gr.holds(&g) })

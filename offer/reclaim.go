@@ -8,29 +8,32 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// Reclaim lists the resources to take back so that other roles get their guarantees or fair shares. It is only data: the caller turns it
-// into inverse offers or kills.
+// Reclaim is a preemption plan from [Allocator.ReclaimGuarantees] or [Allocator.ReclaimShares]. The allocator does not carry it out: the
+// caller chooses tasks that cover the amounts, and asks them to leave or kills them.
 type Reclaim struct {
-	// Give lists the resources to give back, sorted by framework, role and agent.
+	// Give lists the resources to preempt, sorted by framework, role and agent.
 	Give []GiveBack
 	// Short is the amount that is still missing after that, because no other role has more than it is entitled to.
 	Short resource.Quantities
 }
 
-// GiveBack is a part of the resources that a framework uses on an agent. It has only unreserved, non-revocable scalars.
+// GiveBack is an amount to preempt from one framework, in one role and on one agent. It has only unreserved, non-revocable scalars. See
+// [Reclaim].
 type GiveBack struct {
 	Allocation
 	Resources resource.Quantities
 }
 
-// ReclaimGuarantees lists the resources to give back so that all guarantees can be met. An unmet guarantee needs free resources, and
-// room under the limits of its role and the roles above. The result never increases the unmet part of another guarantee. It does not
-// include outstanding offers, because they return without help.
+// ReclaimGuarantees computes which resources must be preempted so that all quota guarantees can be met. It changes nothing: you preempt the
+// tasks and release their resources.
 //
-// It lists exactly the missing amounts, in whole units for Rules.Integral. It starts with the role with the largest weighted share, that
-// role's framework with the largest share, and that framework's largest uses, so that few are affected. It compares sums over the whole
-// cluster, so the freed resources may be on agents that do not suit a framework's constraints or tasks. But they are in the pools of
-// [Ranking.Allow], and the lowest priority gives first.
+// A guarantee needs both free resources and unused quota below the limits of its role and its ancestors. The result lists exactly the
+// missing amounts, in whole units for [Rules.Integral]. It never leaves another guarantee less met, and omits outstanding offers, which
+// return by themselves.
+//
+// Victims are chosen by lowest priority, then by the highest weighted share of the role, the highest share of the framework, and the
+// largest allocation, so that few are affected. The freed resources are on agents that [Ranking.Allow] permits, but may not suit a
+// framework's constraints or task sizes, because only sums are compared.
 func (a *Allocator) ReclaimGuarantees() Reclaim {
 	p := a.newPlan()
 	f := p.a

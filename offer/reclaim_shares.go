@@ -10,7 +10,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Wish asks for Count more units of size Unit for a role, for example for Count tasks.
+// Wish is a role's demand for Count more tasks, each of size Unit, for [Allocator.ReclaimShares].
 type Wish struct {
 	Role  role.Name
 	Unit  resource.Quantities
@@ -20,13 +20,15 @@ type Wish struct {
 // mostWished is the largest number of units in one ReclaimShares.
 const mostWished = 10_000
 
-// ReclaimShares lists the resources to give back so that the wishing roles get their fair share, for example after weights changed, or
-// for a new role in a full cluster. Units go one by one to the wishing role with the smallest share. They come first from free
-// resources beyond the guarantees, then from the role with the largest share. A giver's weighted share never falls below a receiver's,
-// and a giver keeps its guarantees. It ignores the priorities and pools of a [Ranking].
+// ReclaimShares computes which resources must be preempted so that the roles in wishes get their fair share, for example after weights have
+// changed, or when a new role joins a full cluster. It changes nothing: you preempt the tasks and release their resources.
 //
-// Short lists the wishes that cannot be met. The call is slow: it checks every use for every unit. It returns ErrSpec if a role
-// is not known or named twice, a unit is empty or a count negative, and ErrTooMany for more than 10,000 units.
+// It assigns one unit at a time to the wishing role with the lowest share. Units come first from free resources that no guarantee needs,
+// then from the role with the highest share. A victim keeps its guarantees, and its weighted share never falls below the receiver's. The
+// priorities and agent pools of a [Ranking] are ignored. [Reclaim.Short] is the amount that could not be assigned.
+//
+// The call is slow: it checks every allocation for every unit. It returns [ErrSpec] for an unknown role or resource, a role that is named
+// twice, an empty unit or a negative count, and [ErrTooMany] for more than 10,000 units.
 func (a *Allocator) ReclaimShares(wishes ...Wish) (Reclaim, error) {
 	p := a.newPlan()
 	f := p.a

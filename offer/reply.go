@@ -7,24 +7,31 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// NoRefusal is a value of Reply.RefuseFor: the unused resources may be offered again at once.
+// NoRefusal is a value of [Reply.RefuseFor] that sets no decline filter, so the unused resources may be offered again at once.
 const NoRefusal time.Duration = -1
 
-// Reply is a framework's answer to offers, for [Allocator.Answer]. The zero value declines them. Schedulers of a master use
-// [github.com/proffer-go/proffer/offer/framework.Reply].
+// Reply is a framework's answer to offers, for [Allocator.Answer]. The zero value declines them. A scheduler that connects to a master uses
+// [github.com/proffer-go/proffer/offer/framework.Reply] instead.
 type Reply struct {
-	Operations []reservation.Op   // applied in order, before Used is taken
-	Used       resource.Resources // charged to the framework until Release
-	// RefuseFor is how long the framework refuses the unused resources. 0 means 5 seconds; with NoRefusal they may come back at once.
+	Operations []reservation.Op   // reservation and volume operations, applied in order before Used is charged
+	Used       resource.Resources // the resources of the launched tasks; charged until [Allocator.Release]
+	// RefuseFor is the duration of the decline filter on the unused resources, at most 365 days. 0 means 5 seconds, and [NoRefusal] sets no
+	// filter.
 	RefuseFor time.Duration
 }
 
-// Answer ends offers. It charges the used resources to the framework and frees the rest. To use several offers at a time, they must be
-// of one framework, role and agent, which it returns; declined ones may be of any. After an error nothing has changed. The error wraps
-// ErrUnknownOffer, ErrMixedOffers, ErrNotOffered, ErrVolumeInUse, ErrTooMany, or an error of package reservation.
+// Answer accepts or declines outstanding offers. It applies r.Operations, charges r.Used to the framework until [Allocator.Release], and
+// frees the rest. A decline filter keeps that rest from the framework for r.RefuseFor, 5 seconds by default.
 //
-// The caller has validated the operations (reservation.Apply); here they only have to fit. Any number of copies of an offered shared
-// volume may be used. As a Command, an answer is an Accept or a Decline.
+// If r has no Used and no Operations, Answer declines the offers, which may be of different agents, and returns the zero Allocation.
+// Otherwise the offers must have the same framework, role and agent, and Answer returns these.
+//
+// Validate operations first, with [reservation.Apply]: Answer checks only that their resources are available. Any number of copies of an
+// offered shared volume may be used.
+//
+// After an error nothing has changed. The error wraps [ErrUnknownOffer], [ErrMixedOffers], [ErrNotOffered], [ErrVolumeInUse], [ErrTooMany],
+// an error of package reservation, or [ErrSpec] for an operation of a [Preemptible] framework. As a [Command], an answer is an [Accept] or
+// a [Decline].
 func (a *Allocator) Answer(now Time, r Reply, ids ...OfferID) (Allocation, error) {
 	f := DefaultFilter
 	if r.RefuseFor != 0 {

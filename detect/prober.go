@@ -22,7 +22,7 @@ const (
 var (
 	// ErrUnsupported means that the probe is not implemented on this platform. Set the resource in Options.Resources instead.
 	ErrUnsupported = errors.New("detect: no such probe on this platform")
-	// ErrProbe means that a probe without a fallback value has failed. Only the probe of GPUs has none.
+	// ErrProbe means that a probe without a fallback value has failed. That can only be the probe of GPUs.
 	ErrProbe = errors.New("detect: probe failed")
 )
 

@@ -17,7 +17,8 @@ type Reply struct {
 	RefuseFor time.Duration
 }
 
-// Answer accepts offers with the tasks and operations of r, or declines them if r has none. Most schedulers use [Plan] instead.
+// Answer accepts offers with the tasks and operations of r, or declines them if r has no task and no operation. Most schedulers use [Plan]
+// instead.
 //
 // To use several offers together, they must have the same agent and role. Declined offers may be of different agents and roles. Answer only
 // reads the ID and the Agent of an offer. It returns the error of the driver's call.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 )
 
@@ -15,10 +16,10 @@ type CheckInfo struct {
 	TCP      *TCPCheck     // result: whether a connection succeeds
 	Delay    time.Duration // from the start of the task to the first check; 0: 15 s
 	Interval time.Duration // between two checks; 0: 10 s
-	Timeout  time.Duration // for one check; 0: 20 s
+	Timeout  time.Duration // for one check; 0: 20 s; math.MaxInt64: none
 }
 
-// HTTPCheck sends a GET to http://<the task's own address>:Port/Path.
+// HTTPCheck sends a GET to http://127.0.0.1:Port/Path, on the task's machine. So the task must listen on the loopback address too.
 type HTTPCheck struct {
 	Port   int    // 1 to 65535
 	Path   string // "", or a path that begins with "/"
@@ -28,16 +29,20 @@ type HTTPCheck struct {
 	Statuses []int
 }
 
-// TCPCheck connects to the task's own address.
+// TCPCheck connects to 127.0.0.1, on the task's machine. So the task must listen on the loopback address too.
 type TCPCheck struct{ Port int } // 1 to 65535
 
 // HealthCheckInfo tells a task's executor how to check whether the task works. The result goes into [TaskStatus.Healthy]. The
 // executor kills a task after too many failures. The master only validates a health check and passes it on.
 type HealthCheckInfo struct {
 	CheckInfo
-	Failures int           // consecutive failures before the task is killed; 0: 3
-	Grace    time.Duration // time after the start in which failures do not count; 0: 10 s
+	Failures int           // consecutive failures before the task is killed; 0: 3; see [NeverKill]
+	Grace    time.Duration // time after the start in which failures do not count, until a check has passed; 0: 10 s
 }
+
+// NeverKill as [HealthCheckInfo.Failures] makes a readiness check: the task is reported as unhealthy, and keeps running. Executors then
+// report only the first result and each change of health. Those of older agents, and of Mesos, report every failure.
+const NeverKill = math.MaxInt32
 
 // Default settings of checks.
 const (

@@ -220,6 +220,26 @@ func TestHealthAndChecks(t *testing.T) {
 	}
 }
 
+// docs/frameworks.md §5
+func TestReturningTaskThatIsBeingKilledIsNotHealthy(t *testing.T) {
+	i := info("web")
+	i.Capabilities.TaskKillingState = true
+	r, a, f := running(t, i)
+
+	u := status(f, "t", msg.TaskRunning, 1)
+	u.Status.Healthy = new(true)
+	r.say("a", u)
+
+	report := r.report(a, func(b *msg.ReregisterAgent) { b.Tasks[0].State = msg.TaskKilling })
+	r.advance(80 * time.Second)
+	r.up("a")
+	r.say("a", report)
+
+	got := last[msg.Update](r, "s").Status
+	require.Equal(t, msg.TaskKilling, got.State)
+	require.Nil(t, got.Healthy)
+}
+
 // docs/failures.md §5: the update of a task that returns with its agent has the task's health, and so has reconciliation.
 func TestHealthOfAReturningTask(t *testing.T) {
 	r, a, f := running(t, info("web"))

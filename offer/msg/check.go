@@ -16,7 +16,7 @@ type CheckInfo struct {
 	TCP      *TCPCheck     // result: whether a connection succeeds
 	Delay    time.Duration // from the start of the task to the first check; 0: 15 s
 	Interval time.Duration // between two checks; 0: 10 s
-	Timeout  time.Duration // for one check; 0: 20 s; math.MaxInt64: none
+	Timeout  time.Duration // for one check; 0: 20 s
 }
 
 // HTTPCheck sends a GET to http://127.0.0.1:Port/Path, on the task's machine. So the task must listen on the loopback address too.

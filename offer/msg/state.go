@@ -147,7 +147,7 @@ type TaskStatus struct {
 	Container ContainerID
 	UUID      UUID
 	Time      offer.Time
-	Healthy   *bool        // result of the last health check; nil: no result, or no health check
+	Healthy   *bool        // result of the last health check; nil: no result, or the task is ending for another reason
 	Check     *CheckStatus // result of the last check; nil: the task has no check
 	Labels    []resource.Label
 	// UnreachableTime is when the task's agent became unreachable. It is 0 if the master does not report it.

@@ -92,14 +92,19 @@ func (m *Machine) CheckedBecause(now offer.Time, id msg.TaskID, health bool, s m
 
 // judge handles the result of a health check. It kills a task after too many failures in a row.
 func (m *Machine) judge(t *task, h *check, good bool, cause string) {
+	unchanged := t.healthy != nil && *t.healthy == good
+	neverKills := h.most >= msg.NeverKill // the HTTP API allows larger numbers
+	inGrace := !h.passed && m.now <= h.grace
+
 	switch {
-	case good && h.passed && h.failures == 0, !good && !h.passed && m.now <= h.grace:
+	case unchanged && (good || neverKills), !good && inGrace:
 		return
 	case good:
 		h.passed, h.failures = true, 0
 	default:
 		h.failures++
 	}
+
 	t.healthy = &good
 	s := msg.TaskStatus{State: msg.TaskRunning, Reason: msg.ReasonTaskHealthCheckStatusUpdated}
 	if !good && cause != "" {
@@ -107,7 +112,9 @@ func (m *Machine) judge(t *task, h *check, good bool, cause string) {
 		s.Message = "its health check failed" + cause
 	}
 	m.update(t, s)
+
 	if h.failures >= h.most {
+		t.failedCheck = true
 		m.kill(t, t.grace(), fmt.Sprintf("its health check failed %d times in a row%s", h.failures, cause))
 	}
 }

@@ -65,6 +65,7 @@ func TestBriefAnswerLacksOnlyStatusesThatSayNothing(t *testing.T) {
 		{State: msg.TaskRunning, Reason: msg.ReasonReconciliation},
 		{State: msg.TaskRunning, Data: []byte("x")},
 		{State: msg.TaskRunning, Labels: []resource.Label{{Key: "k"}}},
+		{State: msg.TaskRunning, Healthy: new(false)},
 		{State: msg.TaskFinished},
 	}
 

@@ -211,7 +211,7 @@ func TaskRow(o *Object, t *master.TaskReport) {
 // saysMoreThanState reports whether a list of tasks may show something of s.
 func saysMoreThanState(s *msg.TaskStatus) bool {
 	hasTexts := s.Message != "" || s.Reason != ""
-	hasDetails := len(s.Labels) > 0 || len(s.Data) > 0
+	hasDetails := len(s.Labels) > 0 || len(s.Data) > 0 || s.Healthy != nil
 	return hasTexts || hasDetails || s.State.Terminal()
 }
 

@@ -112,7 +112,7 @@ func checkTimes(o *Object, c *msg.CheckInfo) {
 	Pointer(o, "tcp", &c.TCP, func(o *Object, t *msg.TCPCheck) { Number(o, "port", &t.Port, Must) })
 	wait(o, "delay_seconds", &c.Delay)
 	wait(o, "interval_seconds", &c.Interval)
-	wait(o, "timeout_seconds", &c.Timeout)
+	timeout(o, "timeout_seconds", &c.Timeout)
 }
 
 func httpCheck(o *Object, h *msg.HTTPCheck) {

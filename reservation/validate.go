@@ -58,7 +58,7 @@ func validateReserved(r resource.Resource, c Context) error {
 	top := r.Reservations[len(r.Reservations)-1]
 	switch {
 	case !c.principalIs(top.Principal):
-		return ErrPrincipal
+		return c.wrongPrincipal(top.Principal)
 	case !c.Operator && r.AllocationRole != top.Role:
 		return fmt.Errorf("%w: allocated to %s, reserved to %s", ErrRole, r.AllocationRole, top.Role)
 	case r.Revocable:
@@ -72,6 +72,16 @@ func validateReserved(r resource.Resource, c Context) error {
 // principalIs accepts the caller's principal, and anything from an unknown caller.
 func (c Context) principalIs(p *string) bool {
 	return c.Principal == nil || p != nil && *p == *c.Principal
+}
+
+// wrongPrincipal returns the error for a principal that principalIs rejects. The HTTP server fills in a framework's missing principal,
+// but the scheduler never learns that, and so leaves it out of its operations.
+func (c Context) wrongPrincipal(p *string) error {
+	if p != nil || c.Operator {
+		return ErrPrincipal
+	}
+	return fmt.Errorf("%w: it is missing; set FrameworkInfo.Principal to %q, and name it in operations that you build yourself",
+		ErrPrincipal, *c.Principal)
 }
 
 // validateSource checks that all entries of source have the same reservations, and likewise those of resources, and that the two differ
@@ -139,7 +149,7 @@ func validateNewVolume(r resource.Resource, c Context) error {
 	case r.Revocable:
 		return ErrRevocable
 	case !c.principalIs(r.Disk.Persistence.Principal):
-		return ErrPrincipal
+		return c.wrongPrincipal(r.Disk.Persistence.Principal)
 	case r.Shared && !c.Operator && !c.SharedCapable:
 		return fmt.Errorf("%w: the framework cannot handle them", ErrShared)
 	}

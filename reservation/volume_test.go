@@ -264,3 +264,19 @@ func TestResizeResultIsOutOfReachOfLaterOperations(t *testing.T) {
 	require.ErrorIs(t, errs[3], reservation.ErrDuplicateID, "yet the volume exists")
 	require.ErrorIs(t, errs[4], reservation.ErrNotContained)
 }
+
+// docs/reservations.md §2
+func TestMissingPrincipalOfAFrameworkNamesTheFix(t *testing.T) {
+	total := parse("cpus:1;disk(role):10")
+	reserve := reservation.Reserve{Resources: dyn(parse("cpus:1"), "role", "")}
+
+	for _, op := range []reservation.Op{reserve, create(volume(parse("disk(role):10"), "v"))} {
+		_, err := reservation.Apply(total, op, by(framework("role"), "p"))
+		require.ErrorIs(t, err, reservation.ErrPrincipal)
+		require.ErrorContains(t, err, `set FrameworkInfo.Principal to "p"`)
+
+		_, err = reservation.Apply(total, op, by(operator(), "p"))
+		require.ErrorIs(t, err, reservation.ErrPrincipal)
+		require.NotContains(t, err.Error(), "FrameworkInfo")
+	}
+}

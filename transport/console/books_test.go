@@ -151,3 +151,13 @@ func TestUnreachableAgentKeepsItsName(t *testing.T) {
 	require.Equal(t, []agentRow{{ID: "a", Host: "gpu1", State: awayUnreachable}, {ID: "b", Host: "gpu2", State: awayUnreachable}},
 		b.agentRows(query{text: "gpu", limit: 9}).Rows)
 }
+
+func TestEndingTaskIsNotShownAsHealthy(t *testing.T) {
+	healthy := msg.TaskStatus{Healthy: new(true)}
+	require.Equal(t, new(true), healthOf(&master.TaskReport{State: msg.TaskRunning, Forwarded: healthy}))
+	require.Nil(t, healthOf(&master.TaskReport{State: msg.TaskRunning, Killing: true, Forwarded: healthy}))
+	require.Nil(t, healthOf(&master.TaskReport{State: msg.TaskKilled, Forwarded: healthy}))
+
+	unhealthy := msg.TaskStatus{Healthy: new(false)}
+	require.Equal(t, new(false), healthOf(&master.TaskReport{State: msg.TaskKilled, Forwarded: unhealthy}))
+}

@@ -160,12 +160,23 @@ func (b *books) taskRow(t *master.TaskReport) taskRow {
 		Agent: string(t.Agent), Host: b.hostOf(t.Agent), State: t.State.String(), Group: groupOf(t), Resources: scalarsOf(t.Resources),
 		Launched: millis(t.Launched), Changed: millis(changed(t)), User: t.User, Sets: setsOf(t.Resources), Function: b.functionOf(t), task: t}
 	if t.Forwarded.Task != "" {
-		r.Reason, r.Message, r.Healthy = string(t.Forwarded.Reason), t.Forwarded.Message, t.Forwarded.Healthy
+		r.Reason, r.Message, r.Healthy = string(t.Forwarded.Reason), t.Forwarded.Message, healthOf(t)
 	}
 	if t.Forwarded.Preempted() {
 		r.State = "PREEMPTED"
 	}
 	return r
+}
+
+// healthOf returns the result of a task's health check. The last update may be from before a kill, or from an older agent, and so may
+// call a task healthy that is ending.
+func healthOf(t *master.TaskReport) *bool {
+	healthy := t.Forwarded.Healthy
+	isEnding := t.Killing || t.State != msg.TaskRunning
+	if isEnding && healthy != nil && *healthy {
+		return nil
+	}
+	return healthy
 }
 
 type frameworkRow struct {

@@ -23,6 +23,8 @@ import (
 var AddressCommand = operatorCommand{name: "address", args: "NAME", summary: "print where a run listens",
 	help: `Prints host:port for each running command of a run that has a port. The port is the command's $PORT0. NAME is the run's id or name.
 
+NAME may also be a framework or a task. Tasks whose health check fails are left out. If all fail it, all are printed, with a warning.
+
   redis-cli -u redis://$(proffer address --wait redis)`,
 	flags: func(f *cli.Flags) func(*operator) error {
 		wait := f.Bool("wait", false, "wait until a command runs, and then up to 10 s until the first address accepts a TCP connection")
@@ -38,7 +40,7 @@ var AddressCommand = operatorCommand{name: "address", args: "NAME", summary: "pr
 					return all, explainRunError(err)
 				})
 			}, func() error {
-				return o.printAddresses(*wait, func() ([]string, error) { return o.addressesOfTasks(name) })
+				return o.printAddressesOfTasks(*wait, name)
 			})
 		}
 	}}.command()
@@ -90,8 +92,29 @@ func (o *operator) probe(address string) error {
 	return c.Close()
 }
 
-// addressesOfTasks is for a run of proffer run, and for other frameworks. Without --port, the first port of a task is its lowest.
-func (o *operator) addressesOfTasks(name string) (all []string, err error) {
+// printAddressesOfTasks is for a run of proffer run, and for other frameworks. If no task is healthy it fails open, like a load
+// balancer: a database without a quorum fails every check, and its operator needs the addresses to repair it.
+func (o *operator) printAddressesOfTasks(wait bool, name string) error {
+	var allUnhealthy bool
+	err := o.printAddresses(wait, func() ([]string, error) {
+		tasks, err := o.listeningTasks(name)
+		serving := slices.DeleteFunc(slices.Clone(tasks), taskRow.isUnhealthy)
+
+		allUnhealthy = len(serving) == 0
+		if allUnhealthy {
+			serving = tasks
+		}
+		return addressesOf(serving), err
+	})
+
+	if err == nil && allUnhealthy {
+		o.Tell(cli.Printable(fmt.Sprintf("warning: all tasks of %q are unhealthy; proffer why has the causes", name)))
+	}
+	return err
+}
+
+// listeningTasks returns the running tasks that have an address.
+func (o *operator) listeningTasks(name string) ([]taskRow, error) {
 	rows, err := o.tasksNamed(name)
 	found := findTasks(rows, name)
 	switch {
@@ -105,16 +128,23 @@ func (o *operator) addressesOfTasks(name string) (all []string, err error) {
 		return nil, ambiguous(o, name, taskHeader, frameworksOf(found))
 	}
 	found = slices.DeleteFunc(found, func(t taskRow) bool { return t.agent == nil || t.report.State != msg.TaskRunning })
-	for _, t := range found {
-		if len(t.Ports) > 0 && (t.Rank == nil || *t.Rank == 0) {
-			port := cmp.Or(numberLabel(t.report, runner.PortLabel), &t.Ports[0])
-			all = append(all, net.JoinHostPort(cmp.Or(t.agent.IP, t.Host), strconv.Itoa(*port)))
-		}
-	}
 	if len(found) > 0 && !slices.ContainsFunc(found, func(t taskRow) bool { return len(t.Ports) > 0 }) {
 		return nil, fmt.Errorf("%q has no port; start it with --port or --ports", name)
 	}
-	return all, nil
+
+	return slices.DeleteFunc(found, func(t taskRow) bool {
+		isLaterMember := t.Rank != nil && *t.Rank != 0
+		return len(t.Ports) == 0 || isLaterMember
+	}), nil
+}
+
+// addressesOf returns host:port of each task. Without --port, the first port of a task is its lowest.
+func addressesOf(tasks []taskRow) (all []string) {
+	for _, t := range tasks {
+		port := cmp.Or(numberLabel(t.report, runner.PortLabel), &t.Ports[0])
+		all = append(all, net.JoinHostPort(cmp.Or(t.agent.IP, t.Host), strconv.Itoa(*port)))
+	}
+	return all
 }
 
 // portsIn returns the lowest ports of a task.

@@ -30,6 +30,7 @@ Runs of proffer submit come first, with the counts of their commands. FLAGS has 
 and the runs that they still wait for. TIME_LIMIT is that of a proffer run.
 
 Other frameworks have a row for each role in which tasks wait, with their number in WAITING. FUNCTION is the Go function of a task.
+The STATE of a running task is unhealthy while its health check fails. In --json it stays running, and healthy is false.
 
 With names or ids it lists only these runs, also if they have ended. --json has the exit_status of each submitted run that has ended.`,
 	flags: func(f *cli.Flags) func(*operator) error {
@@ -115,6 +116,7 @@ type taskRow struct {
 	Name          string            `json:"name"`
 	State         string            `json:"state"`
 	Ended         bool              `json:"ended"`
+	Healthy       *bool             `json:"healthy,omitempty"` // of a running task whose health check has a result
 	Message       string            `json:"message,omitempty"` // of the last status, or the reason for waiting
 	User          string            `json:"user"`
 	Role          role.Name         `json:"role,omitempty"`
@@ -158,6 +160,11 @@ const (
 // statePreempted replaces "killed" for a task that has lost its borrowed resources.
 const statePreempted = "preempted"
 
+// stateUnhealthy replaces "running" in tables, but not in JSON.
+const stateUnhealthy = "unhealthy"
+
+func (t taskRow) isUnhealthy() bool { return t.Healthy != nil && !*t.Healthy }
+
 const taskHeader = "ID NAME STATE USER ROLE AGENT RESOURCES SINCE FRAMEWORK COMMAND PORTS"
 
 func (t taskRow) cells() []string {
@@ -169,7 +176,13 @@ func (t taskRow) cells() []string {
 	if t.Nodes > 1 {
 		needs = strconv.Itoa(t.Nodes) + "x" + needs
 	}
-	return []string{string(t.ID), t.Name, t.State, t.User, string(t.Role), cmp.Or(t.Host, string(t.Agent)), needs, since, t.short, command,
+
+	state := t.State
+	if t.isUnhealthy() {
+		state = stateUnhealthy
+	}
+
+	return []string{string(t.ID), t.Name, state, t.User, string(t.Role), cmp.Or(t.Host, string(t.Agent)), needs, since, t.short, command,
 		portsCell(t.Ports)}
 }
 
@@ -275,6 +288,9 @@ func taskRows(state master.StateResult, waiting master.WaitingResult) (rows []ta
 			row.State, row.Ended = strings.ToLower(strings.TrimPrefix(t.State.String(), "TASK_")), i == 0 || i == 1 && t.State.Terminal()
 			if t.Forwarded.Preempted() {
 				row.State = statePreempted
+			}
+			if t.State == msg.TaskRunning {
+				row.Healthy = t.Forwarded.Healthy
 			}
 			row.User, row.Resources, row.Since = cmp.Or(t.User, row.User), amountsIn(t.Resources.Quantities().All()), timeOf(t.Launched)
 			row.Rank, row.Ports, row.usedColumns = rankOf(t), portsIn(t.Resources), usedColumnsOf(t)

@@ -82,6 +82,8 @@ type framework struct {
 	jobs  []job
 	hoard int // so many offers that it has no job for get no answer
 
+	health *msg.HealthCheckInfo // of all tasks
+
 	stream *mesosv1.Stream
 	offers chan msg.Offer // every offer, before it is answered
 }
@@ -138,7 +140,8 @@ func (f *framework) answer(ctx context.Context, o msg.Offer) {
 			break
 		}
 		left, f.jobs = rest, f.jobs[1:]
-		tasks = append(tasks, msg.TaskInfo{ID: msg.TaskID(j.id), Name: j.name, Agent: o.Agent, Resources: needs, Command: &msg.CommandInfo{Value: j.command, Shell: true}})
+		tasks = append(tasks, msg.TaskInfo{ID: msg.TaskID(j.id), Name: j.name, Agent: o.Agent, Resources: needs, Command: &msg.CommandInfo{Value: j.command, Shell: true},
+			HealthCheck: f.health})
 	}
 	switch {
 	case len(tasks) > 0:

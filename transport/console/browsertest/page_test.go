@@ -2,9 +2,11 @@ package browsertest
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
@@ -35,6 +37,29 @@ func TestNewTasksAreShown(t *testing.T) {
 
 	do(t, ctx, chromedp.Click("td.name a"))
 	shows(t, ctx, "hello from server-4")
+}
+
+// The list of tasks marks a task while it fails its health check, and says why.
+func TestUnhealthyTaskIsMarked(t *testing.T) {
+	url := local(t, "--resources", "cpus:1;mem:1024;disk:100")
+	ctx := open(t, 1600)
+	do(t, ctx, chromedp.Navigate(url+"/#tasks"))
+
+	ready := filepath.Join(t.TempDir(), "ready")
+	command := &msg.CommandInfo{Value: "test", Arguments: []string{"test", "-e", ready}}
+	check := msg.CheckInfo{Command: command, Delay: time.Millisecond, Interval: 100 * time.Millisecond}
+	f := &framework{
+		info:   in("shop", "web"),
+		jobs:   []job{{"server", "server", "exec sleep 600", "cpus:1;mem:64"}},
+		health: &msg.HealthCheckInfo{CheckInfo: check, Failures: msg.NeverKill, Grace: 1},
+	}
+	f.subscribe(t, url)
+
+	holds(t, ctx, "document.querySelector('td .state')?.textContent === 'unhealthy'")
+	shows(t, ctx, "its health check failed: the command exited with status 1")
+
+	require.NoError(t, os.WriteFile(ready, nil, 0o600))
+	holds(t, ctx, "document.querySelector('td .state')?.textContent === 'running'")
 }
 
 // An agent in a process of its own joins, runs a task whose output the page shows, and is killed.

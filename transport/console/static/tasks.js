@@ -40,12 +40,18 @@ export const taskTable = (rows, now) => table("Tasks", [["Task", "name"], ["Stat
       [h("a", { href: link("task", { framework: t.framework, agent: t.agent, task: t.id }) }, taskTitle(t)),
         [t.function, t.id].map((text) => Boolean(text) && text !== taskTitle(t) && h("div", { class: "note" }, text)),
         t.command && t.command !== t.name && h("div", { class: "note command", title: t.command }, t.command)],
-      [state(t.group, words(t.state)), why(t)],
+      [isUnhealthy(t) ? state("failed", "unhealthy") : state(t.group, words(t.state)), why(t)],
       t.user, [t.by, h("span", { class: "note", title: t.framework }, frameworkTag(t.framework, t.by))],
       t.role, `${t.host} ${short(t.agent)}`, amounts(t.resources, t.sets), age(t.changed, now),
     ],
   })), "There is no such task.");
 
+/** isUnhealthy tells whether a task runs, but fails its health check. */
+const isUnhealthy = (t) => t.state === "TASK_RUNNING" && t.healthy === false;
+
 /** why tells the reason of a state, where it says more than the state. */
-const why = (t) => t.group !== "running" && t.group !== "finished" && (t.message || t.reason) &&
-  h("div", { class: "note", title: t.message }, t.message || words(t.reason));
+function why(t) {
+  const hasReason = t.group !== "running" && t.group !== "finished";
+  const text = isUnhealthy(t) ? t.message : hasReason && (t.message || (t.reason && words(t.reason)));
+  return Boolean(text) && h("div", { class: "note", title: t.message }, text);
+}

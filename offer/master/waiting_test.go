@@ -213,3 +213,34 @@ func TestACommandIsShownOnlyToThoseWhoMayReadItsOutput(t *testing.T) {
 	tasks := read[master.StateResult](r, msg.GetState{}).Tasks.Tasks
 	require.Equal(t, []string{"ann", `echo 'it'\''s' x`, "bob", ""}, []string{tasks[0].User, tasks[0].Command, tasks[1].User, tasks[1].Command})
 }
+
+// Only the agent with a task's volume can explain its wait, although other agents have room.
+func TestReasonForWaitingIsAboutTheAgentWithTheVolume(t *testing.T) {
+	r := newRig(t)
+	r.agent("spare", "cpus:8;mem:1024")
+	holder := r.agent("a", "cpus:2;mem:1024;disk:20")
+
+	for id, owner := range map[string]role.Name{"data": "db", "theirs": "other"} {
+		disk := resource.MustParse("disk("+string(owner)+"):10", resource.DynamicBy(""))
+		require.NoError(t, r.step(msg.Operate{Call: msg.ChangeAgent{Agent: holder, Op: reservation.Reserve{Resources: disk}}}))
+		require.NoError(t, r.step(msg.Operate{Call: msg.ChangeAgent{Agent: holder, Op: reservation.Create{Volumes: volume(id, 10, owner, false)}}}))
+	}
+
+	require.NoError(t, r.operate(msg.DeactivateAgent{Agent: holder}))
+	r.scheduler("s", info("db"))
+
+	reason := func(need int, volumes ...string) string {
+		shape := offer.Shape{Unit: cpus(need), Count: 1, Volumes: volumes}
+		r.say("s", msg.SetHint{Role: "db", Hint: &offer.Hint{Unit: cpus(need), Count: 1, Shapes: []offer.Shape{shape}}})
+
+		row := read[master.WaitingResult](r, msg.GetWaiting{}).Frameworks[0]
+		require.False(t, row.Never, row.Reason)
+		return row.Reason
+	}
+
+	require.Contains(t, reason(1, "data"), "a.example has its volume, but was deactivated")
+	require.Equal(t, "a.example has its volume, but is too small: it needs cpus:4, and may use only cpus:2 there", reason(4, "data"))
+	require.Equal(t, `no registered agent has its volume "lost"`, reason(1, "lost"))
+	require.Equal(t, `no registered agent has its volume "theirs"`, reason(1, "theirs"))
+	require.Equal(t, `no registered agent has all of its volumes ["data" "lost"]`, reason(1, "data", "lost"))
+}

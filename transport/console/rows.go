@@ -160,7 +160,8 @@ func (b *books) taskRow(t *master.TaskReport) taskRow {
 		Agent: string(t.Agent), Host: b.hostOf(t.Agent), State: t.State.String(), Group: groupOf(t), Resources: scalarsOf(t.Resources),
 		Launched: millis(t.Launched), Changed: millis(changed(t)), User: t.User, Sets: setsOf(t.Resources), Function: b.functionOf(t), task: t}
 	if t.Forwarded.Task != "" {
-		r.Reason, r.Message, r.Healthy = string(t.Forwarded.Reason), t.Forwarded.Message, healthOf(t)
+		r.Reason, r.Message = string(t.Forwarded.Reason), t.Forwarded.Message
+		r.Healthy = healthOf(t)
 	}
 	if t.Forwarded.Preempted() {
 		r.State = "PREEMPTED"

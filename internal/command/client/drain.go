@@ -119,7 +119,7 @@ func liveTasksOn(agent offer.AgentID, state master.StateResult) (titles []string
 const maxAwaited = 10
 
 // drainProgress tells the user what a drain waits for. Once the tasks fit into one line it tells each change, so that the last line
-// names those that never finish.
+// names the tasks that never finish.
 type drainProgress struct {
 	tell  func(string)
 	host  string

@@ -106,7 +106,7 @@ func wait(o *Object, name string, v *time.Duration) {
 // noTimeout stands for a timeout of 0. It is far below the largest Duration, so that executors can add it to a time without an overflow.
 const noTimeout = 100 * 365 * 24 * time.Hour
 
-// timeout is a double of seconds, in which 0 means no timeout, as in Mesos. It never writes 0: older peers read that as 1 ns.
+// timeout is a double of seconds. As in Mesos, 0 means no timeout. It never writes 0: older peers read that as 1 ns.
 func timeout(o *Object, name string, v *time.Duration) {
 	Seconds(o, name, v, May)
 	if o.reading && *v == 0 && o.Get(name, May) != nil {

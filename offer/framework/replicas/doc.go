@@ -1,11 +1,12 @@
 // Package replicas keeps a number of copies of a task running, like Marathon or a StatefulSet. It spreads them over racks, restarts and
 // replaces them, moves them before maintenance, and rolls out new versions. With a volume, each replica stays with its data.
 //
-// Describe the service in a [Config], pass it to [New], and run the result like any other scheduler:
+// Describe the service in a [Config], pass it to [Open], and run the result like any other scheduler:
 //
 //	err := cluster.RunScheduler(ctx, service.Framework(), service)
 //
 // The scheduler never destroys a volume, or restarts a replica on an empty one, unless the program calls [Scheduler.Abandon].
+// That needs the saved state; if it is lost, see [Scheduler.Adopt]. For a database whose members need each other, set [Config.Clustered].
 // The manual has [a whole program].
 //
 // # How it works
@@ -29,13 +30,20 @@ package replicas
 //	task.go         one task, and its status updates
 //	rollout.go      changes of the count and of the version
 //	offers.go       which replica gets an offer; launches
+//	executor.go     one executor for each replica with a volume
 //	fit.go          which resources of an offer a replica takes
 //	placement.go    the limits per rack and host; what offers have shown of agents
 //	demand.go       hints, and when offers are suppressed
 //	maintenance.go  inverse offers, and successors
 //	volume.go       how a replica gets its volume, and returns to it
+//	survey.go       what offers show of volumes, also of unknown ones
+//	resize.go       how a reservation grows and shrinks
+//	peers.go        clustered services: the first start, founders and joiners
+//	adopt.go        volumes that the saved state lacks
 //	release.go      the only code that destroys volumes
-//	store.go        the saved state
+//	record.go       the saved state, and its ids
+//	store.go        its formats and its checksum
+//	file.go         its file
 //
 // The rigs of the tests
 //

@@ -65,6 +65,11 @@ func pickDisk(free resource.Resources, mib int) (disk resource.Resources, ok boo
 	return disk, false
 }
 
+// pickedPorts returns the ports of a replica's resources, without the fixed ones.
+func (z size) pickedPorts(uses resource.Resources) []int {
+	return portsIn[int](uses.Named("ports").ToUnreserved().SubSaturating(z.Needs))
+}
+
 func portsIn[Port int | uint16](r resource.Resources) (list []Port) {
 	ranges, _ := r.Ranges("ports")
 	for span := range ranges.All() {

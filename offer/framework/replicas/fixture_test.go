@@ -18,6 +18,7 @@ import (
 	"github.com/proffer-go/proffer/offer/queue/batch"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
 )
 
 var (
@@ -129,12 +130,17 @@ type program struct {
 	saved   []byte
 	saves   int
 	saveErr error
-	offered []string // hosts
+	offered []string           // hosts
+	starts  []replicas.Replica // the arguments of Config.Task
 }
 
 func newProgram(c *offertest.Cluster, cfg replicas.Config) *program {
 	p := &program{c: c, cfg: cfg}
 	p.cfg.Now = c.Now
+	p.cfg.Task = func(r replicas.Replica) msg.TaskInfo {
+		p.starts = append(p.starts, r)
+		return cfg.Task(r)
+	}
 	p.cfg.Save = func(state []byte) error {
 		if p.saveErr == nil {
 			p.saved = state
@@ -180,6 +186,17 @@ func (p *program) deploy(version string) {
 	must(0, p.Update(p.cfg))
 }
 
+func (p *program) resize(version, needs string) {
+	p.cfg.Needs = resource.MustParse(needs)
+	p.deploy(version)
+}
+
+func (p *program) adoptAll(status replicas.Status) {
+	for _, r := range status.Replicas {
+		must(0, p.Adopt(r.Volume, r.Host))
+	}
+}
+
 func (p *program) replica(index int) replicas.Replica { return p.Status().Replicas[index] }
 
 // tasks returns those that really run.
@@ -208,6 +225,10 @@ func reservedOn(c *offertest.Cluster, agent string) resource.Resources {
 	agents := c.Snapshot().Agents
 	i := slices.IndexFunc(agents, func(a offertest.AgentState) bool { return string(a.Name) == agent })
 	return agents[i].Total.Reserved()
+}
+
+func guarantee(c *offertest.Cluster, amounts string) {
+	must(0, c.Operate(msg.UpdateQuota{Configs: []quota.Config{must(quota.Parse("shop", amounts, ""))}}))
 }
 
 func announceMaintenance(c *offertest.Cluster, in time.Duration, hosts ...string) (machines []msg.MachineID) {

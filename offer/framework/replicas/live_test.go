@@ -52,12 +52,11 @@ func TestFilesSurviveRestartsUnderStart(t *testing.T) {
 		stateFile := filepath.Join(dir, "state")
 		cfg := database(2)
 		cfg.Version = "node"
-		cfg.Save = func(state []byte) error { return replaceFile(stateFile, state) }
 		cfg.Task = func(r replicas.Replica) msg.TaskInfo {
 			return msg.TaskInfo{Executor: &msg.ExecutorInfo{ID: msg.ExecutorID(r.Version)}, Data: fmt.Append(nil, r.Index)}
 		}
 
-		boot := func(saved []byte) (*proffer.Cluster, *replicas.Scheduler) {
+		boot := func() (*proffer.Cluster, *replicas.Scheduler) {
 			c := must(proffer.Start(proffer.Config{Dir: filepath.Join(dir, "master")}, host.WithLogger(slog.New(slog.DiscardHandler))))
 			t.Cleanup(func() { _ = c.Close() })
 			for _, name := range []string{"a", "b", "c"} {
@@ -65,16 +64,16 @@ func TestFilesSurviveRestartsUnderStart(t *testing.T) {
 				must(c.AddAgent(agent, host.Executors{"node": node}))
 			}
 
-			service := must(replicas.New(cfg, saved))
+			service := must(replicas.Open(stateFile, cfg))
 			go func() { _ = c.RunScheduler(t.Context(), service.Framework(), service) }()
 			return c, service
 		}
 
-		c, _ := boot(nil)
+		c, _ := boot()
 		requireStarts("0", "1")
 
 		require.NoError(t, c.Close())
-		_, service := boot(must(os.ReadFile(stateFile)))
+		_, service := boot()
 		requireStarts("00", "11")
 
 		wrong := cfg
@@ -89,6 +88,44 @@ func TestFilesSurviveRestartsUnderStart(t *testing.T) {
 		require.NoError(t, service.Abandon(service.Status().Replicas[1].Volume))
 		requireStarts("1")
 		require.Empty(t, service.Status().Abandoned)
+	})
+}
+
+func TestGoReplicasShareAMachine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		c := must(proffer.Start(proffer.Config{}, host.WithLogger(slog.New(slog.DiscardHandler))))
+		defer c.Close()
+
+		node := host.Func(func(ctx context.Context, task msg.TaskInfo) ([]byte, error) {
+			file := filepath.Join(must(host.Sandbox(ctx)), "data", "owner")
+			if owner, err := os.ReadFile(file); err == nil && string(owner) != string(task.Data) {
+				t.Errorf("replica %s has the volume of replica %s", task.Data, owner)
+			}
+			must(0, os.WriteFile(file, task.Data, 0o600))
+			return serve(ctx, task)
+		})
+		must(c.AddAgent(proffer.Agent{Name: "a", Resources: "cpus:8;mem:8192;disk:8000;ports:[1-9]", Dir: dir}, host.Executors{"node": node}))
+
+		cfg := database(1)
+		cfg.MaxPer = nil
+		cfg.Task = func(r replicas.Replica) msg.TaskInfo {
+			return msg.TaskInfo{Executor: &msg.ExecutorInfo{ID: "node"}, Data: fmt.Append(nil, r.Index)}
+		}
+		service := must(replicas.New(cfg, nil))
+		go func() { _ = c.RunScheduler(t.Context(), service.Framework(), service) }()
+
+		for _, change := range []func(){
+			func() {},
+			func() { cfg.Count = 3 },
+			func() { cfg.Version = "v2" },
+			func() { must(0, service.Abandon(service.Status().Replicas[0].Volume)) },
+		} {
+			change()
+			require.NoError(t, service.Update(cfg))
+			time.Sleep(time.Minute)
+			require.Equal(t, cfg.Count, service.Status().Ready, "%+v", service.Status())
+		}
 	})
 }
 
@@ -114,7 +151,6 @@ func TestCommandsOnDaemonsOverHTTP(t *testing.T) {
 	stateFile := filepath.Join(dir, "state")
 	cfg := database(2)
 	cfg.MaxPer = nil
-	cfg.Save = func(state []byte) error { return replaceFile(stateFile, state) }
 	cfg.Task = func(r replicas.Replica) msg.TaskInfo {
 		script := fmt.Sprintf("printf %d%s >>data/journal && cp data/journal '%s/%[1]d' && touch up && exec sleep 600", r.Index, r.Version, dir)
 		isUp := msg.CheckInfo{Command: &msg.CommandInfo{Value: "test -e up", Shell: true}, Delay: 100 * time.Millisecond, Interval: time.Second}
@@ -127,8 +163,7 @@ func TestCommandsOnDaemonsOverHTTP(t *testing.T) {
 	// run starts a scheduler, makes a change, waits for its result, and stops the scheduler.
 	run := func(change func(*replicas.Scheduler), journals ...string) {
 		t.Helper()
-		saved, _ := os.ReadFile(stateFile)
-		service := must(replicas.New(cfg, saved))
+		service := must(replicas.Open(stateFile, cfg))
 
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		var scheduler sync.WaitGroup

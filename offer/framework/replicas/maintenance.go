@@ -107,7 +107,7 @@ func (s *Scheduler) stuckReplicas() (stuck []*replica) {
 		}
 
 		g := s.agents[r.Task.Agent]
-		timeout := min(successorTimeout, max(g.window.Start.Sub(g.firstAsked)/2, steadyTime))
+		timeout := min(successorTimeout, max(g.window.Start.Sub(g.firstAsked)/2, defaultMinReady))
 		if s.clock.reached(g.firstAsked.Add(timeout)) {
 			stuck = append(stuck, r)
 		}

@@ -41,6 +41,9 @@ func TestInvalidConfigNamesItsField(t *testing.T) {
 		"VolumeMiB":       func(c *replicas.Config) { c.VolumeMiB = -1 },
 		"Task":            func(c *replicas.Config) { c.Task = nil },
 		"Save":            func(c *replicas.Config) { c.Save = nil },
+		"Clustered needs": func(c *replicas.Config) { c.Clustered, c.VolumeMiB = true, 0 },
+		"Count is 1001":   func(c *replicas.Config) { c.Clustered, c.Count = true, 1001 },
+		"MinReady":        func(c *replicas.Config) { c.MinReady = -1 },
 		"ReplaceAfter":    func(c *replicas.Config) { c.ReplaceAfter = -1 },
 		"MaintenanceLead": func(c *replicas.Config) { c.MaintenanceLead = -1 },
 	} {
@@ -58,7 +61,7 @@ func TestChangesThatDataForbids(t *testing.T) {
 	for field, change := range map[string]edit{
 		"Name":      func(c *replicas.Config) { c.Name = "other" },
 		"Role":      func(c *replicas.Config) { c.Role = "other" },
-		"Needs":     needing("cpus:1"),
+		"Needs":     needing("cpus:2;mem:1024;gpus:1"),
 		"Ports":     func(c *replicas.Config) { c.Ports++ },
 		"VolumeMiB": func(c *replicas.Config) { c.VolumeMiB = 0 },
 	} {

@@ -151,12 +151,15 @@ func (s *Scheduler) launch(r *replica, a *answer, uses resource.Resources) {
 		ID:        msg.TaskID(s.record.newID(r.index, s.clock.now)),
 		place:     a.place,
 		Version:   s.nextVersion(r),
-		Ports:     portsIn[int](uses.ToUnreserved().SubSaturating(from.Needs)),
+		Ports:     from.pickedPorts(uses),
 		phase:     starting,
 		confirmed: true,
 	}
 
-	info := from.build(r.view(t))
+	view := r.view(t)
+	s.addPeers(&view, r)
+
+	info := from.build(view)
 	if err := validateTask(info); err != nil {
 		s.fail(r, err.Error())
 		return
@@ -164,12 +167,14 @@ func (s *Scheduler) launch(r *replica, a *answer, uses resource.Resources) {
 
 	info.ID = t.ID
 	info.Name = cmp.Or(info.Name, s.cfg.Name)
+	info.Executor = s.ownExecutor(r, info.Executor)
 	info.Agent = a.Agent
 	info.Resources = uses
 	a.reply.Tasks = append(a.reply.Tasks, info)
 	a.left = a.left.SubSaturating(uses)
 
 	t.Unhealthy = info.HealthCheck != nil
+	t.awaitsCheck = t.Unhealthy
 	s.assign(r, t)
 }
 

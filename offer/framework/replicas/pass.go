@@ -42,12 +42,17 @@ func (s *Scheduler) decide(answers []*answer) {
 		s.review(r)
 	}
 	s.dropSurplus()
-	s.rollOut()
+	s.retireFounders()
 
 	s.noteAgents(answers)
+	homes := s.surveyVolumes(answers)
+	s.rollOut()
+
 	s.releaseAbandoned(answers)
 	s.returnToVolumes(answers)
+	s.found()
 	s.placeReplicas(answers)
+	s.resizeReservations(homes)
 	s.makeWay(answers)
 	s.noteIdleReservations(answers)
 }

@@ -35,6 +35,12 @@ func placeOf(o msg.Offer, limits map[string]int) place {
 	return p
 }
 
+// isAt reports whether p is the same agent as other, perhaps under a new id. Of an adopted volume, only the host may be known.
+func (p place) isAt(other place) bool {
+	sameAddress := p.Host == other.Host && p.AgentIP == other.AgentIP && p.AgentPort == other.AgentPort
+	return p.Agent == other.Agent || sameAddress || other.Agent == "" && p.Host == other.Host
+}
+
 // domain is a failure domain, such as one rack.
 type domain struct{ name, value string }
 

@@ -75,7 +75,8 @@ func checkServices(t *testing.T, rules offer.Rules, seed uint64, faults offertes
 		var observers []*observer
 		for _, cfg := range []replicas.Config{database(3), logs, servers} {
 			o := observe(c, cfg)
-			o.planChanges(random)
+			o.c.After(sometime(random), func() { o.deploy("v2") })
+			o.planFaults(random)
 			observers = append(observers, o)
 		}
 
@@ -102,6 +103,13 @@ type observer struct {
 	offers    map[offer.AgentID]msg.Offer // the latest ones
 	upgrading map[int]bool                // stopped for the new version, which does not run yet
 	err       error
+
+	sizes      map[string]resource.Resources // by version
+	backup     []byte                        // to restore
+	leastCount int
+	founders   []replicas.Replica
+	joiners    map[string]bool             // by volume
+	addresses  map[string]replicas.Replica // by volume
 }
 
 type launch struct {
@@ -121,6 +129,11 @@ func observe(c *offertest.Cluster, cfg replicas.Config) *observer {
 		closing:   map[offer.AgentID]bool{},
 		offers:    map[offer.AgentID]msg.Offer{},
 		upgrading: map[int]bool{},
+
+		sizes:      map[string]resource.Resources{"v1": cfg.Needs, "v2": cfg.Needs},
+		leastCount: cfg.Count - 1,
+		joiners:    map[string]bool{},
+		addresses:  map[string]replicas.Replica{},
 	}
 
 	o.open()
@@ -130,19 +143,21 @@ func observe(c *offertest.Cluster, cfg replicas.Config) *observer {
 	return o
 }
 
-func (o *observer) planChanges(random *rand.Rand) {
-	sometime := func() time.Duration { return time.Duration(random.Int64N(int64(6 * time.Minute))) }
+func sometime(random *rand.Rand) time.Duration {
+	return time.Duration(random.Int64N(int64(6 * time.Minute)))
+}
+
+// planFaults abandons a volume, lets Save fail for a while, and scales down and up again.
+func (o *observer) planFaults(random *rand.Rand) {
 	count, victim := o.cfg.Count, random.IntN(o.cfg.Count-1)
+	o.c.After(sometime(random), func() { o.abandon(o.replica(victim).Volume) })
 
-	o.c.After(sometime(), func() { o.deploy("v2") })
-	o.c.After(sometime(), func() { o.abandon(o.replica(victim).Volume) })
-
-	at := sometime()
+	at := sometime(random)
 	o.c.After(at, func() { o.saveErr = errDiskFull })
-	o.c.After(at+sometime()/4, func() { o.saveErr = nil })
+	o.c.After(at+sometime(random)/4, func() { o.saveErr = nil })
 
-	at = sometime()
-	o.c.After(at+sometime()/2, func() { o.scale(count) })
+	at = sometime(random)
+	o.c.After(at+sometime(random)/2, func() { o.scale(count) })
 	o.c.After(at, func() {
 		o.scale(count - 1)
 		delete(o.upgrading, count-1)
@@ -165,7 +180,9 @@ func (o *observer) require(ok bool, format string, args ...any) {
 }
 
 func (o *observer) Registered(d framework.Driver, id offer.FrameworkID, m msg.MasterInfo) {
-	o.Scheduler.Registered(observedDriver{d.(framework.HostDriver), o}, id, m)
+	info := o.Framework()
+	info.ID = id
+	o.Scheduler.Registered(observedDriver{d.(framework.HostDriver), o, info}, id, m)
 }
 
 func (o *observer) ResourceOffers(d framework.Driver, offers []msg.Offer) {
@@ -195,8 +212,12 @@ func (o *observer) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
 
 type observedDriver struct {
 	framework.HostDriver
-	o *observer
+	o    *observer
+	info msg.FrameworkInfo
 }
+
+// Framework hides the updates of an earlier scheduler, as a new driver would.
+func (d observedDriver) Framework() msg.FrameworkInfo { return d.info }
 
 func (d observedDriver) Accept(ids []msg.OfferID, operations []msg.Operation, f msg.Filters) error {
 	for _, operation := range operations {
@@ -220,6 +241,10 @@ func (d observedDriver) Kill(id msg.TaskID, agent offer.AgentID, policy msg.Kill
 func (o *observer) checkLaunch(t msg.TaskInfo) {
 	from, index, volume := o.offers[t.Agent], indexOf(t), volumeOf(t.Resources)
 	o.require(bytes.Contains(o.saved, []byte(t.ID)), "launches %s before it is saved", t.ID)
+
+	size := t.Resources.Filter(isResizable).Quantities()
+	o.require(size.Equal(o.sizes[t.Command.Value].Quantities()), "launches version %s with %s", t.Command.Value, size)
+	o.checkPeers(t)
 
 	old := o.data[index]
 	o.require(old == "" || old == volume || o.abandoned[old], "loses data: replica %d moves from %s to %q", index, old, volume)
@@ -270,7 +295,8 @@ func (o *observer) checkChange(op reservation.Op) {
 		}
 	case reservation.Unreserve:
 		for e := range op.Resources.All() {
-			o.require(label(e, "service") == o.cfg.Name && !hasData(label(e, "volume")), "unreserves %s", e)
+			mayShrink := o.cfg.Clustered && isResizable(e)
+			o.require(label(e, "service") == o.cfg.Name && (mayShrink || !hasData(label(e, "volume"))), "unreserves %s", e)
 		}
 	}
 }
@@ -289,10 +315,13 @@ func (o *observer) checkKill(l *launch) {
 
 	o.require(l.Command.Value != o.cfg.Version, "kills %s without a reason", l.ID)
 	if l.state == msg.TaskRunning {
+		o.checkGrown(l)
 		o.upgrading[indexOf(l.TaskInfo)] = true
 		o.require(len(o.upgrading) == 1, "upgrades several replicas at once: %v", o.upgrading)
 	}
 }
+
+func isResizable(e resource.Resource) bool { return e.Name == "cpus" || e.Name == "mem" }
 
 func label(e resource.Resource, key string) string {
 	for _, r := range e.Reservations {
@@ -305,12 +334,17 @@ func label(e resource.Resource, key string) string {
 	return ""
 }
 
+func (o *observer) reserved() (all resource.Resources) {
+	for _, a := range o.c.Snapshot().Agents {
+		all = all.Add(a.Total.Filter(func(e resource.Resource) bool { return label(e, "service") == o.cfg.Name }))
+	}
+	return all
+}
+
 // checkReservations requires that the tasks use all that is reserved. Like an operator, it abandons the volumes of replaced disks.
 func (o *observer) checkReservations() error {
-	var reserved, used resource.Resources
-	for _, a := range o.c.Snapshot().Agents {
-		reserved = reserved.Add(a.Total.Filter(func(e resource.Resource) bool { return label(e, "service") == o.cfg.Name }))
-	}
+	var used resource.Resources
+	reserved := o.reserved()
 	for _, t := range o.tasks() {
 		used = used.Add(t.Info.Resources.Unallocate().Reserved())
 	}

@@ -17,6 +17,7 @@ const (
 type replica struct {
 	Version   string  `json:"version,omitempty"` // that it should run
 	Proven    bool    `json:"proven,omitempty"`  // it has been steady with that version
+	Suspect   bool    `json:"suspect,omitempty"` // it has not been seen to work since the service's version arrived
 	Task      *task   `json:"task,omitempty"`
 	Successor *task   `json:"successor,omitempty"` // takes over from Task before maintenance
 	Volume    *volume `json:"volume,omitempty"`
@@ -35,12 +36,26 @@ func (r *replica) tasks() []*task {
 	return []*task{r.Task, r.Successor}
 }
 
+// withoutVolume returns what is left of r when it loses its volume: only a task that must stop.
+func (r *replica) withoutVolume(version string) *replica {
+	fresh := &replica{index: r.index, Version: version}
+	if r.Task != nil {
+		fresh.Task = new(*r.Task)
+		fresh.Task.Stopping = true
+	}
+	return fresh
+}
+
 // backoff delays the next attempt after a failure.
 type backoff struct {
 	failure string
 	delay   time.Duration
 	until   offer.Time
 }
+
+func (b backoff) hasFailed() bool { return b.delay > 0 }
+
+func (b backoff) isCrashLoop() bool { return b.delay > firstBackoff }
 
 func (s *Scheduler) fail(r *replica, why string) {
 	delay := min(max(2*r.backoff.delay, firstBackoff), maxBackoff)
@@ -59,14 +74,15 @@ const (
 )
 
 func (s *Scheduler) needOf(r *replica) need {
-	if s.isSurplus(r) || !s.clock.reached(r.backoff.until) {
+	if s.isSurplus(r) || s.mayHaveLostState() || !s.clock.reached(r.backoff.until) {
 		return needsNothing
 	}
 
 	if r.Volume != nil {
 		// A lost task needs no timeout here: while it runs, its volume is in no offer.
 		isDown := r.Task == nil || r.Task.phase == lost
-		if isDown && r.Volume.Stage != requested {
+		mayLaunch := r.Volume.Stage == created && !s.awaitsFounding()
+		if isDown && (mayLaunch || r.Volume.Stage == uncertain) {
 			return needsVolume
 		}
 		return needsNothing
@@ -99,15 +115,17 @@ func (s *Scheduler) review(r *replica) {
 		r.Version = t.Version
 		r.Proven = false
 	}
-	if s.isReadyFor(r.Successor, steadyTime) {
+	if s.isReadyFor(r.Successor, s.cfg.MinReady) {
 		r.Task.Stopping = true
 	}
 	if s.isSteady(r) {
 		r.Proven = true
 	}
+	if r.Suspect && s.works(r) {
+		r.Suspect = false
+	}
 
-	hasFailed := r.backoff.delay > 0
-	if hasFailed && s.isReadyFor(r.Task, maxBackoff) && !s.mustLeave(r.Task) {
+	if r.backoff.hasFailed() && s.isReadyFor(r.Task, maxBackoff) && !s.mustLeave(r.Task) {
 		r.backoff = backoff{}
 	}
 }

@@ -57,6 +57,19 @@ func TestBackoffGrowsAndEnds(t *testing.T) {
 	require.LessOrEqual(t, downtime(), 3.0)
 }
 
+// Without the guarantee, the backlog takes its resources during the backoff.
+func TestGuaranteeRestartsAReplicaAtOnceBesideABacklog(t *testing.T) {
+	c := offertest.New(t, site(v2, "a1 b1")...)
+	guarantee(c, "cpus:4;mem:2048")
+	p := start(c, web(2))
+	p.awaitReady(t, time.Minute)
+	addBacklog(c, v2)
+	c.Advance(time.Minute)
+
+	c.Fail(p.replica(0).Task, "crash")
+	p.awaitReady(t, 2*time.Second)
+}
+
 func TestLostReplicaIsReplacedAndItsTaskKilled(t *testing.T) {
 	c := offertest.New(t, site(v2, "a1 a2")...)
 	cfg := web(1)

@@ -25,6 +25,9 @@ type task struct {
 	since     offer.Time // of the last change of its phase or health
 	confirmed bool       // the phase is from the current connection
 	nextKill  offer.Time
+
+	awaitsCheck bool   // its health check has had no result since the launch
+	symptom     string // of its last failed health check
 }
 
 // phase is what the master has last said of a live task.
@@ -52,6 +55,10 @@ func (t *task) update(status msg.TaskStatus, now offer.Time) {
 	unhealthy := t.Unhealthy
 	if status.Healthy != nil {
 		unhealthy = !*status.Healthy
+		t.awaitsCheck = false
+	}
+	if status.Reason == msg.ReasonTaskHealthCheckStatusUpdated {
+		t.symptom = msg.CutText(cmp.Or(status.Message, "its health check fails"), maxFailure)
 	}
 
 	if next != t.phase || unhealthy != t.Unhealthy {
@@ -68,6 +75,11 @@ func (t *task) isReady() bool {
 		return false
 	}
 	return t.phase == running && !t.Unhealthy
+}
+
+// failsHealthCheck reports whether t, which may be nil, runs and is known to be unhealthy.
+func (t *task) failsHealthCheck() bool {
+	return t != nil && t.phase == running && t.Unhealthy && !t.awaitsCheck
 }
 
 func (s *Scheduler) isReadyFor(t *task, d time.Duration) bool {
@@ -100,6 +112,7 @@ func (s *Scheduler) StatusUpdate(_ framework.Driver, status msg.TaskStatus) {
 			s.taskEnded(r, t, status)
 		} else {
 			t.update(status, s.clock.now)
+			r.noteExecutor(status)
 		}
 	})
 }

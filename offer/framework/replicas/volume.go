@@ -3,7 +3,6 @@ package replicas
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -38,8 +37,20 @@ type volume struct {
 	Stage     stage           `json:"stage"`
 	Operation msg.OperationID `json:"operation,omitempty"` // while it is requested
 
+	Ports      []int          `json:"ports,omitempty"`    // the picked ones, as far as they are known
+	Executor   msg.ExecutorID `json:"executor,omitempty"` // of its latest task
+	Membership membership     `json:"membership,omitempty"`
+
+	Reserved  resource.Quantities `json:"reserved,omitzero"`   // what its task uses, or else the whole reservation
+	Unsettled bool                `json:"unsettled,omitempty"` // the reservation may differ from that, after a resize or an adoption
+
 	uncertainSince offer.Time
 	wasRejected    bool // by the master, so nothing is reserved
+	sighting       sighting
+
+	spare                   resource.Quantities // reserved beyond Reserved, as far as offers have shown
+	absence                 absence             // of a spare part
+	nextGrowth, nextRelease offer.Time
 }
 
 type stage string
@@ -107,8 +118,6 @@ func (s *Scheduler) returnToVolumes(answers []*answer) {
 			s.retryCreation(r, answers)
 		}
 	}
-
-	s.warnOfOrphans(offered)
 }
 
 func (s *Scheduler) useReservation(r *replica, a *answer) {
@@ -118,14 +127,17 @@ func (s *Scheduler) useReservation(r *replica, a *answer) {
 		v.Stage = created
 	}
 
-	own := a.reservedFor(v.ID)
+	own, unit := a.reservedFor(v.ID), s.templateOf(r).unit
 	switch {
-	case !own.ContainsQuantities(s.record.Size.total()): // another framework of the role has the rest
+	case !own.ContainsQuantities(v.Reserved): // another framework of the role has the rest
 	case v.Stage == uncertain:
 		s.create(r, a, own)
 		a.left = a.left.SubSaturating(own)
+	case s.awaitsFounding():
+	case !own.ContainsQuantities(unit): // it must grow first
 	case !own.PersistentVolumes().IsEmpty():
-		s.launch(r, a, s.mounted(own))
+		s.record.markStarted()
+		s.launch(r, a, s.mounted(v.occupy(own, unit)))
 	}
 }
 
@@ -160,9 +172,9 @@ func (s *Scheduler) retryCreation(r *replica, answers []*answer) {
 	}
 }
 
-// reserveAndCreate reserves with one operation, so that a reservation is either whole or absent.
-func (s *Scheduler) reserveAndCreate(r *replica, a *answer, unreserved resource.Resources) {
-	reserved, err := unreserved.PushReservation(resource.Reservation{
+// labelled returns resources as they are once reserved for r.
+func (s *Scheduler) labelled(r *replica, unreserved resource.Resources) (resource.Resources, error) {
+	return unreserved.PushReservation(resource.Reservation{
 		Type:      resource.Dynamic,
 		Role:      s.cfg.Role,
 		Principal: s.principal(),
@@ -172,6 +184,14 @@ func (s *Scheduler) reserveAndCreate(r *replica, a *answer, unreserved resource.
 			{Key: volumeLabel, Value: new(r.Volume.ID)},
 		},
 	})
+}
+
+// reserveAndCreate reserves with one operation, so that a reservation is either whole or absent.
+func (s *Scheduler) reserveAndCreate(r *replica, a *answer, unreserved resource.Resources) {
+	r.Volume.Reserved = unreserved.Quantities()
+	r.Volume.Ports = s.record.Size.pickedPorts(unreserved)
+
+	reserved, err := s.labelled(r, unreserved)
 	if err != nil {
 		s.fail(r, err.Error())
 		return
@@ -185,7 +205,7 @@ func (s *Scheduler) reserveAndCreate(r *replica, a *answer, unreserved resource.
 }
 
 func (s *Scheduler) create(r *replica, a *answer, reserved resource.Resources) {
-	forTask, _ := reserved.Find(s.record.Size.Needs)
+	forTask, _ := reserved.Find(s.record.Size.withoutResizable().Needs)
 	disk, ok := pickDisk(reserved.SubSaturating(forTask), s.record.Size.VolumeMiB)
 	if !ok {
 		s.fail(r, fmt.Sprintf("its reservation on %s has no disk for the volume", a.Host))
@@ -260,15 +280,4 @@ func (s *Scheduler) creationEnded(r *replica, status msg.OperationStatus) {
 		return
 	}
 	v.Operation = ""
-}
-
-// warnOfOrphans reports volumes with this service's name that its state does not have.
-func (s *Scheduler) warnOfOrphans(offered map[string]*answer) {
-	for _, id := range slices.Sorted(maps.Keys(offered)) {
-		r := s.record.replicaOf(id)
-		isInUse := r != nil && r.Volume != nil && r.Volume.ID == id
-		if !isInUse && !s.record.isAbandoned(id) {
-			s.warn("a volume of this service is not in its saved state, and is left alone", "volume", id, "host", offered[id].Host)
-		}
-	}
 }

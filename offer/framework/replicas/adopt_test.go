@@ -1,0 +1,154 @@
+package replicas_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/offertest"
+	"github.com/proffer-go/proffer/resource"
+)
+
+func TestAdoptAfterAnOlderBackup(t *testing.T) {
+	underBothRules(t, func(t *testing.T, rules offer.Rules) {
+		c := offertest.New(t, site(rules, "a1 b1 c1")...)
+		p := start(c, database(2))
+		p.awaitReady(t, time.Minute)
+		backup := p.saved
+
+		require.NoError(t, p.Abandon(p.replica(0).Volume))
+		p.scale(3)
+		p.awaitReady(t, time.Minute)
+		before := p.Status()
+		addBacklog(c, rules)
+
+		c.KillScheduler("db")
+		p.saved = backup
+		p.open()
+		p.adoptAll(before)
+		p.start() // from what Adopt has saved
+		p.awaitReady(t, time.Minute)
+
+		for i, old := range before.Replicas {
+			requireSameData(t, old, p.replica(i))
+		}
+		require.Equal(t, before.Replicas[1].Task, p.replica(1).Task)
+		p.await(t, 15*time.Minute, func() bool { return p.Status().Abandoned == nil })
+	})
+}
+
+func TestAdoptTakesTheSizeFromTheReservation(t *testing.T) {
+	const original = "cpus:2;mem:1024"
+	for _, actual := range []string{"cpus:1;mem:512", "cpus:3;mem:2048"} {
+		for _, isKnown := range []bool{true, false} {
+			c := offertest.New(t, site(v2, "a1")...)
+			p := start(c, database(1))
+			p.awaitReady(t, time.Minute)
+			c.Advance(time.Minute)
+			backup := p.saved
+
+			p.resize("v2", actual)
+			p.awaitReady(t, time.Minute)
+			before := p.Status()
+			c.KillScheduler("db")
+
+			if !isKnown {
+				p.tearDown()
+				backup = nil
+			}
+			p = newProgram(c, database(1))
+			p.saved = backup
+			p.open()
+			p.adoptAll(before)
+			p.start()
+
+			p.awaitReady(t, time.Minute)
+			requireSize(t, p, original)
+			require.Equal(t, before.Replicas[0].Volume, p.replica(0).Volume)
+		}
+	}
+}
+
+func TestMistakenAdoptDestroysNothing(t *testing.T) {
+	c := offertest.New(t, site(v2, "a1")...)
+	p := start(c, database(1))
+	p.awaitReady(t, time.Minute)
+	addBacklog(c, v2)
+	old, reserved := p.replica(0), reservedOn(c, "a1")
+
+	const wrong = "db-0-77-0123abcd"
+	require.NoError(t, p.Adopt(wrong, "nowhere"))
+	c.Advance(time.Minute)
+	require.Contains(t, p.replica(0).Why, "adopted volume on nowhere")
+
+	require.NoError(t, p.Adopt(wrong, "a1"))
+	p.restart()
+	c.Advance(20 * time.Minute)
+	require.Contains(t, p.replica(0).Why, "a1 has no volume "+wrong)
+	require.Equal(t, []string{old.Volume}, p.Status().Abandoned)
+	require.True(t, reserved.Equal(reservedOn(c, "a1")))
+
+	require.NoError(t, p.Adopt(old.Volume, old.Host))
+	p.awaitReady(t, 10*time.Second)
+	requireSameData(t, old, p.replica(0))
+	require.Empty(t, p.Status().Abandoned)
+}
+
+func TestVolumeThatAdoptReplacesCanBeAbandoned(t *testing.T) {
+	c := offertest.New(t, site(v2, "a1")...)
+	old, p := loseState(t, c, database(1), func(*program) {})
+	empty := p.replica(0).Volume
+
+	p.adoptAll(old.Status())
+	c.Advance(time.Minute)
+	require.Contains(t, p.replica(0).Why, "tear that framework down")
+
+	old.tearDown()
+	require.NoError(t, p.Abandon(empty))
+	p.awaitReady(t, time.Minute)
+	requireSize(t, p, "cpus:2;mem:1024")
+	require.Equal(t, old.replica(0).Volume, p.replica(0).Volume)
+}
+
+func TestAdoptNamesWhatTheReservationLacks(t *testing.T) {
+	c := offertest.New(t, site(v2, "a1")...)
+	old := start(c, database(1))
+	old.awaitReady(t, time.Minute)
+	c.StopScheduler("db", false)
+
+	p := newProgram(c, database(1))
+	p.cfg.Ports = 3
+	p.open()
+	p.adoptAll(old.Status())
+	p.start()
+
+	c.Advance(time.Minute)
+	require.Empty(t, p.starts)
+	require.Contains(t, p.replica(0).Why, `lacks "ports:2"`)
+}
+
+func TestInvalidAdoptChangesNothing(t *testing.T) {
+	p := start(offertest.New(t, site(v2, "a1")...), database(1))
+	p.awaitReady(t, time.Minute)
+	doomed := p.replica(0).Volume
+	require.NoError(t, p.Abandon(doomed))
+	before := p.Status()
+
+	for _, id := range []string{"", "db", "logs-0-1-0123abcd", "db-1-0-1-0123abcd", "db-10000-1-0123abcd", "db-0-1-0123abcd "} {
+		require.ErrorContains(t, p.Adopt(id, "a1"), "no id of a volume")
+	}
+	require.ErrorContains(t, p.Adopt("db-0-1-0123abcd", ""), "host name")
+	require.ErrorContains(t, p.Adopt(doomed, "a1"), "abandoned")
+	require.Equal(t, before, p.Status())
+
+	p.saveErr = errDiskFull
+	require.ErrorIs(t, p.Adopt("db-5-1-0123abcd", "a1"), errDiskFull)
+	require.Len(t, p.Status().Replicas, 1)
+
+	stateless := newProgram(p.c, web(1))
+	stateless.cfg.Needs = resource.MustParse("cpus:1")
+	stateless.open()
+	require.ErrorContains(t, stateless.Adopt("web-0-1-0123abcd", "a1"), "VolumeMiB")
+}

@@ -1,0 +1,146 @@
+package replicas_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/offertest"
+)
+
+// withQuorum makes the tasks of a version healthy only while two of them run. Those of the broken version are never healthy.
+func withQuorum(p *program, broken *string) {
+	var judge func()
+	judge = func() {
+		working := 0
+		for _, task := range p.tasks() {
+			if task.Info.Command.Value != *broken {
+				working++
+			}
+		}
+
+		for _, task := range p.tasks() {
+			task.SetHealthy(working >= 2 && task.Info.Command.Value != *broken)
+		}
+		p.c.After(200*time.Millisecond, judge)
+	}
+	judge()
+}
+
+func TestFixReachesAllUnhealthyReplicas(t *testing.T) {
+	for name, deploy := range map[string]func(p *program, breakAll func()){
+		"by Update": func(p *program, breakAll func()) {
+			breakAll()
+			p.deploy("v2")
+		},
+		"by a program that was down when they broke": func(p *program, breakAll func()) {
+			p.c.KillScheduler("db")
+			breakAll()
+			p.cfg.Version = "v2"
+			p.start()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := start(offertest.New(t, site(v2, "a1 b1 c1")...), checked(3))
+			broken := ""
+			withQuorum(p, &broken)
+			p.awaitReady(t, time.Minute)
+
+			deploy(p, func() {
+				broken = "v1"
+				p.c.Advance(30 * time.Second)
+			})
+			p.awaitReady(t, 30*time.Second)
+		})
+	}
+}
+
+func TestBadVersionSparesReplicasThatItBreaks(t *testing.T) {
+	p := start(offertest.New(t, site(v2, "a1 b1")...), checked(2))
+	broken := "v2"
+	withQuorum(p, &broken)
+	p.awaitReady(t, time.Minute)
+	survivor := p.replica(1).Task
+
+	p.cfg.Version = "v2"
+	p.restart()
+	p.c.Advance(time.Minute)
+	require.Contains(t, p.replica(1).Why, "unhealthy")
+
+	p.restart()
+	p.c.Advance(time.Minute)
+	require.Equal(t, survivor, p.replica(1).Task)
+}
+
+func TestBadVersionSparesAReplicaThatAwaitsItsFirstCheck(t *testing.T) {
+	p := start(offertest.New(t, site(v2, "a1 b1 c1")...), checked(3))
+	p.awaitReady(t, time.Minute)
+
+	p.c.Fail(p.replica(0).Task, "once")
+	p.c.Fail(p.replica(1).Task, "once")
+	p.c.Advance(1500 * time.Millisecond)
+	p.deploy("sick")
+	p.c.Advance(time.Minute)
+	require.Equal(t, "v1", p.replica(1).Version)
+}
+
+// crashingAfter lets tasks of a version fail after some time, from when it is set.
+func crashingAfter(d time.Duration, version *string) offertest.Option {
+	return offertest.WithTasks(func(task *offertest.Task) {
+		task.Running()
+		if task.Info.Command.Value == *version {
+			task.After(d, func() { task.Fail("expired") })
+		}
+	})
+}
+
+func TestFixReachesCrashingReplicasWhileAMachineIsDown(t *testing.T) {
+	for _, lifetime := range []time.Duration{time.Second, 20 * time.Second} {
+		for _, delay := range []time.Duration{0, 30 * time.Second, 10 * time.Minute} {
+			expired := ""
+			c := offertest.New(t, site(v2, "a1 b1 c1", crashingAfter(lifetime, &expired))...)
+			p := start(c, database(3))
+			p.awaitReady(t, time.Minute)
+
+			c.StopAgent(msg.Node(p.replica(0).Host))
+			expired = "v1"
+			for _, task := range p.tasks() {
+				task.Fail("expired")
+			}
+			c.Advance(delay)
+			if delay == 0 && lifetime > 5*time.Second {
+				continue // they serve again before they crash for the second time
+			}
+
+			c.Advance(100 * time.Millisecond)
+			p.deploy("v2")
+			p.await(t, time.Minute, func() bool { return p.Status().Ready == 2 })
+		}
+	}
+}
+
+func TestMinReadyConfinesAVersionThatFailsLate(t *testing.T) {
+	for minReady, reached := range map[time.Duration]int{0: 3, 30 * time.Second: 1} {
+		bad := "v2"
+		c := offertest.New(t, site(v2, "a1 b1 c1", crashingAfter(20*time.Second, &bad))...)
+		cfg := database(3)
+		cfg.MinReady = minReady
+		p := start(c, cfg)
+		c.Advance(time.Minute)
+
+		p.deploy(bad)
+		c.Advance(5 * time.Minute)
+		upgraded := 0
+		for _, r := range p.Status().Replicas {
+			if r.Version == bad {
+				upgraded++
+			}
+		}
+		require.Equal(t, reached, upgraded)
+
+		p.deploy("v1")
+		p.awaitReady(t, 2*time.Minute)
+	}
+}

@@ -1,0 +1,128 @@
+package replicas
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/proffer-go/proffer/offer"
+)
+
+// maxUnknown limits record.Unknown. One entry is enough to prevent a founding, and later offers show the others again.
+const maxUnknown = 100
+
+// sighting is what the latest offer of a volume's machine has shown.
+type sighting int
+
+const (
+	notOffered sighting = iota // there was no such offer yet
+	missing
+	taken // by a task that the scheduler does not know, or by another offer
+	present
+)
+
+// surveyVolumes learns all that the offers show of the service's volumes. It runs before any launch, so that a task gets the addresses
+// of all offered peers. It returns the answers of the machines that have the replicas' volumes.
+func (s *Scheduler) surveyVolumes(answers []*answer) (homes map[*replica]*answer) {
+	if len(answers) == 0 {
+		return nil
+	}
+
+	shown := s.byVolume(answers)
+	agents, hosts := map[offer.AgentID]*answer{}, map[string]bool{}
+	for _, a := range answers {
+		agents[a.Agent] = a
+		hosts[a.Host] = true
+
+		for _, id := range a.latest().BusyVolumes {
+			if _, isOwn := s.record.indexOfVolume(id); isOwn {
+				shown[id] = a
+			}
+		}
+	}
+	s.noteUnknownVolumes(shown, agents)
+
+	homes = map[*replica]*answer{}
+	for _, r := range s.record.Replicas {
+		v := r.Volume
+		if v == nil || v.Stage != created {
+			continue
+		}
+
+		home := shown[v.ID]
+		if home == nil && r.usesItsVolume() {
+			home = agents[r.Task.Agent] // Mesos does not list busy volumes
+		}
+
+		// A host may have several agents, so its name counts only until the volume's own agent is known.
+		isHomeOffered := agents[v.Agent] != nil || hosts[v.Host] && v.sighting <= missing
+		if home != nil {
+			homes[r] = home
+			s.noteVolume(r, home)
+		} else if isHomeOffered {
+			v.sighting = missing
+		}
+	}
+	return homes
+}
+
+func (s *Scheduler) noteVolume(r *replica, a *answer) {
+	v, own := r.Volume, a.reservedFor(r.Volume.ID)
+	v.place = a.place
+
+	switch {
+	case !own.PersistentVolumes().IsEmpty() || r.usesItsVolume():
+		v.sighting = present
+	case a.hasVolume(v.ID) && r.Task == nil:
+		v.sighting = taken
+	case a.hasVolume(v.ID):
+		v.sighting = present
+	default:
+		v.sighting = missing
+	}
+
+	if ports := s.record.Size.pickedPorts(own); len(ports) > len(v.Ports) {
+		v.Ports = ports
+	}
+	s.measure(r, a)
+}
+
+// noteUnknownVolumes reports volumes with this service's name that its state lacks.
+func (s *Scheduler) noteUnknownVolumes(shown map[string]*answer, agents map[offer.AgentID]*answer) {
+	rec := s.record
+	maps.DeleteFunc(rec.Unknown, func(id string, at place) bool {
+		for _, a := range agents { // any order: one match is enough
+			if a.isAt(at) && !a.hasVolume(id) {
+				return true
+			}
+		}
+		return false
+	})
+
+	for _, id := range slices.Sorted(maps.Keys(shown)) {
+		a := shown[id]
+		switch {
+		case rec.ownerOf(id) != nil || rec.isAbandoned(id):
+		case !a.hasVolume(id):
+			s.warn("a reservation of this service is not in its saved state, and is left alone", "volume", id, "host", a.Host)
+		default:
+			s.warn("a volume of this service is not in its saved state, and is left alone; Scheduler.Adopt returns it to its replica",
+				"volume", id, "host", a.Host)
+			s.rememberUnknown(id, a.place)
+		}
+	}
+}
+
+// rememberUnknown saves the evidence, so that a restart of the program does not found the service either.
+func (s *Scheduler) rememberUnknown(volumeID string, at place) {
+	if !s.awaitsFounding() || len(s.record.Unknown) >= maxUnknown {
+		return
+	}
+
+	if s.record.Unknown == nil {
+		s.record.Unknown = map[string]place{}
+	}
+	s.record.Unknown[volumeID] = at
+}
+
+// mayHaveLostState reports whether a service that seems new must not be founded, because it has probably run before.
+func (s *Scheduler) mayHaveLostState() bool { return s.awaitsFounding() && len(s.record.Unknown) > 0 }

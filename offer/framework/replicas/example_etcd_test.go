@@ -39,6 +39,7 @@ func runEtcd(ctx context.Context, args []string, out io.Writer) error {
 	state := flags.String("state", "etcd.json", "`file` for the state of the service; back it up")
 	needs := flags.String("needs", "cpus:1;mem:512", "`resources` of one member; a change starts a rollout")
 	abandon := flags.String("abandon", "", "destroy the `volume` with this id, and replace its member")
+	adopt := flags.String("adopt", "", "after a loss of the state: the volumes, as `ID@HOST,…`")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -63,6 +64,12 @@ func runEtcd(ctx context.Context, args []string, out io.Writer) error {
 		return err
 	}
 
+	for volume := range strings.FieldsFuncSeq(*adopt, func(c rune) bool { return c == ',' }) {
+		id, machine, _ := strings.Cut(volume, "@")
+		if err := service.Adopt(id, machine); err != nil {
+			return err
+		}
+	}
 	if *abandon != "" {
 		if err := service.Abandon(*abandon); err != nil {
 			return err

@@ -49,7 +49,8 @@ func (r *replica) usesItsVolume() bool {
 
 // measure notes the size of the reservation of r, from an offer of its machine.
 func (s *Scheduler) measure(r *replica, a *answer) {
-	v, own := r.Volume, a.reservedFor(r.Volume.ID)
+	v := r.Volume
+	own := a.reservedFor(v.ID)
 
 	switch {
 	case own.PersistentVolumes().IsEmpty():
@@ -102,7 +103,8 @@ func (s *Scheduler) grow(r *replica, a *answer) {
 }
 
 func (s *Scheduler) shrink(r *replica, a *answer) {
-	v, own := r.Volume, a.reservedFor(r.Volume.ID)
+	v := r.Volume
+	own := a.reservedFor(v.ID)
 	if !own.PersistentVolumes().IsEmpty() { // the task has ended, and its update is on the way
 		return
 	}

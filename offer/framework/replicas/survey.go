@@ -66,7 +66,8 @@ func (s *Scheduler) surveyVolumes(answers []*answer) (homes map[*replica]*answer
 }
 
 func (s *Scheduler) noteVolume(r *replica, a *answer) {
-	v, own := r.Volume, a.reservedFor(r.Volume.ID)
+	v := r.Volume
+	own := a.reservedFor(v.ID)
 	v.place = a.place
 
 	switch {

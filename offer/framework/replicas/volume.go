@@ -127,7 +127,8 @@ func (s *Scheduler) useReservation(r *replica, a *answer) {
 		v.Stage = created
 	}
 
-	own, unit := a.reservedFor(v.ID), s.templateOf(r).unit
+	own := a.reservedFor(v.ID)
+	unit := s.templateOf(r).unit
 	switch {
 	case !own.ContainsQuantities(v.Reserved): // another framework of the role has the rest
 	case v.Stage == uncertain:

@@ -63,13 +63,19 @@ type CgroupLimits struct {
 }
 
 // Fact is a detected attribute, such as the operating system, or the error that prevented its detection.
+//
+// [Host] parses Text like [resource.ParseAttributes], so "12.10" becomes the number 12.1. If Err is set or Text is blank, Host omits the
+// attribute, and lists it in [Result.Failed].
 type Fact struct {
 	Name string // the attribute's name, such as FactOS
 	Text string // its value; characters that an attribute cannot contain are replaced by spaces
 	Err  error  // if it is set, Text is ignored
 }
 
-// Fixed is a [Prober] that returns its fields. Use it for tests, and for hosts whose values are known.
+// Fixed is a [Prober] that returns its fields as measurements. Use it for tests, and for hosts whose values are known.
+//
+// [Host] still subtracts the system's share from Memory and Disk. If Processors, Memory or Disk is 0, the agent gets none of that resource;
+// the fallback amounts apply only to the probes in Broken.
 type Fixed struct {
 	Processors int
 	Memory     uint64           // bytes, not MiB: 16 << 30 is 16 GiB

@@ -74,8 +74,10 @@ type Volume struct {
 // agent's work directory needs none. An empty Disk means the same as nil.
 type Disk struct {
 	Persistence *Persistence // nil: not a persistent volume
-	Volume      *Volume      // where a task finds the persistent volume
-	Source      *DiskSource  // nil: the root disk, which holds the agent's work directory
+	// Volume says where a task finds the persistent volume. Tasks and operations need it if Persistence is set, and reject it otherwise
+	// ([ValidateUse]). To create a volume, set its Mode to [ReadWrite].
+	Volume *Volume
+	Source *DiskSource // nil: the root disk, which holds the agent's work directory
 }
 
 // Clone returns a deep copy of d, with its labels sorted and deduplicated. It returns nil if d is nil or empty.

@@ -25,8 +25,11 @@ type Executor interface {
 	KillTask(d ExecutorDriver, id msg.TaskID, p msg.KillPolicy)
 	// FrameworkMessage is called with data that the scheduler has sent by Driver.Message. Delivery is at most once.
 	FrameworkMessage(d ExecutorDriver, data []byte)
-	// Shutdown is called when the executor must kill its tasks and exit. It may still send statuses. The driver is aborted when Shutdown
-	// returns.
+	// Shutdown is called when the executor must kill its tasks and exit: the agent has told it to, or the connection to the agent is lost
+	// (with Checkpoint, for longer than [ExecutorConfig.Recovery]).
+	//
+	// The driver is aborted when Shutdown returns, so send final statuses before that; without a connection they are lost. An agent that
+	// has asked for the shutdown kills the executor after [msg.ExecutorInfo.ShutdownGrace], by default 5 seconds.
 	Shutdown(d ExecutorDriver)
 	// Error is called when the agent has ended the session, with the reason. The driver is already aborted, and no
 	// callback follows.

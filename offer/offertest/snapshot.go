@@ -41,7 +41,7 @@ type AgentState struct {
 	Name  msg.Node
 	Runs  bool // whether its process is running; if not, the fields below are zero
 	ID    offer.AgentID
-	State agent.State
+	State agent.State // its lifecycle state, such as [agent.Running]; check Runs first, because zero is [agent.Recovering]
 	Total resource.Resources
 	Tasks []msg.TaskReport
 	// Executors has the live executors, without those of command tasks.

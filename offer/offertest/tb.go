@@ -8,8 +8,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TB has the methods of a test that this package needs. *testing.T, *testing.B and *rapid.T have them. You can also
-// pass your own type, for example to record failures.
+// TB is the subset of [testing.TB] that this package needs. *testing.T, *testing.B and *rapid.T implement it.
+//
+// You can also pass your own type, for example to record failures. Its Fatalf should not return, because a cluster may be unusable
+// afterwards. Run the functions passed to Cleanup when the test ends: they shut the cluster down.
 type TB interface {
 	Helper()
 	Name() string

@@ -69,9 +69,11 @@ func (KeptTask) isKept()      {}
 func (KeptUpdate) isKept()    {}
 func (KeptOperation) isKept() {}
 
-// MarshalKept writes a value of a checkpoint in the form of Marshal.
+// MarshalKept writes a value of a checkpoint in the form of Marshal. It refuses resources that UnmarshalKept would reject, such as a
+// sum above [resource.MaxScalar].
 func MarshalKept(k Kept, bounds ...CodecBounds) ([]byte, error) {
-	return marshal(kept, k, bounds, false)
+	w := writer{bounds: boundsOf(bounds), isKept: true}
+	return w.write(make([]byte, 0, usualSize), kept, k)
 }
 
 // UnmarshalKept reads text that MarshalKept wrote. Like UnmarshalInput it refuses unknown fields, because the agent would lose them

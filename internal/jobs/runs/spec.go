@@ -100,7 +100,17 @@ func (s *spec) check(list string) error {
 	if err = cmp.Or(err, s.complete(list)); err != nil {
 		return err
 	}
-	return cmp.Or(s.checkSize(), s.Check())
+	return cmp.Or(s.checkNeeds(), s.checkSize(), s.Check())
+}
+
+// checkNeeds refuses needs that the next master could not read. Equal entries of a request are added, so their sum may be too large.
+func (s *spec) checkNeeds() error {
+	for need := range s.Needs.All() {
+		if err := need.Validate(resource.ForeignNames(), resource.Stored()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // sizes returns a function for the size of the command at a position, with its script and variables, after its item has replaced each {}.

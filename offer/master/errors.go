@@ -41,7 +41,8 @@ var (
 	// ErrBusy means that another change of the same object is being stored. Try again soon.
 	ErrBusy = errors.New("master: a change is under way")
 	// ErrUnconfirmed means that an agent did not confirm a change that an operator waits for (msg.ChangeAgent.Wait): the change
-	// failed there, or the connection ended first. Over HTTP it is 502.
+	// failed there, or the connection ended first. Over HTTP it is 502. The client of package mesosv1 reports it for every change
+	// that may have taken effect.
 	ErrUnconfirmed = errors.New("master: the agent did not confirm the change")
 	// ErrMaintenance means that the maintenance schedule, or the mode of a machine, does not allow this.
 	ErrMaintenance = errors.New("master: not in this state of maintenance")

@@ -21,10 +21,18 @@ const maxAnswer = 1 << 30
 // Ask makes an operator's call, such as msg.UpdateQuota, like host.MasterNode.Ask. For a call that reads, it returns the master's answer:
 // for example master.AgentsResult for msg.GetAgents. Fields that are missing in the API, such as AgentReport.Node, are zero. An agent is
 // Connected if the master offers its resources.
+//
+// If a change has failed but may have taken effect, the error wraps [master.ErrUnconfirmed]; test for that before [ErrRefused]. This
+// happens if the answer is lost, or the master loses its lead during the call. Then read the state to find out. List all masters in
+// URL, because the client takes a redirect of a single master for that of a standby.
 func (c *Client) Ask(ctx context.Context, call msg.OperatorCall) (master.Result, error) {
 	q, err := wire.CallOf(call)
 	if err != nil {
 		return nil, err
+	}
+
+	if _, subscribes := call.(msg.SubscribeEvents); q.Answer == nil && !subscribes {
+		return nil, c.change(ctx, q)
 	}
 
 	_, readsState := call.(msg.GetState)
@@ -36,9 +44,7 @@ func (c *Client) Ask(ctx context.Context, call msg.OperatorCall) (master.Result,
 	}
 	defer answer.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer+1))
-	switch change, _ := call.(msg.ChangeAgent); {
-	case change.Wait && answer.StatusCode == http.StatusAccepted:
-		return nil, fmt.Errorf("%w: the master has accepted it, but is too old to wait for the agent; upgrade it", master.ErrUnconfirmed)
+	switch {
 	case err != nil:
 		return nil, fmt.Errorf("mesosv1: the answer to %s: %w", q.Kind, err)
 	case len(text) > maxAnswer:

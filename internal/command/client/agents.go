@@ -80,7 +80,7 @@ var functionsColumn = optionalColumns[agentRow]{
 func (o *operator) printAgents(id offer.AgentID) error {
 	all, err := askMaster[master.AgentsResult](o, msg.GetAgents{})
 	if err != nil {
-		return err
+		return o.cannotShow(err)
 	}
 	rows := slices.DeleteFunc(agentRows(all), func(a agentRow) bool { return id != "" && a.ID != id })
 	o.addAvoidances(rows)

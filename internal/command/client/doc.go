@@ -5,6 +5,7 @@
 // which also has the tests against real daemons. The commands share these files:
 //
 //   - operator.go: common flags, calls to the master, retries and hints for errors
+//   - change.go: calls that change something, and what a command says if their effect is not known
 //   - operator_names.go: finding what an argument names
 //   - operator_print.go, optional_columns.go: tables and --json
 //   - submitted.go: the rows of submitted runs

@@ -25,6 +25,8 @@ type operator struct {
 	remote remote.Cluster
 	master *mesosv1.Client
 	json   bool
+
+	hasChanged bool // a change has taken effect
 }
 
 // operatorCommand describes a command that talks to a master.
@@ -93,14 +95,22 @@ const busyPatience = 10 * time.Second
 func askMaster[R master.Result](o *operator, call msg.OperatorCall) (R, error) {
 	_, drains := call.(msg.DrainAgent)
 	reads := any(*new(R)) != nil
+	unconfirmed := false
+
 	for began, wait := time.Now(), 10*time.Millisecond; ; wait = min(2*wait, time.Second) {
 		result, err := o.master.Ask(o.Ctx, call)
+		unconfirmed = unconfirmed || errors.Is(err, master.ErrUnconfirmed)
+
 		status := statusOf(err)
 		again := httpclient.Busy(status) || reads && status != 0 && !httpclient.Final(status) || drains && status == http.StatusConflict
 		if again && time.Since(began) < busyPatience && o.sleepAfter(err, wait) == nil {
 			continue
 		}
+
 		r, _ := result.(R)
+		if err != nil && unconfirmed {
+			return r, unknownEffect(call, withCure(err))
+		}
 		return r, withCure(err)
 	}
 }

@@ -3,6 +3,7 @@ package client
 import (
 	"errors"
 	"fmt"
+	"net/http"
 
 	"github.com/proffer-go/proffer/internal/command/cli"
 	"github.com/proffer-go/proffer/offer"
@@ -67,13 +68,43 @@ func (o *operator) setQuota(want quota.Config, keepGuarantee, keepLimit, force b
 		return err
 	}
 	call.Configs = []quota.Config{want}
-	if err := o.change(call); err != nil {
+	if err := o.changeQuota(call); err != nil {
 		return err
 	}
 	if !keepLimit && !want.Limits.IsEmpty() {
 		o.noteDefaultRole(want)
 	}
 	return o.printRoles(offer.RoleReport{Role: want.Role, Weight: role.DefaultWeight, Guarantee: want.Guarantees, Limit: want.Limits})
+}
+
+// changeQuota makes a call for one role. It also succeeds if the stored quota equals the requested one, because a master refuses the
+// repetition of a call with a condition.
+func (o *operator) changeQuota(call msg.UpdateQuota) error {
+	err := o.change(call)
+
+	mayBeStored := errors.Is(err, errUnknownEffect) || statusOf(err) == http.StatusBadRequest
+	if mayBeStored && o.isQuotaStored(call) {
+		o.hasChanged = true
+		return nil
+	}
+	return err
+}
+
+func (o *operator) isQuotaStored(call msg.UpdateQuota) bool {
+	all, err := askMaster[master.QuotaResult](o, msg.GetQuota{})
+	if err != nil {
+		return false
+	}
+
+	want := call.Configs[0]
+	for _, stored := range all.Configs {
+		if stored.Role == want.Role {
+			return stored.Equal(want)
+		}
+	}
+
+	wasVisible := call.Present != nil && *call.Present // else the access lists may only hide it
+	return want.IsDefault() && wasVisible
 }
 
 // noteDefaultRole says so if the members of a team can get more than its limit in the role *.

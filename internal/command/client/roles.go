@@ -43,7 +43,7 @@ func (r roleRow) cells() []string {
 func (o *operator) printRoles(changed offer.RoleReport) error {
 	all, err := askMaster[master.RolesResult](o, msg.GetRoles{})
 	if err != nil {
-		return err
+		return o.cannotShow(err)
 	}
 	if changed.Role != "" {
 		all.Roles = append(preferred(all.Roles, func(r offer.RoleReport) bool { return r.Role == changed.Role }), changed)[:1]

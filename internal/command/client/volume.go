@@ -70,7 +70,7 @@ func (a agentRow) volumes() (rows []volumeRow) {
 func (o *operator) printVolumes(keep func(volumeRow) bool) error {
 	all, err := askMaster[master.AgentsResult](o, msg.GetAgents{})
 	if err != nil {
-		return err
+		return o.cannotShow(err)
 	}
 	var rows []volumeRow
 	for _, a := range agentRows(all) {

@@ -69,14 +69,20 @@ func (c *Client) Retry(ctx context.Context, user, id string, changes Changes) (R
 	return ask[Receipt](ctx, c, pathOf(id, "/retry", nil), encode(submission{Key: rand.Text(), User: user, Changes: changes}))
 }
 
-// Kill ends a run, or its command with an index. killed is false if that had ended before.
+// Kill ends a run, or its command with an index. killed is false if that had ended before the first attempt.
 func (c *Client) Kill(ctx context.Context, id string, index *int) (killed bool, err error) {
-	return ask[bool](ctx, c, pathOf(id, "/kill", withIndex(index)), []byte{})
+	return c.kill(ctx, pathOf(id, "/kill", withIndex(index)))
 }
 
 // KillNow is like Kill, without a grace period. It also ends that of an earlier kill.
 func (c *Client) KillNow(ctx context.Context, id string, index *int) (killed bool, err error) {
-	return ask[bool](ctx, c, pathOf(id, "/kill-now", withIndex(index)), []byte{})
+	return c.kill(ctx, pathOf(id, "/kill-now", withIndex(index)))
+}
+
+// kill counts an ended run as killed after an unconfirmed attempt, because that attempt may have ended it.
+func (c *Client) kill(ctx context.Context, path string) (killed bool, err error) {
+	killed, unconfirmed, err := askRepeatedly[bool](ctx, c, path, []byte{})
+	return killed || unconfirmed && err == nil, err
 }
 
 // List returns the runs with a name or an id, or all if name is "".
@@ -143,7 +149,13 @@ func withIndex(index *int) url.Values {
 
 // ask makes a request until a master answers it. It gives up at once if no master listens and no change was sent, because the address is
 // probably wrong. A request with a body is a change: its error wraps ErrUnsure if the master may have it.
-func ask[R any](ctx context.Context, c *Client, path string, body []byte) (result R, err error) {
+func ask[R any](ctx context.Context, c *Client, path string, body []byte) (R, error) {
+	result, _, err := askRepeatedly[R](ctx, c, path, body)
+	return result, err
+}
+
+// askRepeatedly is like ask. It also reports whether a master may have had a change without confirming it.
+func askRepeatedly[R any](ctx context.Context, c *Client, path string, body []byte) (result R, unconfirmed bool, err error) {
 	began, sent, told := time.Now(), false, c.Retrying == nil
 	Poll(ctx, func() bool {
 		var master string
@@ -174,7 +186,7 @@ func ask[R any](ctx context.Context, c *Client, path string, body []byte) (resul
 	if code := codeOf(err); sent && (!final(err) || code == http.StatusUnauthorized || code == http.StatusNotFound) {
 		err = fmt.Errorf("%w: %v", ErrUnsure, err)
 	}
-	return result, err
+	return result, sent, err
 }
 
 func codeOf(err error) int {

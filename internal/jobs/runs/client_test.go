@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -42,4 +43,23 @@ func TestTheClientFindsTheLeader(t *testing.T) {
 	leader.Close()
 	_, err := (&Client{Masters: []string{standby.URL}, HTTP: client}).Submit(t.Context(), "ann", new(job("a", 1, 1)), Options{})
 	require.ErrorContains(t, err, "the leader does not answer")
+}
+
+// The master stores a kill, and fails before it answers. For the retry, the run has ended.
+func TestAKillWhoseAnswerIsLostCounts(t *testing.T) {
+	var ended atomic.Bool
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if !ended.Swap(true) {
+			panic(http.ErrAbortHandler)
+		}
+		_, _ = w.Write(encode(false))
+	}))
+	defer server.Close()
+
+	c := &Client{Masters: []string{server.URL}, Patience: time.Minute}
+	for _, want := range []bool{true, false} {
+		killed, err := c.Kill(t.Context(), "r1", nil)
+		require.NoError(t, err)
+		require.Equal(t, want, killed)
+	}
 }

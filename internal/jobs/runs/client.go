@@ -163,6 +163,7 @@ func askRepeatedly[R any](ctx context.Context, c *Client, path string, body []by
 			_, err = c.send(ctx, answerTimeout+time.Duration(len(body)/slowBytes)*time.Second, master+path, body, &result)
 			sent = sent || body != nil && !unreachable(err) && !final(err) && codeOf(err) != http.StatusTooManyRequests
 		}
+
 		patience, wait := c.Patience, time.Duration(0)
 		if refused, ok := errors.AsType[*mesosv1.StatusError](err); ok {
 			wait = refused.RetryAfter
@@ -170,6 +171,7 @@ func askRepeatedly[R any](ctx context.Context, c *Client, path string, body []by
 				patience = max(patience, proxyPatience)
 			}
 		}
+
 		if final(err) || ctx.Err() != nil || time.Since(began) >= patience || patience != Forever && !sent && unreachable(err) {
 			return true
 		}
@@ -183,6 +185,7 @@ func askRepeatedly[R any](ctx context.Context, c *Client, path string, body []by
 		}
 		return false
 	})
+
 	if code := codeOf(err); sent && (!final(err) || code == http.StatusUnauthorized || code == http.StatusNotFound) {
 		err = fmt.Errorf("%w: %v", ErrUnsure, err)
 	}

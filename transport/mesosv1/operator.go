@@ -87,13 +87,29 @@ func answerWith(w http.ResponseWriter, r *http.Request, content string, document
 	writeDocument(w, r, content, document)
 }
 
-// unconfirmed returns the error of a call. If a master loses its lead while a change waits for an agent, the change may have taken
-// effect. A redirect would make the client repeat it.
+// unconfirmed returns the error of a call. If a master loses its lead during a change, the change may have taken effect. A redirect
+// would make the client repeat it, and only an idempotent call allows that.
 func (s *Server) unconfirmed(call msg.OperatorCall, err error) error {
 	if c, ok := call.(msg.ChangeAgent); ok && c.Wait && !s.isLeading() {
 		return fmt.Errorf("%w: the master lost its lead meanwhile; read the agent's resources at the new one: %w", master.ErrUnconfirmed, err)
 	}
+	if isRefusedIfRepeated(call) && !s.isLeading() {
+		return unconfirmedError{fmt.Errorf("the master lost its lead meanwhile; read the state at the new one: %w", err)}
+	}
 	return err
+}
+
+// isRefusedIfRepeated reports whether a master refuses a call that has taken effect before.
+func isRefusedIfRepeated(call msg.OperatorCall) bool {
+	switch call := call.(type) {
+	case msg.UpdateQuota:
+		return call.Present != nil
+	case msg.DrainAgent:
+		return call.MarkGone
+	case msg.TeardownFramework, msg.StartMaintenance, msg.StopMaintenance:
+		return true
+	}
+	return false
 }
 
 // answerOperatorError answers a call of type kind that the master refused.

@@ -23,8 +23,8 @@ const maxAnswer = 1 << 30
 // Connected if the master offers its resources.
 //
 // If a change has failed but may have taken effect, the error wraps [master.ErrUnconfirmed]; test for that before [ErrRefused]. This
-// happens if the answer is lost, or the master loses its lead during the call. Then read the state to find out. List all masters in
-// URL, because the client takes a redirect of a single master for that of a standby.
+// happens if the answer is lost, or the master loses its lead during the call. Then read the state to find out. With masters of earlier
+// releases, list all of them in URL, because the client takes a redirect of a single master for that of a standby.
 func (c *Client) Ask(ctx context.Context, call msg.OperatorCall) (master.Result, error) {
 	q, err := wire.CallOf(call)
 	if err != nil {

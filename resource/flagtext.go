@@ -66,8 +66,8 @@ func (r Resources) MarshalText() ([]byte, error) {
 	return []byte(s), err
 }
 
-// UnmarshalText calls [Parse] without options, so that a config file can have a text such as "cpus:4;mem:1024". [Attributes], [Quantities],
-// [Limits], [Ranges] and [Set] have text forms, too.
+// UnmarshalText replaces r by the resources in a text such as "cpus:4;mem:1024", as in a config file. It calls [Parse] without options. An
+// error leaves r unchanged. [Attributes], [Quantities], [Limits], [Ranges] and [Set] have text forms, too.
 //
 // yaml.v2, yaml.v3, goccy/go-yaml, koanf, BurntSushi/toml and pelletier/go-toml read these texts. viper needs the option
 // viper.DecodeHook(mapstructure.TextUnmarshallerHookFunc()). sigs.k8s.io/yaml converts YAML to JSON, and so accepts only the JSON forms,

@@ -10,8 +10,10 @@ import (
 
 // Reply says how a scheduler uses offers; pass it to [Answer]. The zero value declines them.
 type Reply struct {
-	Operations []msg.Operation // executed in order, before the tasks are launched
-	Tasks      []msg.TaskInfo  // a task without Agent runs on the agent of the offers
+	// Operations are executed in order, before the tasks are launched. They are not atomic: if the master rejects one, it still tries the
+	// later operations and the tasks. Only an operation with an id gets a status; see [OperationHandler].
+	Operations []msg.Operation
+	Tasks      []msg.TaskInfo // a task without Agent runs on the agent of the offers
 	// RefuseFor is the decline filter: how long the unused resources are not offered to the framework again. The default is 5 seconds. With
 	// offer.NoRefusal they may be offered again at once.
 	RefuseFor time.Duration

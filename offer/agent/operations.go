@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/proffer-go/proffer/offer/msg"
@@ -15,8 +16,6 @@ type operation struct {
 	link    msg.Link           // on which it arrived
 	next    resource.Resources // the total after it
 	waiting int                // pending volume work
-	done    []Volume           // completed volume work
-	undoing bool
 	failed  string
 	outcome *outcome // when it has ended, if it has an id
 }
@@ -91,15 +90,12 @@ func (m *Machine) beginOperation(o *operation) bool {
 		o.failed = err.Error()
 		return true
 	}
-	m.askAll(o, todo)
-	return o.waiting == 0
-}
 
-func (m *Machine) askAll(o *operation, todo []Volume) {
 	o.waiting = len(todo)
 	for _, v := range todo {
 		m.ask(&work{volume: v, op: o})
 	}
+	return o.waiting == 0
 }
 
 func (m *Machine) volumeWork(kind VolumeKind, volumes resource.Resources) ([]Volume, error) {
@@ -114,32 +110,16 @@ func (m *Machine) volumeWork(kind VolumeKind, volumes resource.Resources) ([]Vol
 	return todo, nil
 }
 
-// operationStep handles the result of one piece of volume work. If a part of a creation fails, the volumes that were already made
-// are removed again, and the operation fails.
+// operationStep handles the result of one piece of volume work. If a piece fails, the operation fails. A failed creation leaves its
+// other directories in place, because they may have had files before it.
 func (m *Machine) operationStep(w *work, failed string) {
 	o := w.op
 	o.waiting--
-	if failed == "" {
-		o.done = append(o.done, w.volume)
-	} else if o.failed == "" {
-		o.failed = failed
-	}
+	o.failed = cmp.Or(o.failed, failed)
 	if o.waiting > 0 {
 		return
 	}
-	if o.failed != "" && !o.undoing {
-		o.undoing = true
-		var undo []Volume
-		for _, v := range o.done {
-			if v.Kind == VolumeCreate {
-				undo = append(undo, Volume{Kind: VolumeRemove, Path: v.Path, Mount: v.Mount})
-			}
-		}
-		m.askAll(o, undo)
-		if o.waiting > 0 {
-			return
-		}
-	}
+
 	m.finishOperation(o)
 	m.runOperations()
 }

@@ -77,12 +77,15 @@ func (r *Ready) add(s *Ready) {
 type VolumeKind uint8
 
 const (
-	// VolumeCreate makes the directory Path with its parents. An existing directory keeps its contents.
+	// VolumeCreate makes the directory Path with its parents. An existing directory keeps its contents. Sync the directories before
+	// you answer, because the agent then records the volume. With [Volume.Restored], make nothing: a missing Path is an error.
 	VolumeCreate VolumeKind = iota + 1
-	// VolumeRemove removes Path with its contents; with Mount only the contents. A missing Path is no error.
+	// VolumeRemove removes Path with its contents; with Mount only the contents. A missing Path is no error. After an error the agent
+	// keeps the volume, so Path should then be either intact or missing.
 	VolumeRemove
-	// VolumeLink makes Path, which is in a sandbox, a link to the directory Target. It makes missing parents and replaces an
-	// existing link. Anything else at Path is an error.
+	// VolumeLink makes Path, which is in a sandbox, a link to the directory Target. It makes missing parents and replaces a link to
+	// another target. Anything else at Path is an error, and so is a missing Target. The agent asks again for each launch that uses
+	// the volume, also while other tasks use the link.
 	VolumeLink
 )
 
@@ -108,6 +111,10 @@ type Volume struct {
 	ReadOnly bool   // VolumeLink: the task needs read access only
 	Shared   bool   `digest:"-"` // VolumeLink: other tasks may use the volume at the same time
 	Mount    bool   // VolumeCreate, VolumeRemove: Path is a mount point, which stays
+
+	// Restored is set for the VolumeCreate of each volume in the checkpoint, when the agent starts. If the directory is missing, its
+	// disk may be unmounted. It must stay missing, because a task would take an empty directory for its data.
+	Restored bool `digest:"-"`
 }
 
 // Start asks the host to start an executor. The executor dials Agent and subscribes with

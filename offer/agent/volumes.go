@@ -20,6 +20,7 @@ type work struct {
 	exec    *executor
 	mount   *mount
 	waiters []*launch
+	again   bool // the link was made before, so running tasks may use it
 }
 
 // mount is a link to a volume in a sandbox.
@@ -27,7 +28,7 @@ type mount struct {
 	target   string
 	readOnly bool
 	users    int    // live tasks that use it, and the executor itself
-	seq      uint64 // number of the work that makes it; 0: done
+	seq      uint64 // number of the work that makes or checks it; 0: done
 }
 
 // ask passes a volume effect to the host.
@@ -53,7 +54,7 @@ func (m *Machine) volumeDone(d msg.VolumeDone) error {
 		return nil
 	}
 	w.mount.seq = 0
-	if d.Err != "" {
+	if d.Err != "" && !w.again {
 		delete(w.exec.mounts, w.volume.Path)
 	}
 	for _, l := range w.waiters {
@@ -101,29 +102,42 @@ func (m *Machine) linkVolume(l *launch, r resource.Resource) (string, error) {
 		return "", err
 	}
 	readOnly := r.Disk.Volume.Mode == resource.ReadOnly
-	for _, other := range sortedKeys(e.mounts) {
-		mt := e.mounts[other]
-		same := other == at && mt.target == target && mt.readOnly == readOnly
-		if !same && overlap(at, other) && (at != other || mt.users > 0 || mt.seq != 0) {
+
+	mt := e.mounts[at]
+	exists := mt != nil && mt.target == target && mt.readOnly == readOnly
+	if !exists {
+		if other := e.mountInTheWay(at); other != "" {
 			return "", fmt.Errorf("%w %s: another volume is at %s", errVolume, r.Disk.Persistence.ID, other)
 		}
-		if same {
-			mt.users++
-			if w := m.work[mt.seq]; w != nil {
-				w.waiters = append(w.waiters, l)
-				l.links++
-			}
-			return at, nil
+
+		mt = &mount{target: target, readOnly: readOnly}
+		e.mounts[at] = mt
+	}
+
+	w := m.work[mt.seq]
+	if w == nil { // also for an existing link, because the disk may have gone since the executor's last task
+		w = &work{exec: e, mount: mt, again: exists}
+		w.volume = Volume{Kind: VolumeLink, Path: at, Target: target, ReadOnly: readOnly, Shared: r.Shared}
+		m.ask(w)
+		mt.seq = w.volume.Seq
+	}
+
+	mt.users++
+	l.links++
+	w.waiters = append(w.waiters, l)
+	return at, nil
+}
+
+// mountInTheWay returns the path of a link that prevents a new one at this path, or "". An unused link at the same path can be replaced.
+func (e *executor) mountInTheWay(at string) string {
+	for _, other := range sortedKeys(e.mounts) {
+		mt := e.mounts[other]
+		replaceable := other == at && mt.users == 0 && mt.seq == 0
+		if overlap(at, other) && !replaceable {
+			return other
 		}
 	}
-	mt := &mount{target: target, readOnly: readOnly, users: 1}
-	e.mounts[at] = mt
-	l.links++
-	w := &work{exec: e, mount: mt, waiters: []*launch{l}}
-	w.volume = Volume{Kind: VolumeLink, Path: at, Target: target, ReadOnly: readOnly, Shared: r.Shared}
-	m.ask(w)
-	mt.seq = w.volume.Seq
-	return at, nil
+	return ""
 }
 
 // overlap reports whether the paths are equal or one contains the other.

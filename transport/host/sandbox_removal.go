@@ -45,6 +45,7 @@ type sandboxFacts struct {
 	account string // its principal, or else its user
 	series  string // "": it belongs to no service
 	size    int64  // 0: not measured yet
+	warned  bool   // the log has named a mount point in it
 }
 
 func readFacts(dir string) *sandboxFacts {

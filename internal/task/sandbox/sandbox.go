@@ -115,7 +115,7 @@ func CloseRest(work string) {
 			}
 		}
 	}
-	each("volumes/roles/*/*", func(dir string, _ fs.FileInfo) { closeVolume(dir) })
+	each("volumes/roles/*/*", func(dir string, _ fs.FileInfo) { CloseVolume(dir) })
 	for _, pattern := range []string{"frameworks/*/executors/*/runs", "volumes/roles/*"} {
 		for ; pattern != "."; pattern = path.Dir(pattern) {
 			each(pattern, func(dir string, info fs.FileInfo) { _ = os.Chmod(dir, info.Mode()&^0o066) })

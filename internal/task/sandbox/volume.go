@@ -57,16 +57,23 @@ func KeepVolume(dir, run string) {
 	}
 }
 
-// MakeVolume makes the directory of a volume, or closes an existing one to users who do not share it.
+// MakeVolume makes the directory of a volume, or closes an existing one. The directory then survives a power failure.
 func MakeVolume(dir string) error {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return err
+	}
+
 	if err := makeDir(dir, Private); err != nil {
 		return err
 	}
-	closeVolume(dir)
-	return nil
+
+	CloseVolume(dir)
+	return syncPath(dir)
 }
 
-func closeVolume(dir string) {
+// CloseVolume closes the directory of a volume to users who do not share it.
+func CloseVolume(dir string) {
 	if users := guests(dir); len(users) == 0 || !setGuests(dir, users) {
 		closeDir(dir)
 	}

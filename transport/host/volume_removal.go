@@ -1,0 +1,112 @@
+package host
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/proffer-go/proffer/internal/task/sandbox"
+)
+
+// This file deletes the files of a destroyed volume.
+
+// removeVolume removes the directory of a volume. If that fails or is interrupted, the agent still has the volume. So the directory is
+// renamed first, and no task can start on a part of its files. The next removal finishes the work.
+func removeVolume(dir string) error {
+	trash := trashOf(dir)
+	mounts := sandbox.ReadMounts()
+	for _, tree := range []string{dir, trash} {
+		if point := mounts.In(tree); point != "" {
+			return mountError(point)
+		}
+	}
+
+	if err := removeAll(trash); err != nil {
+		return err
+	}
+
+	doomed, err := moveAside(dir, trash)
+	if err != nil {
+		return err
+	}
+
+	if err := removeAll(doomed); err != nil {
+		return err
+	}
+	return syncParent(dir)
+}
+
+// trashOf returns the path of a volume during its removal. An id may be too long for a part of a file name.
+func trashOf(dir string) string {
+	sum := sha256.Sum256([]byte(filepath.Base(dir)))
+	return filepath.Join(filepath.Dir(dir), fmt.Sprintf(".destroyed-%x", sum[:16]))
+}
+
+// moveAside renames dir to trash if it can, and returns where the files are now.
+func moveAside(dir, trash string) (string, error) {
+	if info, err := os.Lstat(dir); err == nil && info.IsDir() {
+		_ = os.Chmod(dir, info.Mode()|0o700) // some systems rename no read-only directory
+	}
+
+	err := os.Rename(dir, trash)
+	switch {
+	case err == nil:
+		return trash, syncParent(trash)
+	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EBUSY): // a removal would delete the files, and then fail
+		return "", err
+	}
+	return dir, nil // it is missing, or its disk is too full for a new name
+}
+
+func syncParent(dir string) error {
+	err := sandbox.SyncDir(filepath.Dir(dir))
+	if errors.Is(err, fs.ErrNotExist) { // the disk is missing
+		return nil
+	}
+	return err
+}
+
+// emptyVolume removes the contents of a MOUNT disk.
+func emptyVolume(dir string) error {
+	dir, err := filepath.EvalSymlinks(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	if point := sandbox.ReadMounts().Below(dir); point != "" {
+		return mountError(point)
+	}
+
+	if removeContents(dir) != nil {
+		makeWritable(dir)
+		if err := removeContents(dir); err != nil {
+			return err
+		}
+	}
+	return sandbox.SyncDir(dir)
+}
+
+func removeContents(dir string) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+
+	for _, e := range entries {
+		if err := os.RemoveAll(filepath.Join(dir, e.Name())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func mountError(point string) error {
+	return fmt.Errorf("%w: %q is a mount point, and its files may belong elsewhere; unmount it, and destroy the volume again", ErrVolume, point)
+}

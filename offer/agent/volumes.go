@@ -6,6 +6,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 )
@@ -63,7 +64,7 @@ func (m *Machine) volumeDone(d msg.VolumeDone) error {
 		}
 		l.links--
 		if d.Err != "" {
-			m.fail(l, msg.TaskFailed, msg.ReasonContainerLaunchFailed, "linking a volume failed: "+d.Err)
+			m.fail(l, msg.TaskFailed, msg.ReasonContainerLaunchFailed, taskmeta.VolumeFailure+d.Err)
 		}
 	}
 	m.advance(w.exec)

@@ -37,6 +37,8 @@ type Run struct {
 	LeaveFor time.Duration
 	// Endless says that the commands start again and again, as those of a service do.
 	Endless bool
+	// AwaitsVolumes says that a command waits, and does not fail, if its agent cannot link its volume.
+	AwaitsVolumes bool
 
 	// These fields continue the work of an earlier scheduler.
 	Past     func(position int) (next Attempt, waits bool) // asked when a command's turn comes; nil: all wait, and none was tried

@@ -30,7 +30,9 @@ func (s *Scheduler) returned(id queue.JobID, last msg.TaskStatus, avoids []offer
 	defer r.fill()
 	c.showEnd(last)
 	c.avoids = avoids
-	if c.Killed || blamed && (r.triedEnough(c) || s.agents.fresh(s.now()) && !s.agents.suffice(c)) {
+
+	awaitsVolume := r.mayAwaitVolume(c, last)
+	if c.Killed || blamed && !awaitsVolume && r.isHopeless(c) {
 		_ = s.Cancel(id) // an error: Kill has cancelled it already
 		r.giveUp(c)
 		return
@@ -44,11 +46,22 @@ func (s *Scheduler) returned(id queue.JobID, last msg.TaskStatus, avoids []offer
 		return
 	}
 	r.steer(c)
+	if awaitsVolume {
+		r.awaitVolume(c)
+		return
+	}
+
 	if len(avoids) > 0 {
 		s.agents.avoiding[id] = c
 		s.refreshAgents()
 		s.tickLater()
 	}
+}
+
+// isHopeless reports whether it is known by now that no other agent will start a command.
+func (r *Run) isHopeless(c *Command) bool {
+	agents := &r.s.agents
+	return r.triedEnough(c) || agents.fresh(r.s.now()) && !agents.suffice(c)
 }
 
 // giveUp ends a command that no agent has started. If other commands have succeeded, the fault is probably not with those agents.

@@ -252,6 +252,8 @@ func (r *run) storeHeader() {
 func (r *run) newLive(x *session) *runner.Run {
 	live := &runner.Run{Spec: &r.Spec.Spec, Unique: r.name(), Suffix: x.suffix, Listener: r, Patient: r.repeats() && r.Spec.hasVolume(),
 		Failures: r.failed + r.failedAttempts, LeaveFor: r.leaveFor(), Endless: r.Restart,
+		AwaitsVolumes: !r.Restart, // a service has its own backoff
+
 		Priority: runner.InOrder(r.Priority, r.place), Vars: []runner.Pair{{Name: "PROFFER_RUN", Value: r.name()}},
 		Past: func(position int) (runner.Attempt, bool) {
 			f := &r.fates[r.commands[position]]

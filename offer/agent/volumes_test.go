@@ -85,7 +85,7 @@ func TestOperationsInOrder(t *testing.T) {
 	require.NotEmpty(t, r.last.Sends[2].Body.(msg.OperationUpdate).Error, "there are no 9 cpus")
 }
 
-// docs/design.md §9: if a part of a creation fails, the volumes already made are removed, and the operation fails.
+// docs/design.md §9: if a part of a creation fails, the operation fails. It removes no directory, because one may have had files.
 func TestCreationIsAllOrNothing(t *testing.T) {
 	r := registered(t)
 	before := r.m.Total()
@@ -93,9 +93,7 @@ func TestCreationIsAllOrNothing(t *testing.T) {
 	require.Len(t, r.last.Volumes, 2)
 	r.volumeDone(2, "disk full")
 	r.volumeDone(1, "")
-	require.Equal(t, []agent.Volume{{Seq: 3, Kind: agent.VolumeRemove, Path: "/w/volumes/roles/etl/v1"}}, r.last.Volumes)
-	require.Empty(t, r.last.Sends)
-	r.volumeDone(3, "")
+	require.Empty(t, r.last.Volumes)
 	require.True(t, r.sent(msg.OperationUpdate{UUID: uuid(1), Error: "disk full"}))
 	require.True(t, r.m.Total().Equal(before))
 }
@@ -153,7 +151,37 @@ func TestTaskWaitsForItsVolumes(t *testing.T) {
 	require.Equal(t, []string{"send 100 LAUNCH t2", "send 100 LAUNCH t3"}, r.lines())
 	b.Tasks[0].ID = "t4"
 	r.master(b)
-	require.Equal(t, "send 100 LAUNCH t4", r.text(), "the link is there already")
+	require.Empty(t, r.last.Sends, "the link is there already, but its disk may have gone")
+	r.volumeDone(3, "")
+	require.Equal(t, "send 100 LAUNCH t4", r.text())
+}
+
+// docs/reservations.md §3: if the disk goes while a task runs, later tasks of its executor fail until the disk is back.
+func TestLinkInUseIsCheckedAgain(t *testing.T) {
+	r := running(t)
+	v, other := volume("v1", "data", 10), volume("v2", "data", 10)
+	r.apply(1, reservation.Create{Volumes: v.Add(other)})
+	r.volumeDone(1, "")
+	r.volumeDone(2, "")
+
+	launch := func(id msg.TaskID, with resource.Resources) {
+		b := run(false, id)
+		b.Tasks[0].Resources = with
+		r.master(b)
+	}
+	launch("t2", v)
+	r.volumeDone(3, "")
+
+	launch("t3", v)
+	r.volumeDone(4, "it is missing")
+	require.Equal(t, msg.ReasonContainerLaunchFailed, r.updates()[0].Status.Reason)
+
+	launch("t4", other)
+	require.Contains(t, r.updates()[0].Status.Message, "another volume is at", "t2 still uses the link")
+
+	launch("t5", v)
+	r.volumeDone(5, "")
+	require.Equal(t, "send 100 LAUNCH t5", r.text())
 }
 
 // docs/reservations.md §3: a task fails if its container path leaves the sandbox or overlaps another volume.

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -38,4 +39,43 @@ func TestVolumesAppearOnlyInTheSandbox(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, entries, want)
 	}
+}
+
+// A restored volume whose directory is missing is not made again, and not linked. It can be destroyed.
+// docs/reservations.md §3
+func TestMissingVolumeStaysMissing(t *testing.T) {
+	work, dirs := t.TempDir(), host.Directories{}
+	volume := filepath.Join(work, "volumes/roles/db/v1")
+
+	for _, v := range []agent.Volume{
+		{Kind: agent.VolumeCreate, Path: volume, Restored: true},
+		{Kind: agent.VolumeCreate, Path: volume, Restored: true, Mount: true},
+		{Kind: agent.VolumeLink, Path: filepath.Join(work, "sandbox/data"), Target: volume},
+	} {
+		err := dirs.Do(v)
+		require.ErrorIs(t, err, host.ErrVolume)
+		require.ErrorContains(t, err, `v1" is missing; mount its disk`)
+	}
+
+	require.NoError(t, dirs.Do(agent.Volume{Kind: agent.VolumeRemove, Path: volume}))
+	require.NoError(t, dirs.Do(agent.Volume{Kind: agent.VolumeRemove, Path: volume, Mount: true}))
+
+	entries, err := os.ReadDir(work)
+	require.NoError(t, err)
+	require.Empty(t, entries)
+}
+
+// The agent asks for a link at each launch, while other tasks may use it.
+func TestCorrectLinkIsNotReplaced(t *testing.T) {
+	box := t.TempDir()
+	link := agent.Volume{Kind: agent.VolumeLink, Path: filepath.Join(box, "data"), Target: t.TempDir()}
+	require.NoError(t, host.Directories{}.Do(link))
+
+	past := time.Unix(1e9, 0)
+	require.NoError(t, os.Chtimes(box, past, past))
+	require.NoError(t, host.Directories{}.Do(link))
+
+	info, err := os.Stat(box)
+	require.NoError(t, err)
+	require.True(t, info.ModTime().Equal(past))
 }

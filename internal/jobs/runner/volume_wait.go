@@ -48,7 +48,7 @@ func (r *Run) awaitVolume(c *Command) {
 	})
 }
 
-// WhyNoVolume explains the wait of the first command whose volume was not usable. It returns "" if there is none.
+// WhyNoVolume explains the wait of the first command whose volume was not usable. It returns "" if no command waits for that.
 func (r *Run) WhyNoVolume() string {
 	for _, c := range r.sortedOpen() {
 		left := c.volumeRetry.Sub(r.s.now())

@@ -12,8 +12,8 @@ import (
 // syncFile is a variable for tests.
 var syncFile = (*os.File).Sync
 
-// syncPath syncs dir and all directories above it. Even one that exists may be new: its creator may have crashed before the sync, and
-// an agent makes the root of a PATH disk when it starts.
+// syncPath syncs dir and all directories above it. An existing parent may be new, too: its creator may have crashed before the sync,
+// and an agent makes the root of a PATH disk when it starts.
 func syncPath(dir string) error {
 	for {
 		if err := SyncDir(dir); err != nil {

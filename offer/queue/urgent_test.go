@@ -2,6 +2,7 @@ package queue_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
 )
 
@@ -90,4 +92,56 @@ func TestUrgentWideJobLeavesOtherAgentsInUse(t *testing.T) {
 	f.add(5, "ann", 1, time.Hour)
 	f.settle()
 	require.Equal(t, 7, f.cpus("ann"))
+}
+
+// Ann and Bob have backlogs on one agent, and Ann has a recurring job for all of it. Her priorities order only her own jobs.
+func TestPropertyAPriorityTakesLittleFromAnotherRole(t *testing.T) {
+	eachSeed(t, 10, 1, func(seed uint64) {
+		cpuMinutesOfBob := func(level int) (sum int) {
+			random := rand.New(rand.NewPCG(seed, 82))
+			f := newFloor(t, queue.Config{}, "cpus:8")
+
+			var wide queue.JobID
+			pause := 0
+			for range 2000 {
+				for _, name := range []role.Name{"ann", "bob"} {
+					for f.waiting[name] < 12 {
+						f.add(1, name, 1, minutes(5+random.IntN(11)))
+					}
+				}
+
+				if _, exists := f.Status(wide); !exists {
+					pause++
+				}
+				if pause == 10 {
+					wide = f.add(1, "ann", 8, time.Hour, priority(level))
+					pause = 0
+				}
+
+				f.pass(time.Minute)
+				sum += f.cpus("bob")
+			}
+			return sum
+		}
+
+		require.Greater(t, cpuMinutesOfBob(9), cpuMinutesOfBob(0)*3/4, "seed %d", seed)
+	})
+}
+
+// With two agents, one of them is within Ann's share. So her own backlog does not overtake her urgent job.
+func TestUrgentJobWithinItsShareIsNotOvertaken(t *testing.T) {
+	random := long.Rand(t)
+	f := newFloor(t, queue.Config{}, "cpus:4", "cpus:4")
+	refill := func(int) {
+		f.keepBusy(random, 12, "ann", 1)
+		f.keepBusy(random, 12, "bob", 1)
+	}
+
+	for minute := range 100 {
+		refill(minute)
+		f.pass(time.Minute)
+	}
+
+	urgent := f.add(1, "ann", 4, time.Minute, priority(9))
+	require.LessOrEqual(t, f.minutesUntilStart(urgent, refill), 2*90, "twice the longest job")
 }

@@ -43,6 +43,35 @@ func TestServicesAreSpreadOverIdleAgents(t *testing.T) {
 	}
 }
 
+func TestAServiceLeavesHalfOfTheAgentsWhole(t *testing.T) {
+	for _, c := range []struct{ agents, replicas, used int }{
+		{agents: 1, replicas: 6, used: 1},
+		{agents: 2, replicas: 6, used: 2},
+		{agents: 3, replicas: 3, used: 3},
+		{agents: 4, replicas: 6, used: 3},
+		{agents: 6, replicas: 6, used: 3},
+		{agents: 9, replicas: 3, used: 3},
+		{agents: 20, replicas: 40, used: 10},
+	} {
+		l := rankedLab(t, offer.Config{}, 0)
+		for range c.agents {
+			l.agent("cpus:32;mem:131072")
+		}
+		l.run(time.Second)
+
+		replicas := l.replicas(c.replicas)
+		web := l.join("", "web", replicas)
+		l.run(100 * time.Millisecond)
+		assert.Equal(t, c.replicas, replicas.running, "%+v", c)
+		assert.Len(t, web.services, c.used, "%+v", c)
+
+		whole := l.jobs(c.agents, 32, day)
+		l.join("", "batch", whole)
+		l.run(5 * time.Second)
+		assert.Equal(t, c.agents-c.used, whole.running, "%+v", c)
+	}
+}
+
 // A service leaves most of an agent for later. A competitor must not get that part, unless it would get it from ordinary jobs, too.
 func TestSpreadingCostsAServiceNoShare(t *testing.T) {
 	play := func(seed uint64, isService bool) (running int) {

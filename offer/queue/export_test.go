@@ -24,3 +24,9 @@ func (q *Queue) ForgetRecentWork() {
 		return true
 	})
 }
+
+// LiftsToGainRoom reports whether waiting can give room to a job with a semaphore, and how many running jobs were lifted to find out.
+func (q *Queue) LiftsToGainRoom(id JobID) (lifts int, canGain bool) {
+	canGain = q.canGainRoom(q.jobs[id])
+	return q.trial.moves / 2, canGain // each is also put back
+}

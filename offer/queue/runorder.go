@@ -61,6 +61,28 @@ func (q *Queue) byAge(t *trial, top *team, last int64, mark **run) iter.Seq[*run
 	}
 }
 
+// byAgent yields the runs and promises that t has not lifted, one agent after the other.
+func (q *Queue) byAgent(t *trial) iter.Seq[*run] {
+	agents := q.agents
+	if t.isLocal() {
+		agents = t.job.class.match.agents
+	}
+
+	return func(yield func(*run) bool) {
+		for _, g := range agents {
+			if g == nil {
+				continue
+			}
+
+			for _, p := range g.places {
+				if !p.run.lifted && !yield(p.run) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // keyed is a run with its place in some order.
 type keyed struct {
 	key key

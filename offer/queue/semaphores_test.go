@@ -469,6 +469,24 @@ func TestNoSlotIsKeptBehindALastingJob(t *testing.T) {
 	require.Zero(t, r.freeSlots("vendor"))
 }
 
+// Each Poll asks whether a kept slot can still help its job. The jobs of one agent have very different ages here, as after some churn.
+func TestOneAgentShowsThatAKeptSlotCanHelp(t *testing.T) {
+	const agents, cpus = 50, 8
+	f := newFloor(t, queue.Config{Fill: queue.Spread}, slices.Repeat([]string{fmt.Sprint("cpus:", cpus)}, agents)...)
+	f.add(agents*cpus, "plain", 1, time.Minute)
+	f.settle()
+
+	large := f.add(1, "large", cpus, time.Minute, func(j *queue.Job) {
+		j.Semaphore = "vendor"
+		j.SemaphoreLimit = 1
+	})
+	f.settle()
+
+	lifts, canGain := f.LiftsToGainRoom(large)
+	require.True(t, canGain)
+	require.Equal(t, cpus, lifts)
+}
+
 // A third tenant needs no slot, and keeps all agents busy.
 func TestPropertyLargeJobsGetTheirShareOfSlots(t *testing.T) {
 	eachSeed(t, 20, 1, func(seed uint64) {

@@ -1,6 +1,7 @@
 package queue_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/role"
 )
@@ -141,5 +143,53 @@ func TestPropertyTurnsOfWideJobsObeyTheBudget(t *testing.T) {
 
 		require.Greater(t, float64(busy)/float64(cpus*steps), .7, "seed %d", seed)
 		require.Greater(t, wideJobs, 8, "seed %d", seed)
+	})
+}
+
+// A caller submits its next job as soon as the last one has ended.
+type caller struct {
+	role role.Name
+	cpus int
+	runs time.Duration // the mean
+	job  queue.JobID
+}
+
+// serve plays callers for so long, with a Poll after each end, and returns the mean cpus of each role.
+func (f *floor) serve(r *rand.Rand, span time.Duration, callers []caller) map[role.Name]float64 {
+	call := func(c *caller) {
+		c.job = f.add(1, c.role, c.cpus, c.runs/2+time.Duration(r.Int64N(int64(c.runs))))
+	}
+	for i := range callers {
+		call(&callers[i])
+	}
+
+	end := func(id queue.JobID) offer.Time { return f.began[id].Add(f.runs[id]) }
+	cpus := map[role.Name]float64{}
+	for until := f.now.Add(span); f.now < until; {
+		f.settle()
+		next := slices.MinFunc(f.running, func(a, b queue.JobID) int { return cmp.Compare(end(a), end(b)) })
+		f.now = end(next)
+		f.must(f.Finish(f.now, next))
+		f.running = slices.DeleteFunc(f.running, func(id queue.JobID) bool { return id == next })
+
+		c := &callers[slices.IndexFunc(callers, func(c caller) bool { return c.job == next })]
+		cpus[c.role] += float64(c.cpus) * float64(f.runs[next]) / float64(span)
+		call(c)
+	}
+	return cpus
+}
+
+// A role with a backlog of wide jobs can keep its target from one job to the next. Its claims must still wait for the debt.
+func TestPropertyABacklogOfWideJobsObeysTheBudget(t *testing.T) {
+	eachSeed(t, 20, 4, func(seed uint64) {
+		f := newFloor(t, queue.Config{}, "cpus:8")
+		cpus := f.serve(rand.New(rand.NewPCG(seed, 83)), 20*time.Minute, slices.Concat(
+			slices.Repeat([]caller{{role: "small", cpus: 1, runs: 3 * time.Second}}, 12),
+			[]caller{{role: "small", cpus: 1, runs: 30 * time.Second}},
+			slices.Repeat([]caller{{role: "wide", cpus: 8, runs: time.Second}}, 4),
+		))
+
+		require.Greater(t, cpus["small"]+cpus["wide"], 5.5, "seed %d", seed)
+		require.Greater(t, cpus["wide"], .5, "seed %d", seed)
 	})
 }

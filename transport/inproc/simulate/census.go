@@ -29,6 +29,10 @@ var own = reflect.TypeFor[census]().PkgPath()
 // recorder is the path of the package that writes tapes. Its memory depends on the types of the messages, not on the run.
 var recorder = reflect.TypeFor[replay.Header]().PkgPath()
 
+// reportedStatus is the last update of a task that a master reports. Its parts count under this name, and not with those of other
+// updates, because they stay in the history of completed tasks.
+const reportedStatus = "master.TaskReport.Forwarded"
+
 // countAll counts everything that can be reached from roots, which are pointers.
 func countAll(roots ...any) census {
 	c := census{counts: map[string]int{}, seen: map[visit]bool{}}
@@ -91,7 +95,7 @@ func (c *census) fields(v reflect.Value, name string) {
 	if t.PkgPath() == own && !c.all || t.PkgPath() == recorder {
 		return
 	}
-	if t.Name() == "" {
+	if t.Name() == "" || name == reportedStatus {
 		for i := range t.NumField() {
 			c.enter(v.Field(i), name)
 		}

@@ -6,8 +6,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/transport/inproc"
 )
 
 // A census counts the elements of maps, lists and queues at any depth, each once.
@@ -62,5 +66,47 @@ func TestBoundedBrokenByACount(t *testing.T) {
 		})
 		require.Equal(t, "something piles up", v.Invariant)
 		require.Contains(t, v.Text, name+" holds 10")
+	}
+}
+
+// Waiting jobs and completed tasks explain some memory, but hide no leak.
+//
+// docs/design.md §4
+func TestLeaksAreFoundBesideJobsAndHistory(t *testing.T) {
+	constraints := func(n int) any { return &offer.ConstraintGroup{Attributes: make([]offer.Constraint, n)} }
+	update := func(labels int) *msg.TaskStatus { return &msg.TaskStatus{Labels: make([]resource.Label, labels)} }
+	report := func(labels int) any { return &master.TaskReport{Forwarded: *update(labels)} }
+
+	for name, c := range map[string]struct {
+		jobs, completed int
+		hasEnded        bool
+		memory          any
+		leak            string // "": none
+	}{
+		"hints of waiting jobs":    {jobs: 30, memory: constraints(120)},
+		"more than jobs explain":   {jobs: 30, memory: constraints(200), leak: "offer.ConstraintGroup.Attributes holds 200"},
+		"hints without jobs":       {memory: constraints(120), leak: "offer.ConstraintGroup.Attributes holds 120"},
+		"hints after the end":      {jobs: 30, hasEnded: true, memory: constraints(120), leak: "offer.ConstraintGroup.Attributes holds 120"},
+		"labels in the history":    {completed: 100, memory: report(100)},
+		"more than history holds":  {completed: 100, memory: report(300), leak: "master.TaskReport.Forwarded holds 300"},
+		"reports outside history":  {memory: report(100), leak: "master.TaskReport.Forwarded holds 100"},
+		"labels of another update": {completed: 100, memory: update(100), leak: "msg.TaskStatus.Labels holds 100"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := &world{c: inproc.NewCluster(1), tenants: []*tenant{{jobs: make([]batchJob, c.jobs)}}, closing: c.hasEnded}
+			defer w.c.Close()
+
+			b := &bounded{w: w, count: func() census {
+				all := countAll(c.memory)
+				all.counts["master.completedFramework.tasks"] = c.completed
+				return all
+			}}
+
+			if c.leak == "" {
+				require.NoError(t, b.census())
+			} else {
+				require.ErrorContains(t, b.census(), c.leak)
+			}
+		})
 	}
 }

@@ -144,3 +144,28 @@ func TestMinReadyConfinesAVersionThatFailsLate(t *testing.T) {
 		p.awaitReady(t, 2*time.Minute)
 	}
 }
+
+// An agent keeps the updates for a scheduler that is away, and then sends them one at a time, oldest first.
+func TestRepairIgnoresOutdatedHealth(t *testing.T) {
+	for _, latency := range []time.Duration{time.Millisecond, 20 * time.Millisecond} {
+		for reached, history := range map[int][]bool{1: {false, true}, 3: {false, true, false}} {
+			c := offertest.New(t, site(v2, "a1 b1 c1", offertest.WithLatency(latency, 0))...)
+			p := start(c, checked(3))
+			p.awaitReady(t, time.Minute)
+
+			c.KillScheduler("db")
+			for _, isHealthy := range history {
+				for _, task := range p.tasks() {
+					task.SetHealthy(isHealthy)
+				}
+				c.Advance(30 * time.Second)
+			}
+
+			p.starts = nil
+			p.cfg.Version = "sick"
+			p.start()
+			c.Advance(time.Minute)
+			require.Len(t, p.starts, reached, "health %v, latency %v", history, latency)
+		}
+	}
+}

@@ -12,6 +12,9 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
+// catchUpTime is how long health updates may be outdated after a reconnection. An agent sends those that it has kept one at a time.
+const catchUpTime = 5 * time.Second
+
 // task is one launch of a replica, until it has ended or is given up.
 type task struct {
 	ID msg.TaskID `json:"id"`
@@ -26,8 +29,9 @@ type task struct {
 	confirmed bool       // the phase is from the current connection
 	nextKill  offer.Time
 
-	awaitsCheck bool   // its health check has had no result since the launch
-	symptom     string // of its last failed health check
+	awaitsCheck bool       // its health check has had no result since the launch
+	symptom     string     // of its last failed health check
+	caughtUp    offer.Time // until then, its health may be outdated
 }
 
 // phase is what the master has last said of a live task.
@@ -61,6 +65,11 @@ func (t *task) update(status msg.TaskStatus, now offer.Time) {
 		t.symptom = msg.CutText(cmp.Or(status.Message, "its health check fails"), maxFailure)
 	}
 
+	hasHealthCheck := status.Healthy != nil || t.Unhealthy
+	if hasHealthCheck && !t.confirmed {
+		t.caughtUp = now.Add(catchUpTime)
+	}
+
 	if next != t.phase || unhealthy != t.Unhealthy {
 		t.since = now
 	}
@@ -81,6 +90,9 @@ func (t *task) isReady() bool {
 func (t *task) failsHealthCheck() bool {
 	return t != nil && t.phase == running && t.Unhealthy && !t.awaitsCheck
 }
+
+// isUpToDate reports whether a rollout may rely on the phase and the health of t.
+func (s *Scheduler) isUpToDate(t *task) bool { return t.confirmed && s.clock.reached(t.caughtUp) }
 
 func (s *Scheduler) isReadyFor(t *task, d time.Duration) bool {
 	return t.isReady() && t.confirmed && s.clock.reached(t.since.Add(d))

@@ -28,10 +28,10 @@ func (s *Scheduler) surveyVolumes(answers []*answer) (homes map[*replica]*answer
 	}
 
 	shown := s.byVolume(answers)
-	agents, hosts := map[offer.AgentID]*answer{}, map[string]bool{}
+	agents, hosts := map[offer.AgentID]*answer{}, map[string][]*answer{}
 	for _, a := range answers {
 		agents[a.Agent] = a
-		hosts[a.Host] = true
+		hosts[a.Host] = append(hosts[a.Host], a)
 
 		for _, id := range a.latest().BusyVolumes {
 			if _, isOwn := s.record.indexOfVolume(id); isOwn {
@@ -53,12 +53,11 @@ func (s *Scheduler) surveyVolumes(answers []*answer) (homes map[*replica]*answer
 			home = agents[r.Task.Agent] // Mesos does not list busy volumes
 		}
 
-		// A host may have several agents, so its name counts only until the volume's own agent is known.
-		isHomeOffered := agents[v.Agent] != nil || hosts[v.Host] && v.sighting <= missing
+		isItsAgent := func(a *answer) bool { return a.isAt(v.place) } // a host may have several
 		if home != nil {
 			homes[r] = home
 			s.noteVolume(r, home)
-		} else if isHomeOffered {
+		} else if agents[v.Agent] != nil || slices.ContainsFunc(hosts[v.Host], isItsAgent) {
 			v.sighting = missing
 		}
 	}

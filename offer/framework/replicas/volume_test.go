@@ -10,6 +10,7 @@ import (
 	"github.com/proffer-go/proffer/offer/framework/replicas"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
+	"github.com/proffer-go/proffer/resource"
 )
 
 func requireSameData(t *testing.T, old, now replicas.Replica) {
@@ -195,4 +196,23 @@ func TestDeadMachinesCrowdNobodyOut(t *testing.T) {
 	p.await(t, 5*time.Second, func() bool { return p.Status().Ready == 1 })
 	p.scale(dead + 2)
 	p.await(t, 7*time.Minute, func() bool { return p.Status().Ready == 2 })
+}
+
+func TestAnotherAgentOfTheHostProvesNoLoss(t *testing.T) {
+	var agents []offertest.Option
+	for i, name := range []msg.Node{"first", "second"} {
+		info := msg.AgentInfo{Hostname: "a", Port: 5051 + i, Resources: resource.MustParse(agentSize)}
+		agents = append(agents, offertest.WithAgent(name, info))
+	}
+
+	cfg := database(1)
+	cfg.MaxPer = nil
+	p := start(offertest.New(t, site(v2, "", agents...)...), cfg)
+	p.awaitReady(t, time.Minute)
+
+	home := p.tasks()[0].Agent
+	p.c.StopAgent(home)
+	p.restart()
+	p.c.Advance(3 * time.Minute)
+	require.Contains(t, p.replica(0).Why, "it waits for its volume")
 }

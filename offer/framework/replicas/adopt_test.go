@@ -152,3 +152,29 @@ func TestInvalidAdoptChangesNothing(t *testing.T) {
 	stateless.open()
 	require.ErrorContains(t, stateless.Adopt("web-0-1-0123abcd", "a1"), "VolumeMiB")
 }
+
+func TestOutdatedStateAsksForAdopt(t *testing.T) {
+	for name, change := range map[string]func(*program){
+		"a smaller reservation": func(p *program) { p.resize("v2", "cpus:2;mem:512") },
+		"another volume":        func(p *program) { must(0, p.Abandon(p.replica(0).Volume)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := start(offertest.New(t, site(v2, "a1")...), database(1))
+			p.awaitReady(t, time.Minute)
+			backup := p.saved
+
+			change(p)
+			p.awaitReady(t, time.Minute)
+			before := p.Status()
+
+			p.saved = backup
+			p.restart()
+			p.c.Advance(5 * time.Minute)
+			require.Contains(t, p.replica(0).Why, "if the state is from a backup, call Adopt")
+
+			p.adoptAll(before)
+			p.awaitReady(t, 2*time.Minute)
+			requireSameData(t, before.Replicas[0], p.replica(0))
+		})
+	}
+}

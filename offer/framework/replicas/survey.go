@@ -16,7 +16,8 @@ type sighting int
 const (
 	notOffered sighting = iota // there was no such offer yet
 	missing
-	taken // by a task that the scheduler does not know, or by another offer
+	taken      // by a task that the scheduler does not know, or by another offer
+	incomplete // the volume is offered, but its reservation is smaller than the saved state says
 	present
 )
 
@@ -68,9 +69,13 @@ func (s *Scheduler) noteVolume(r *replica, a *answer) {
 	v := r.Volume
 	own := a.reservedFor(v.ID)
 	v.place = a.place
+	s.measure(r, a)
 
+	isOffered := !own.PersistentVolumes().IsEmpty()
 	switch {
-	case !own.PersistentVolumes().IsEmpty() || r.usesItsVolume():
+	case isOffered && !own.ContainsQuantities(v.Reserved):
+		v.sighting = incomplete
+	case isOffered || r.usesItsVolume():
 		v.sighting = present
 	case a.hasVolume(v.ID) && r.Task == nil:
 		v.sighting = taken
@@ -83,7 +88,6 @@ func (s *Scheduler) noteVolume(r *replica, a *answer) {
 	if ports := s.record.Size.pickedPorts(own); len(ports) > len(v.Ports) {
 		v.Ports = ports
 	}
-	s.measure(r, a)
 }
 
 // noteUnknownVolumes reports volumes with this service's name that its state lacks.

@@ -45,11 +45,18 @@ func (s *Scheduler) surveyVolumes(answers []*answer) (homes map[*replica]*answer
 	homes = map[*replica]*answer{}
 	for _, r := range s.record.Replicas {
 		v := r.Volume
-		if v == nil || v.Stage != created {
+		if v == nil {
 			continue
 		}
 
 		home := shown[v.ID]
+		if v.Stage == uncertain && home != nil && home.hasVolume(v.ID) {
+			v.Stage = created
+		}
+		if v.Stage != created {
+			continue
+		}
+
 		if home == nil && r.usesItsVolume() {
 			home = agents[r.Task.Agent] // Mesos does not list busy volumes
 		}

@@ -123,9 +123,6 @@ func (s *Scheduler) returnToVolumes(answers []*answer) {
 func (s *Scheduler) useReservation(r *replica, a *answer) {
 	v := r.Volume
 	v.place = a.place
-	if a.hasVolume(v.ID) {
-		v.Stage = created
-	}
 
 	own := a.reservedFor(v.ID)
 	unit := s.templateOf(r).unit

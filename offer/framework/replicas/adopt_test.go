@@ -1,12 +1,16 @@
 package replicas_test
 
 import (
+	"bytes"
+	"log/slog"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
 	"github.com/proffer-go/proffer/resource"
 )
@@ -176,5 +180,42 @@ func TestOutdatedStateAsksForAdopt(t *testing.T) {
 			p.awaitReady(t, 2*time.Minute)
 			requireSameData(t, before.Replicas[0], p.replica(0))
 		})
+	}
+}
+
+// logged gives a program a log.
+type logged struct {
+	*program
+	log bytes.Buffer
+}
+
+type driverWithLog struct {
+	framework.HostDriver
+	log *slog.Logger
+}
+
+func (d driverWithLog) Logger() *slog.Logger { return d.log }
+
+func (l *logged) Registered(d framework.Driver, id offer.FrameworkID, master msg.MasterInfo) {
+	log := slog.New(slog.NewTextHandler(&l.log, nil))
+	l.program.Registered(driverWithLog{d.(framework.HostDriver), log}, id, master)
+}
+
+func TestWarnsOfUnknownVolumes(t *testing.T) {
+	for _, isBusy := range []bool{true, false} {
+		c := offertest.New(t, site(v2, "a1")...)
+		old := start(c, database(1))
+		old.awaitReady(t, time.Minute)
+
+		c.KillScheduler("db")
+		if !isBusy {
+			old.tearDown()
+		}
+
+		fresh := &logged{program: newProgram(c, database(1))}
+		fresh.open()
+		c.Scheduler(fresh.Framework(), fresh)
+		c.Advance(time.Minute)
+		require.Regexp(t, "Scheduler.Adopt.* volume="+old.replica(0).Volume+" host=a1", fresh.log.String())
 	}
 }

@@ -55,6 +55,7 @@ func (rec *record) attach(index int, volumeID, host string) {
 	v.Operation = ""
 	v.Membership = joiner
 	v.unsettle()
+	v.ceiling = ceiling{}
 
 	r.Volume = &v
 	rec.Replicas[index] = r

@@ -20,8 +20,8 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
-// Three members of etcd on a cluster of daemons. Each agent needs the programs etcd and etcdctl. To change the service, restart this
-// program with other flags; the members keep running meanwhile.
+// Three members of etcd on a cluster of daemons. It needs three agents with different host names and addresses, and with the programs
+// etcd and etcdctl. To change the service, restart this program with other flags; the members keep running meanwhile.
 //
 // WARNING: etcd has no TLS and no authentication here. Everybody who can reach the agents' addresses can read and change its data.
 func Example_etcd() {

@@ -40,6 +40,7 @@ func (s *Scheduler) pass() {
 func (s *Scheduler) decide(answers []*answer) {
 	for _, r := range s.record.Replicas {
 		s.review(r)
+		s.settle(r)
 	}
 	s.dropSurplus()
 	s.retireFounders()

@@ -34,10 +34,13 @@ func checkDatabases(t *testing.T, rules offer.Rules, seed uint64) {
 		addBacklog(c, rules)
 		random := rand.New(rand.NewPCG(seed, 0))
 
-		logs := clustered(2)
+		// An adopted volume counts for its rack only once it is offered, so only the limit per host is strict.
+		data, logs := clustered(3), clustered(2)
+		data.MaxPer = map[string]int{"hostname": 1, "rack": 3}
+		logs.MaxPer = data.MaxPer
 		logs.Name = "logs"
 		logs.Needs = resource.MustParse("cpus:1;mem:1024")
-		db, log, servers := observe(c, clustered(3)), observe(c, logs), observe(c, web(2))
+		db, log, servers := observe(c, data), observe(c, logs), observe(c, web(2))
 
 		db.planResizes(random, "cpus:2;mem:2500", "cpus:1.5;mem:1500")
 		log.planResizes(random, "cpus:64;mem:1024", "cpus:2;mem:512")

@@ -8,8 +8,9 @@ import (
 // A replica with a volume can change its cpus and mem. Its reservation grows while the old task runs, so a busy or small machine pauses
 // the rollout, and stops nothing. It shrinks only when the new task is steady, so a rollback needs no free resources.
 //
-// Only offers count as proof, because the result of an operation can get lost. An offer may lack a part that another framework of the
-// role holds, so the scheduler may reserve too much. It therefore watches a changed reservation until it has long had no spare part.
+// The size comes from offers, because the result of an operation may stay unknown. But an offer lacks what another framework of the
+// role holds, so the scheduler may reserve too much. A changed reservation is therefore unsettled until its task provably uses all of
+// it: by the scheduler's own account, or because offers have long had no spare part.
 
 func isResizable(name string) bool { return name == "cpus" || name == "mem" }
 
@@ -25,14 +26,18 @@ func (v *volume) lacks(unit resource.Quantities) resource.Quantities {
 	return missing.Filter(func(name string, _ resource.Scalar) bool { return isResizable(name) })
 }
 
+// isGrowing reports whether a growth is unconfirmed. Offers show it before the agent has stored it.
+func (v *volume) isGrowing() bool { return v.Stage == created && v.Operation != "" }
+
 // mustGrow reports whether the reservation of r is too small for the current version.
 func (s *Scheduler) mustGrow(r *replica) bool {
 	if r.Volume == nil || r.Volume.Stage != created || s.isSurplus(r) {
 		return false
 	}
 
+	v := r.Volume
 	unit := s.current().unit
-	return !r.Volume.Reserved.Contains(unit) && !r.Volume.lacks(unit).IsEmpty()
+	return !v.Reserved.Contains(unit) && (v.isGrowing() || !v.lacks(unit).IsEmpty())
 }
 
 // mayShrink reports whether the reservation of r may have a spare part that no task will need.
@@ -73,6 +78,7 @@ func (s *Scheduler) resizeReservations(homes map[*replica]*answer) {
 		a := homes[r]
 		switch {
 		case a == nil:
+		case r.Volume.isGrowing():
 		case s.mustGrow(r):
 			s.grow(r, a)
 		case s.mayShrink(r):
@@ -98,7 +104,8 @@ func (s *Scheduler) grow(r *replica, a *answer) {
 	}
 
 	v.unsettle()
-	s.request(a, r.index, msg.Reserve(reserved))
+	v.ceiling.raise(missing)
+	v.Operation = s.request(a, r.index, msg.Reserve(reserved))
 	a.left = a.left.SubSaturating(found)
 }
 
@@ -119,7 +126,8 @@ func (s *Scheduler) shrink(r *replica, a *answer) {
 
 	v.unsettle()
 	if s.clock.every(repeatInterval, &v.nextRelease) {
-		s.request(a, r.index, msg.Unreserve(spare))
+		v.ceiling.release = s.request(a, r.index, msg.Unreserve(spare))
+		v.ceiling.released = spare.Quantities()
 		a.left = a.left.SubSaturating(spare)
 	}
 }
@@ -138,8 +146,56 @@ func (v *volume) occupy(own resource.Resources, unit resource.Quantities) resour
 }
 
 func (v *volume) unsettle() {
+	if !v.Unsettled {
+		v.ceiling = ceiling{amount: v.Reserved}
+	}
+
 	v.Unsettled = true
 	v.absence = absence{}
+}
+
+// resizeEnded notes the result of an operation on the reservation of v.
+func (v *volume) resizeEnded(status msg.OperationStatus) {
+	v.ceiling.lower(status)
+	if status.Operation != v.Operation {
+		return
+	}
+
+	v.Operation = ""
+	if status.State != msg.OperationFinished {
+		v.spare = resource.Quantities{}
+	}
+}
+
+// settle ends a resize at once if nothing can be spare. That is the usual case.
+func (s *Scheduler) settle(r *replica) {
+	v := r.Volume
+	if s.mayShrink(r) && v.ceiling.isKnown() && v.Reserved.Contains(v.ceiling.amount) {
+		v.Unsettled = false
+	}
+}
+
+// ceiling is an upper bound of an unsettled reservation. It is unknown after an adoption, or a restart of the program.
+type ceiling struct {
+	amount   resource.Quantities
+	release  msg.OperationID // the latest one
+	released resource.Quantities
+}
+
+func (c *ceiling) isKnown() bool { return !c.amount.IsEmpty() }
+
+// raise counts a growth, whether it succeeds or not.
+func (c *ceiling) raise(by resource.Quantities) {
+	if c.isKnown() {
+		c.amount = c.amount.Add(by)
+	}
+}
+
+// lower counts a release that has succeeded.
+func (c *ceiling) lower(status msg.OperationStatus) {
+	if status.Operation == c.release && status.State == msg.OperationFinished {
+		*c = ceiling{amount: c.amount.Sub(c.released)}
+	}
 }
 
 // resizablePart returns the cpus and mem of r, up to these amounts.

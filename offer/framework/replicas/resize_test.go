@@ -1,6 +1,8 @@
 package replicas_test
 
 import (
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -52,6 +54,50 @@ func TestResizeOnAFullCluster(t *testing.T) {
 		c.Advance(5 * time.Minute)
 		require.Empty(t, p.offered, "it still watches its reservations")
 	})
+}
+
+func TestUndisturbedResizeEndsWithItsRollout(t *testing.T) {
+	c := offertest.New(t, site(v2, "a1 b1")...)
+	p := start(c, database(2))
+	p.awaitReady(t, time.Minute)
+
+	c.Always(func() error {
+		if why := p.replica(0).Why; strings.Contains(why, "Abandon") {
+			return errors.New(why)
+		}
+		return nil
+	})
+
+	for _, needs := range []string{"cpus:2;mem:3000", "cpus:3;mem:512", "cpus:1;mem:64"} {
+		p.resize(needs, needs)
+		p.awaitReady(t, time.Minute)
+		requireSize(t, p, needs)
+
+		p.offered = nil
+		c.Advance(2 * time.Minute)
+		require.Empty(t, p.offered)
+	}
+
+	p.scale(0)
+	require.NoError(t, p.Abandon(p.replica(1).Volume))
+	p.await(t, 10*time.Second, func() bool { return p.Status().Abandoned == nil })
+}
+
+func TestTaskRunsUntilItsAgentHasStoredTheGrowth(t *testing.T) {
+	c := offertest.New(t, site(v2, "a1")...)
+	p := start(c, database(1))
+	p.awaitReady(t, time.Minute)
+
+	resume := c.Stall("a1", "master")
+	p.resize("v2", "cpus:2;mem:2000")
+	c.Advance(5 * time.Second)
+	p.restart()
+	c.Advance(5 * time.Second)
+	require.Equal(t, replicas.Running, p.replica(0).State)
+
+	resume()
+	p.awaitReady(t, 10*time.Second)
+	requireSize(t, p, "cpus:2;mem:2000")
 }
 
 func TestImpossibleSizeStopsNothing(t *testing.T) {

@@ -164,7 +164,7 @@ func (s *Scheduler) reconcile() {
 				tasks = append(tasks, msg.TaskRef{Task: t.ID, Agent: t.Agent})
 			}
 		}
-		if v := r.Volume; v != nil && v.Stage == requested {
+		if v := r.Volume; v != nil && v.Operation != "" {
 			operations = append(operations, msg.OperationRef{Operation: v.Operation, Agent: v.Agent})
 		}
 	}

@@ -35,7 +35,7 @@ type volume struct {
 	ID string `json:"id"`
 	place
 	Stage     stage           `json:"stage"`
-	Operation msg.OperationID `json:"operation,omitempty"` // while it is requested
+	Operation msg.OperationID `json:"operation,omitempty"` // while it is requested, or its reservation grows
 
 	Ports      []int          `json:"ports,omitempty"`    // the picked ones, as far as they are known
 	Executor   msg.ExecutorID `json:"executor,omitempty"` // of its latest task
@@ -49,7 +49,8 @@ type volume struct {
 	sighting       sighting
 
 	spare                   resource.Quantities // reserved beyond Reserved, as far as offers have shown
-	absence                 absence             // of a spare part
+	ceiling                 ceiling
+	absence                 absence // of a spare part
 	nextGrowth, nextRelease offer.Time
 }
 
@@ -255,8 +256,12 @@ func (s *Scheduler) OperationUpdate(_ framework.Driver, status msg.OperationStat
 		s.releaseEnded(status)
 
 		r := s.record.replicaOf(string(status.Operation))
-		if r != nil && r.Volume != nil && r.Volume.Stage == requested {
+		switch {
+		case r == nil || r.Volume == nil:
+		case r.Volume.Stage == requested:
 			s.creationEnded(r, status)
+		default:
+			r.Volume.resizeEnded(status)
 		}
 	})
 }

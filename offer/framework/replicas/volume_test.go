@@ -91,6 +91,19 @@ func TestOnlyAbandonGivesAnEmptyVolume(t *testing.T) {
 	require.ErrorContains(t, p.Abandon(fresh.Volume), "has ended")
 }
 
+func TestWhyNamesAbandonWhileTheMachineIsDown(t *testing.T) {
+	underBothRules(t, func(t *testing.T, rules offer.Rules) {
+		for _, stop := range []func(*offertest.Cluster, msg.Node){(*offertest.Cluster).StopAgent, (*offertest.Cluster).KillAgent} {
+			p := start(offertest.New(t, site(rules, "a1 b1")...), database(1))
+			p.awaitReady(t, time.Minute)
+
+			stop(p.c, msg.Node(p.replica(0).Host))
+			p.c.Advance(20 * time.Minute)
+			require.Contains(t, p.replica(0).Why, "if that disk is lost for good, call Abandon")
+		}
+	})
+}
+
 func TestAbandonedVolumeIsReleasedMuchLater(t *testing.T) {
 	underBothRules(t, func(t *testing.T, rules offer.Rules) {
 		c := offertest.New(t, site(rules, "a1 b1 c1")...)

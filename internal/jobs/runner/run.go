@@ -37,7 +37,7 @@ type Run struct {
 	LeaveFor time.Duration
 	// Endless says that the commands start again and again, as those of a service do.
 	Endless bool
-	// AwaitsVolumes says that a command waits, and does not fail, if its agent cannot link its volume.
+	// AwaitsVolumes says that a command waits, and does not fail, while the disk of its volume is missing.
 	AwaitsVolumes bool
 
 	// These fields continue the work of an earlier scheduler.

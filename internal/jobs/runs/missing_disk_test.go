@@ -3,6 +3,7 @@ package runs
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -100,6 +101,18 @@ func TestKillEndsTheWaitForADisk(t *testing.T) {
 	w.Advance(time.Minute)
 	require.Equal(t, Killed, w.report("ann", id).State)
 	require.Zero(t, w.starts)
+}
+
+// No disk cures a container path that is too long for a file name.
+func TestOtherLinkErrorsDoNotWait(t *testing.T) {
+	w := newDiskWorld(t)
+	w.volume = w.addVolumesAt("other", strings.Repeat("x", 300))
+	id := w.submitWithVolume(Options{})
+
+	w.Advance(10 * time.Second)
+	report := w.report("ann", id)
+	require.Equal(t, Failed, report.State)
+	require.Contains(t, report.Lines[0], "linking a volume failed")
 }
 
 func TestWaitForADiskEndsAfterADay(t *testing.T) {

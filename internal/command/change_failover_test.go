@@ -200,6 +200,27 @@ func TestRefusalBehindAStandbyStaysARefusal(t *testing.T) {
 	}
 }
 
+// A master without a leader has not looked at the first attempt.
+func TestRefusalAfterAnElectionStaysARefusal(t *testing.T) {
+	t.Parallel()
+
+	p := newFailoverPair(t)
+	p.refuse(func(msg.OperatorCall) error { return master.ErrUnauthorized })
+	standby := p.servers[1].URL
+
+	p.electing.Store(true)
+	client := mesosv1.Client{URL: standby}
+	_, err := client.Ask(t.Context(), msg.TeardownFramework{Framework: "f"})
+	require.ErrorIs(t, err, mesosv1.ErrRefused)
+	require.NotErrorIs(t, err, master.ErrUnconfirmed)
+
+	p.electing.Store(true)
+	status, told := runAt(standby, "weight new 2")
+	require.Equal(t, cli.ExitFail, status)
+	require.Contains(t, told, "the master answers 403")
+	require.NotContains(t, told, "not known")
+}
+
 // If the access lists hide a quota, its absence from the list does not mean that it is removed.
 func TestHiddenQuotaDoesNotCountAsRemoved(t *testing.T) {
 	p := newFailoverPair(t)

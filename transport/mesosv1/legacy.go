@@ -148,7 +148,7 @@ func (s *Server) legacyWrite(w http.ResponseWriter, l *legacyRequest, read func(
 // loop.
 func (s *Server) redirect(w http.ResponseWriter, r *http.Request) {
 	if !s.isLeading() {
-		s.sendToLeader(w, "")
+		s.sendToLeader(w, "", "")
 		return
 	}
 	w.Header().Set("Location", "//"+s.address(r).String())

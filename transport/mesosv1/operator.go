@@ -114,9 +114,15 @@ func isRefusedIfRepeated(call msg.OperatorCall) bool {
 
 // answerOperatorError answers a call of type kind that the master refused.
 func (s *Server) answerOperatorError(w http.ResponseWriter, r *http.Request, kind string, err error) {
-	if r.Context().Err() != nil || !errors.Is(err, master.ErrUnconfirmed) && !s.leads(w, r) {
-		return // the client has gone, or was redirected to another master
+	if r.Context().Err() != nil {
+		return // the client has gone
 	}
+
+	if !errors.Is(err, master.ErrUnconfirmed) && !s.isLeading() {
+		s.sendToLeader(w, r.URL.RequestURI(), "") // the call may have taken effect
+		return
+	}
+
 	answerError(w, refuse(operatorStatus(kind, err), "%v", err))
 }
 

@@ -70,7 +70,8 @@ func mayHaveTakenEffect(err error, sent bool) bool {
 
 	// A master that has lost its lead answers with the same status, and the API of Mesos has no code for the cause.
 	if refused.Code == http.StatusServiceUnavailable {
-		return !strings.Contains(refused.Text, master.ErrBusy.Error()) && !strings.Contains(refused.Text, master.ErrFull.Error())
+		says := func(text string) bool { return strings.Contains(refused.Text, text) }
+		return !says(noEffect) && !says(master.ErrBusy.Error()) && !says(master.ErrFull.Error())
 	}
 	return refused.Code >= 500 && refused.Code != http.StatusNotImplemented
 }

@@ -167,22 +167,25 @@ func (s *Server) leader() string {
 	return ""
 }
 
-// leads reports whether this master leads. If not, it answers the request.
+// noEffect ends the 503 for a request that a master has not looked at. One that loses its lead during a change sends the same status.
+const noEffect = " The request has had no effect."
+
+// leads reports whether this master leads. If not, it answers the request, which must not have had an effect.
 func (s *Server) leads(w http.ResponseWriter, r *http.Request) bool {
 	if s.isLeading() {
 		return true
 	}
-	s.sendToLeader(w, r.URL.RequestURI())
+	s.sendToLeader(w, r.URL.RequestURI(), noEffect)
 	return false
 }
 
-// sendToLeader redirects the client to the same path at the leading master.
-func (s *Server) sendToLeader(w http.ResponseWriter, place string) {
+// sendToLeader redirects the client to the same path at the leading master. If none is known, it adds note to its refusal.
+func (s *Server) sendToLeader(w http.ResponseWriter, place, note string) {
 	if leader := s.leader(); leader != "" {
 		w.Header().Set("Location", "//"+leader+place)
 		w.WriteHeader(http.StatusTemporaryRedirect)
 		return
 	}
 	w.Header().Set("Retry-After", "1")
-	http.Error(w, "This master does not lead yet, and knows no other leader. Try again soon.", http.StatusServiceUnavailable)
+	http.Error(w, "This master does not lead yet, and knows no other leader. Try again soon."+note, http.StatusServiceUnavailable)
 }

@@ -170,17 +170,23 @@ func (w *workload) timeFor(jobs int) time.Duration {
 
 func duration(seconds float64) time.Duration { return time.Duration(seconds * float64(time.Second)) }
 
-var zeroField = regexp.MustCompile(`^\w+:(0|false)?$`)
-
 // String describes w for somebody who looks into a loss.
 func (w *workload) String() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%d agents with %d CPUs each, and %d slots", w.agents, w.cpus, w.slots)
+	cluster := *w
+	cluster.tenants = nil
+	lines := []string{nonZeroFields(cluster)}
 
 	shares := w.fairShares()
 	for _, t := range w.tenants {
-		fields := slices.DeleteFunc(strings.Fields(fmt.Sprintf("%+v", *t)), zeroField.MatchString)
-		fmt.Fprintf(&b, "\n  fair share %.1f: %s", shares[t], strings.Join(fields, " "))
+		lines = append(lines, fmt.Sprintf("  fair share %.1f: %s", shares[t], nonZeroFields(*t)))
 	}
-	return b.String()
+	return strings.Join(lines, "\n")
+}
+
+var zeroField = regexp.MustCompile(`^\w+:(0|false|\[\])?$`)
+
+func nonZeroFields(value any) string {
+	text := strings.ReplaceAll(fmt.Sprintf("%+v", value), "}", " }")
+	fields := slices.DeleteFunc(strings.Fields(text), zeroField.MatchString)
+	return strings.ReplaceAll(strings.Join(fields, " "), " }", "}")
 }

@@ -32,7 +32,11 @@ type scene struct {
 	quota           quotaKind
 	threeSizes      bool // the tasks of a tenant have 1, 4 or 2 cpus; else all have 2
 	noHints         bool // only the allocator and the master take hints
+	changing        bool // of two tenants, the first has no backlog, so the fair shares follow its demand
 }
+
+// lightPart is the first tenant's part of all new tasks if demand changes. It is below its half, so its tasks hardly wait.
+const lightPart = 0.25
 
 // A quotaKind is the quota of each tenant. The zero value is none.
 type quotaKind string
@@ -52,6 +56,9 @@ func (s scene) String() string {
 	}
 	if s.noHints {
 		text += ", no hints"
+	}
+	if s.changing {
+		text += ", changing demand"
 	}
 	return text
 }
@@ -118,12 +125,23 @@ func (w *work) isFull() bool {
 	return w.used == w.capacity()
 }
 
-// fill lets each tenant ask for a quarter more than it is due.
+// firstDemand returns the cpus that a tenant asks for at first: a quarter more than it is due, unless demand changes.
+func (s scene) firstDemand(tenant int) int {
+	_, _, due := s.bounds()
+	switch {
+	case !s.changing:
+		return due + due/4
+	case tenant == 0:
+		return int(lightPart * float64(s.capacity()))
+	default:
+		return s.capacity()
+	}
+}
+
 func (w *work) fill() (rate float64) {
-	_, _, due := w.bounds()
 	return w.measure(func() {
 		for i := range w.tenants {
-			w.engine.submit(i, (due+due/4)/w.cpus(i)+1)
+			w.engine.submit(i, w.firstDemand(i)/w.cpus(i)+1)
 		}
 		w.engine.run(0)
 	})
@@ -135,20 +153,35 @@ func (w *work) churn(together int, life, budget time.Duration) (rate float64) {
 	return w.measure(func() {
 		for end := processorTime() + budget; processorTime() < end && len(w.running) >= together; {
 			for range together {
-				w.replace(random.IntN(len(w.running)))
+				w.replace(random)
 			}
 			w.engine.run(step)
 		}
 	})
 }
 
-func (w *work) replace(at int) {
+// replace ends a random task, and submits another.
+func (w *work) replace(random *rand.Rand) {
+	at := random.IntN(len(w.running))
 	t, last := w.running[at], len(w.running)-1
 	w.running[at], w.running = w.running[last], w.running[:last]
 	w.held[t.tenant] -= w.cpus(t.tenant)
 	w.used -= w.cpus(t.tenant)
-	w.engine.submit(t.tenant, 1)
+
+	w.engine.submit(w.nextTenant(t, random), 1)
 	w.engine.end(t)
+}
+
+// nextTenant returns who submits the task that replaces an ended one.
+func (s scene) nextTenant(ended task, random *rand.Rand) int {
+	switch {
+	case !s.changing:
+		return ended.tenant
+	case random.Float64() < lightPart:
+		return 0
+	default:
+		return 1
+	}
 }
 
 // measure returns the placements of a phase for each second of processor time.

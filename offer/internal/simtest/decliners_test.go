@@ -16,7 +16,8 @@ func TestManyDecliningFrameworksIdleLittle(t *testing.T) {
 		for _, count := range []int{6, 30}[:long.Or(t, 2, 1)] {
 			rules := offer.DefaultRules(offer.V2)
 			rules.Interval = 0
-			w, agents, span := newWorld(t, offer.Config{Rules: rules}), long.Or(t, 4, 1), 2*time.Hour
+			w, agents := newWorld(t, offer.Config{Rules: rules}), long.Or(t, 4, 1)
+			span := time.Duration(long.Or(t, 4, 2)) * time.Hour // in two hours, 30 frameworks can reach the bound by chance
 			for range agents {
 				w.agent("cpus:8;mem:32768")
 			}

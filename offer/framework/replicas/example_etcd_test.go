@@ -20,8 +20,11 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
-// Three members of etcd on a cluster of daemons. It needs three agents with different host names and addresses, and with the programs
-// etcd and etcdctl. To change the service, restart this program with other flags; the members keep running meanwhile.
+// Three members of etcd on a cluster of daemons. To change the service, restart this program with other flags; the members keep running
+// meanwhile.
+//
+// It needs three agents with etcd and etcdctl, and with different host names and addresses. So "proffer local" does not do. On one Linux
+// machine, start each agent with flags such as "--hostname 127.0.0.2 --listen 127.0.0.2:5051".
 //
 // WARNING: etcd has no TLS and no authentication here. Everybody who can reach the agents' addresses can read and change its data.
 func Example_etcd() {
@@ -131,7 +134,7 @@ if [ "$JOINS" = true ] && [ ! -d data/etcd/member/wal ]; then
 	state=existing
 fi
 
-# Listen only on the address of the agent.
+# Listen only on the address of the agent, which it passes to each command.
 ip=$MESOS_CONTAINER_IP
 case $ip in *:*) ip=[$ip] ;; esac
 

@@ -89,6 +89,12 @@ func TestFirstProgramsRunAsPrinted(t *testing.T) {
 
 			printed, logged := runProgram(t, code)
 			require.Equal(t, prints, printed)
+
+			if page == "docs/replicas.md" { // a missing state file may be a lost one, so it is always logged
+				var first string
+				first, logged, _ = strings.Cut(logged, "\n")
+				require.Contains(t, first, "a new service starts")
+			}
 			require.Empty(t, logged, "a healthy program logs nothing")
 		})
 	}

@@ -1,6 +1,7 @@
 package replicas_test
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"math/rand/v2"
@@ -133,6 +134,9 @@ func (o *observer) restore() {
 	clear(o.upgrading)
 	for _, l := range o.launches {
 		l.excused = true
+		if !bytes.Contains(o.saved, []byte(l.ID)) { // a stray cannot count for MaxPer until the master reports it
+			l.wasLost = true
+		}
 	}
 }
 

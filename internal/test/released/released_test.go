@@ -30,7 +30,7 @@
 // testdata/43c7a708 was written by that commit, from a program with package proffer: tapes; the directory of its server; that of a worker
 // that was killed during a job; and that of a worker that finished a job, and stopped, after the server had stopped.
 //
-// testdata/fc389331, testdata/bc11ffe3 and testdata/3f4e9d6f have tapes that these commits wrote, from programs with package proffer.
+// testdata/fc389331, bc11ffe3, 3f4e9d6f and 6d8f5c36 have tapes that these commits wrote, from programs with package proffer.
 // testdata/3f4e9d6f also has a registry and a checkpoint of an agent with half a GPU.
 package released_test
 

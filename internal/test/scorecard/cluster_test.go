@@ -37,7 +37,13 @@ func startCluster(r *run, cfg queue.Config) (scheduler, error) {
 		}
 
 		f := &ownFramework{run: r, tenant: t}
-		f.driver = r.AddScheduler(msg.FrameworkInfo{Name: t.name, Roles: []role.Name{t.role()}}, f)
+		info := msg.FrameworkInfo{Name: t.name, Roles: []role.Name{t.role()}}
+		if t.framework == stateful {
+			info.Principal = t.name
+			f.volumes = []framework.Volume{{ID: "data", MiB: 100}}
+		}
+
+		f.driver = r.AddScheduler(info, f)
 		e.own[t] = f
 	}
 
@@ -58,7 +64,9 @@ func startCluster(r *run, cfg queue.Config) (scheduler, error) {
 }
 
 func (e *onCluster) addAgent(name string, total resource.Resources, attributes resource.Attributes) {
-	open := func(host.StartInfo) framework.Executor { return executor{run: e.run, tasks: map[msg.TaskID]*job{}} }
+	open := func(host.StartInfo) framework.Executor {
+		return executor{run: e.run, agent: name, tasks: map[msg.TaskID]*job{}}
+	}
 	info := msg.AgentInfo{Resources: total, Attributes: attributes}
 	e.run.AddAgent(msg.Node(name), info, host.Executors{"plain": open, "sized": open})
 }
@@ -90,6 +98,7 @@ func (j *job) task() msg.TaskInfo {
 type executor struct {
 	framework.NopExecutor
 	run   *run
+	agent string
 	tasks map[msg.TaskID]*job
 }
 
@@ -100,13 +109,14 @@ func (e executor) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 	}
 
 	e.tasks[t.ID] = j
+	j.tally.agents[e.agent] = true
 	e.run.check(d.SendStatus(msg.TaskStatus{Task: t.ID, State: msg.TaskRunning}))
 	e.run.After(j.lasts, func() { e.end(d, t.ID, msg.TaskFinished) })
 }
 
 func (e executor) KillTask(d framework.ExecutorDriver, id msg.TaskID, _ msg.KillPolicy) {
 	if j := e.tasks[id]; j != nil && j.running {
-		e.run.wait(j)
+		e.run.preempt(j)
 	}
 	e.end(d, id, msg.TaskKilled)
 }
@@ -127,6 +137,7 @@ type ownFramework struct {
 	tenant  *tenant
 	driver  framework.Driver
 	waiting []*job
+	volumes []framework.Volume // of each task
 }
 
 func (f *ownFramework) submit(j *job) {
@@ -138,7 +149,7 @@ func (f *ownFramework) submit(j *job) {
 }
 
 func (f *ownFramework) hint() {
-	if f.tenant.framework == unhinted {
+	if f.tenant.framework == unhinted || f.tenant.framework == stateful {
 		return
 	}
 
@@ -156,8 +167,11 @@ func (f *ownFramework) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 
 	for _, o := range offers {
 		plan := framework.Plan(d, o)
-		for len(f.waiting) > 0 && plan.Launch(f.nextTask()) {
+		for len(f.waiting) > 0 && plan.Launch(f.nextTask(), f.volumes...) {
 			f.waiting = f.waiting[1:]
+			for i := range f.volumes {
+				f.volumes[i].MiB = 0 // so no other agent gets one
+			}
 		}
 		f.run.check(plan.Answer())
 	}

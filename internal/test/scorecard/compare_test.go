@@ -22,6 +22,10 @@ func (f figure) harm(value int) float64 {
 		return -float64(value) / 10
 	case "service": // what exceeds the fair share may go to others
 		return -float64(min(value, 100)) / 15
+	case "spread":
+		return -float64(value)
+	case "wasted":
+		return math.Log2(float64(value + 2))
 	case "jobs":
 		return -math.Log(float64(value+floor)) / math.Log(1.3)
 	default: // waits and declines

@@ -20,16 +20,19 @@
 //	jobs         throughput
 //	slots        percent of the semaphore in use
 //	declines     offers to frameworks that decline all
+//	wasted       preempted jobs that started again before an urgent job did
 //	service:T    percent of its weighted max-min share that tenant T gets; with indivisible jobs, 100 may be out of reach
-//	wait:TN      the longest time, in seconds, in which stream N had waiting jobs and none started
+//	wait:TN      the longest time, in seconds, in which stream N had waiting jobs and none started; for a service that crashes, its outage
+//	spread:T     the number of agents that run the replicas of tenant T
 //
 // The scorecard ignores losses below 5 points of utilization or 15 of a share, and waits that do not grow by their own length plus 20 s.
-// It measures no CPU time, and has no faults, GPUs, lending, or clusters above 50 agents.
+// It measures no CPU time, and has no lost agents, GPUs, lending, or clusters above 50 agents.
 //
 // The files, without their suffix _test.go:
 //
 //	scorecard  the long test
 //	families   the workloads: add new ones here, and run -update
+//	scenes     families that replace the base workload by one particular situation
 //	workload   what a workload consists of, and its fair shares
 //	play       the callers of a workload, and what is measured
 //	queue      the job queue as an engine

@@ -39,6 +39,15 @@ var families = []family{
 	{name: "role-trees", onQueue: 6, onCluster: 3, change: formTeams},
 	{name: "racks", onQueue: 6, onCluster: 3, change: tieToRacks},
 	{name: "many-agents", onQueue: 4, onCluster: 3, change: onManyAgents, stretch: 5},
+	{name: "long-wide", onQueue: 6, change: longWideJobs},
+	{name: "urgent-beside-light", onQueue: 6, change: urgentBesideLight},
+	{name: "mixed-semaphore", onQueue: 4, onCluster: 1, change: semaphoreOnMixedAgents},
+	{name: "contested-preemption", onCluster: 3, change: preemptBesideBacklog},
+	{name: "hopeless-preemption", onCluster: 2, change: preemptBesideServer},
+	{name: "replicas", onCluster: 4, change: fewReplicas},
+	{name: "crashes", onCluster: 5, change: crashingService},
+	{name: "volumes", onCluster: 2, change: crashingDatabase},
+	{name: "old-server", onCluster: 2, change: besideOwnServer},
 }
 
 // An entry is one line of the scorecard: a workload on an engine.
@@ -193,7 +202,7 @@ func besideExecutors(w *workload, d dice) {
 }
 
 func besideService(w *workload, d dice) {
-	besideLight(w, d, stream{callers: d.pick(3, 6, 10), cpus: 1, takes: 1e6, isService: true})
+	besideLight(w, d, stream{callers: d.pick(3, 6, 10), cpus: 1, takes: forever, isService: true})
 }
 
 // besideLight lets a light stream settle on an idle cluster, before large jobs arrive.

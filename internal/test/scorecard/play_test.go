@@ -2,7 +2,6 @@ package scorecard
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
@@ -42,6 +41,8 @@ type run struct {
 	jobs            map[queue.JobID]*job
 	tallies         []*tally
 	declines        int
+	wasted          int // preemptions
+	urgentStarts    int // of jobs with a priority
 }
 
 // A tally measures one stream.
@@ -51,9 +52,10 @@ type tally struct {
 	pattern     queue.Job
 	dice        dice
 	waiting     int
-	since       offer.Time    // the last start, or since when jobs wait
-	ran         time.Duration // without preempted attempts
-	longestWait time.Duration // with waiting jobs and no start
+	since       offer.Time      // the last start, or since when jobs wait
+	ran         time.Duration   // without preempted attempts
+	longestWait time.Duration   // with waiting jobs and no start
+	agents      map[string]bool // on which its jobs have run; only on a cluster
 }
 
 type job struct {
@@ -62,6 +64,9 @@ type job struct {
 	lasts   time.Duration
 	counted time.Duration // what its last attempt has added to tally.ran
 	running bool
+
+	wasPreempted bool
+	urgentStarts int // those of the run, at its last preemption
 }
 
 // play runs the workload of e with one set of run times.
@@ -141,8 +146,21 @@ func (r *run) addAgents() {
 			r.check(err)
 		}
 
-		r.scheduler.addAgent(fmt.Sprint("w", i), resources(r.cpus, gibPerCPU*r.cpus), attributes)
+		r.scheduler.addAgent(fmt.Sprint("w", i), r.resourcesOf(i), attributes)
 	}
+}
+
+func (w *workload) resourcesOf(agent int) resource.Resources {
+	cpus := w.cpus
+	if agent < w.smallAgents {
+		cpus--
+	}
+
+	total := resources(cpus, gibPerCPU*cpus)
+	if w.has(stateful) {
+		total = total.Add(resource.MustParse("disk:1000"))
+	}
+	return total
 }
 
 func rackName(number int) string { return fmt.Sprint("r", number) }
@@ -152,6 +170,7 @@ func (r *run) startCallers(seed uint64) {
 	for _, t := range r.tenants {
 		for _, s := range t.streams {
 			measured := &tally{stream: s, tenant: t, pattern: r.describe(t, s), dice: newDice(seed, uint64(len(r.tallies)))}
+			measured.agents = map[string]bool{}
 			r.tallies = append(r.tallies, measured)
 
 			for range s.callers {
@@ -201,7 +220,20 @@ func (r *run) wait(j *job) {
 	j.running = false
 }
 
+func (r *run) preempt(j *job) {
+	j.wasPreempted = true
+	j.urgentStarts = r.urgentStarts
+	r.wait(j)
+}
+
 func (r *run) start(j *job) {
+	if j.wasPreempted && j.urgentStarts == r.urgentStarts {
+		r.wasted++
+	}
+	if j.Priority > 0 {
+		r.urgentStarts++
+	}
+
 	j.counted = min(j.lasts, r.until.Sub(r.Now()))
 	j.running = true
 
@@ -212,8 +244,9 @@ func (r *run) start(j *job) {
 }
 
 func (r *run) end(j *job) {
-	s := j.tally
-	r.After(s.dice.around(s.pause), func() { r.call(s) })
+	if s := j.tally; !s.isOnce {
+		r.After(s.dice.around(s.pause), func() { r.call(s) })
+	}
 }
 
 func (s *tally) endWait(now offer.Time) {
@@ -244,8 +277,11 @@ func (r *run) record(to *row) {
 	if r.slots > 0 {
 		to.add("slots", 100*slots/float64(r.slots))
 	}
-	if slices.ContainsFunc(r.tenants, func(t *tenant) bool { return t.framework == decliner }) {
+	if r.has(decliner) {
 		to.add("declines", float64(r.declines))
+	}
+	if r.countsWaste {
+		to.add("wasted", float64(r.wasted))
 	}
 
 	shares := r.fairShares()
@@ -254,5 +290,8 @@ func (r *run) record(to *row) {
 	}
 	for i, s := range r.tallies {
 		to.add(fmt.Sprintf("wait:%s%d", s.tenant.name, i), s.longestWait.Seconds())
+		if s.isService && s.takes == forever {
+			to.add("spread:"+s.tenant.name, float64(len(s.agents)))
+		}
 	}
 }

@@ -56,7 +56,7 @@ func (e *onQueue) poll() {
 	}
 
 	for _, s := range out.Stop {
-		r.wait(r.jobs[s.Job])
+		r.preempt(r.jobs[s.Job])
 		r.check(e.queue.Requeue(r.Now(), s.Job))
 	}
 

@@ -32,6 +32,9 @@ func TestOnlyClearChangesCount(t *testing.T) {
 		{"a surplus above the share", "service:a=180,180,180", "service:a=100,100,100", ""},
 		{"a short wait", "wait:a0=1,1,1", "wait:a0=15,15,15", ""},
 		{"a long wait", "wait:a0=30,30,30", "wait:a0=80,80,80", "wait:a0 30 → 80"},
+		{"an agent less", "spread:a=3,3,3", "spread:a=2,2,2", "spread:a 3 → 2"},
+		{"one wasted preemption", "wasted=0,0,0", "wasted=1,1,1", ""},
+		{"wasted preemptions", "wasted=2,2,2", "wasted=6,6,6", "wasted 2 → 6"},
 		{"declines", "declines=50,50,50", "declines=500,500,500", "declines 50 → 500"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -12,15 +12,21 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-const gibPerCPU = 4 // on each agent
+const (
+	gibPerCPU = 4   // on each agent
+	forever   = 1e6 // seconds; no workload lasts half as long
+)
 
 // A workload is a cluster of equal agents, and its tenants.
 type workload struct {
 	agents, cpus int
+	smallAgents  int // so many of the first agents have one CPU less
 	racks        int // the agents are divided evenly among them; 0: none
 	lateCPUs     int // of an agent that joins after a minute
 	slots        int // of the one semaphore
+	lasts        int // seconds; 0: as long as the engine's number of jobs takes
 	hasEstimates bool
+	countsWaste  bool // only for one agent, because elsewhere a victim may rightly restart at once
 	reclaim      queue.Reclaim
 	tenants      []*tenant
 }
@@ -35,13 +41,14 @@ type tenant struct {
 	streams          []stream
 }
 
-// A frameworkKind says which scheduler launches a tenant's jobs on a cluster. All but viaBatch serve only one stream.
+// A frameworkKind says which scheduler launches a tenant's jobs on a cluster. All but viaBatch serve only one size of jobs.
 type frameworkKind string
 
 const (
 	viaBatch frameworkKind = ""
 	hinted   frameworkKind = "hinted"
 	unhinted frameworkKind = "unhinted"
+	stateful frameworkKind = "stateful" // unhinted, and each task needs the volume that the first has created
 	decliner frameworkKind = "decliner" // sends hints, but declines every offer with a zero filter
 )
 
@@ -54,6 +61,7 @@ type stream struct {
 	executorGiB          int
 	begins, takes, pause float64
 	needsSlot, isService bool
+	isOnce               bool // each caller submits only one job
 }
 
 func (w *workload) add(weight int, first stream) *tenant {
@@ -72,7 +80,11 @@ func (t *tenant) role() role.Name {
 	return role.Name(t.team + "/" + t.name)
 }
 
-func (w *workload) totalCPUs() int { return w.agents*w.cpus + w.lateCPUs }
+func (w *workload) totalCPUs() int { return w.agents*w.cpus - w.smallAgents + w.lateCPUs }
+
+func (w *workload) has(kind frameworkKind) bool {
+	return slices.ContainsFunc(w.tenants, func(t *tenant) bool { return t.framework == kind })
+}
 
 // size returns the dominant resource of one member, in CPUs.
 func (s stream) size() float64 { return max(float64(s.cpus), float64(s.gib)/gibPerCPU) }
@@ -158,6 +170,10 @@ func divide(total float64, tenants []*tenant, wanted map[*tenant]float64) map[*t
 
 // timeFor returns about how long so many jobs take at fair shares, up to an hour for each 500.
 func (w *workload) timeFor(jobs int) time.Duration {
+	if w.lasts > 0 {
+		return duration(float64(w.lasts))
+	}
+
 	shares := w.fairShares()
 	perSecond := 0.0
 	for _, t := range w.tenants {

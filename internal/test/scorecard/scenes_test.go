@@ -1,0 +1,108 @@
+package scorecard
+
+import "github.com/proffer-go/proffer/offer/queue"
+
+const minute, hour = 60, 3600 // in seconds
+
+// empty leaves a cluster without tenants, which is played for so many seconds.
+func (w *workload) empty(agents, cpus, seconds int) {
+	*w = workload{agents: agents, cpus: cpus, lasts: seconds}
+}
+
+// longWideJobs lets one of several tenants with backlogs repeat a long urgent job for the whole agent.
+func longWideJobs(w *workload, d dice) {
+	w.empty(1, d.pick(4, 8), 2*hour)
+	for range d.pick(3, 3, 4) {
+		w.add(1, stream{callers: w.cpus + 4, cpus: 1, takes: d.seconds(20, 30)})
+	}
+
+	w.tenants[0].add(stream{callers: 1, priority: 9, cpus: w.cpus, takes: d.seconds(300, 600), pause: 10})
+}
+
+// urgentBesideLight has an urgent job for most of the agent behind its tenant's backlog. The only other tenant lacks nothing.
+func urgentBesideLight(w *workload, d dice) {
+	w.empty(1, 8, 2*hour)
+	heavy := w.add(1, stream{callers: 12, cpus: 1, takes: d.seconds(60, 90)})
+	heavy.add(stream{callers: 1, priority: 9, cpus: d.pick(5, 6), takes: minute, pause: 5 * minute})
+
+	w.add(1, stream{callers: d.pick(1, 1, 2), cpus: 1, takes: forever})
+}
+
+// semaphoreOnMixedAgents keeps slots for jobs that fit only on the last agents, while a backlog keeps all agents full.
+func semaphoreOnMixedAgents(w *workload, d dice) {
+	w.empty(d.pick(4, 8), d.pick(4, 8), 0)
+	w.smallAgents = w.agents * 3 / 4
+	w.slots = d.pick(2, 4)
+
+	w.add(1, stream{callers: w.totalCPUs() + 4, cpus: 1, takes: d.seconds(30, 60)})
+	w.add(1, stream{callers: 10, cpus: 1, takes: 10, needsSlot: true})
+	w.add(1, stream{callers: 10, cpus: w.cpus, begins: 5, takes: 10, needsSlot: true})
+}
+
+// preemptOnOneAgent adds a tenant with so many long jobs, and an urgent job that needs the whole agent.
+func preemptOnOneAgent(w *workload, longJobs int) {
+	w.reclaim = queue.ForPriority
+	w.countsWaste = true
+
+	t := w.add(1, stream{callers: longJobs, cpus: 1, begins: 1, takes: 2 * hour})
+	t.add(stream{callers: 1, priority: 9, cpus: w.cpus, begins: 4 * minute, takes: 10, isOnce: true})
+}
+
+// preemptBesideBacklog makes the urgent job wait for its tenant's turn, so its victims could restart meanwhile.
+func preemptBesideBacklog(w *workload, d dice) {
+	w.empty(1, d.pick(4, 8), 30*minute)
+	preemptOnOneAgent(w, w.cpus/2)
+	w.add(1, stream{callers: w.cpus, cpus: 1, begins: 5, takes: d.seconds(120, 180)})
+}
+
+// preemptBesideServer has a task of another framework that never ends, so no preemption can help.
+func preemptBesideServer(w *workload, d dice) {
+	w.empty(1, d.pick(4, 6, 8), 30*minute)
+	preemptOnOneAgent(w, w.cpus-1)
+
+	server := w.add(1, stream{callers: 1, cpus: 1, takes: forever})
+	server.framework = hinted
+}
+
+// fewReplicas has services that do not divide evenly among their agents. Large jobs arrive later, and need the other agents.
+func fewReplicas(w *workload, d dice) {
+	w.empty(d.pick(5, 6, 7, 10, 10), 8, 5*minute)
+	replicas := max(w.agents/2, 3) + 1
+
+	w.add(1, stream{callers: replicas, cpus: 1, takes: forever, isService: true})
+	w.add(1, stream{callers: 8, cpus: w.cpus, begins: 20, takes: minute})
+}
+
+// crashingService has replicas that end every few minutes, and restart after a backoff. Richer tenants have backlogs of long jobs.
+func crashingService(w *workload, d dice) {
+	w.empty(d.pick(3, 4), d.pick(4, 8), 30*minute)
+	w.add(1, stream{callers: d.pick(1, 2), cpus: w.cpus / 4, takes: 5 * minute, pause: d.seconds(1, 1, 8), isService: true})
+
+	for range d.pick(1, 1, 2) {
+		cpus := d.pick(1, 1, w.cpus/2)
+		rival := w.add(1, stream{callers: w.totalCPUs()/cpus + 4, cpus: cpus, begins: 20, takes: d.seconds(20*minute, hour)})
+		rival.framework = hinted
+	}
+}
+
+// crashingDatabase has a framework without hints, which must return to the agent of its volume beside a backlog.
+func crashingDatabase(w *workload, d dice) {
+	w.empty(3, 4, 40*minute)
+	database := w.add(1, stream{callers: 1, cpus: 2, takes: 8 * minute, pause: 10})
+	database.framework = stateful
+
+	w.add(1, stream{callers: w.totalCPUs() + 4, cpus: 1, begins: 20, takes: d.seconds(120, 180)})
+}
+
+// besideOwnServer has short jobs beside their tenant's old server, which is not declared as a service. Another tenant waits in vain for
+// the whole agent, so room is kept for as long as the short jobs seem to run.
+func besideOwnServer(w *workload, d dice) {
+	const age = hour
+	w.empty(1, d.pick(4, 8), 2*age)
+
+	web := w.add(1, stream{callers: 1, cpus: 1, takes: forever})
+	web.add(stream{callers: 1, cpus: 1, begins: age, takes: d.seconds(30, 60), pause: 5 * minute})
+	web.framework = hinted
+
+	w.add(1, stream{callers: 1, cpus: w.cpus, begins: age + 10*minute, takes: minute})
+}

@@ -22,6 +22,7 @@ func standing(o *Object, s *msg.Standing) {
 	Texts(o, "functions", &s.Functions)
 	List(o, "at_limit", &s.AtLimit, roleAtLimit)
 	Flag(o, "recovering", &s.Recovering)
+	Number(o, "awaited_agents", &s.AwaitedAgents, May)
 	Own(o, "lacking", May, len(s.Lacking) > 0, func(b []byte) error { return json.Unmarshal(b, &s.Lacking) },
 		func() ([]byte, error) { return json.Marshal(s.Lacking) })
 	Texts(o, "had_turn", &s.HadTurn)

@@ -256,15 +256,33 @@ func (s *Sorter) depth(id int32) (d int) {
 func (s *Sorter) walk(id int32, yield func(Client) bool) bool {
 	at := s.nodes[id].level
 	s.current(at)
-	on := true
-	s.levels[at].tree.Ascend(func(n *node) bool {
+
+	// SetActive inside yield changes the btree under its iterator. Then the iteration stops, and starts again behind that node.
+	var stopped *node
+	on, toggles := true, s.toggles
+	visit := func(n *node) bool {
+		if stopped != nil && !before(stopped, n) {
+			return true
+		}
+
 		if n.leaf() {
 			on = yield(n.client)
 		} else {
 			on = s.walk(n.id, yield)
 		}
+
+		if s.toggles != toggles {
+			stopped = n
+			return false
+		}
 		return on
-	})
+	}
+
+	s.levels[at].tree.Ascend(visit)
+	for on && s.toggles != toggles {
+		toggles = s.toggles
+		s.levels[at].tree.AscendGreaterOrEqual(stopped, visit)
+	}
 	return on
 }
 

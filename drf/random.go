@@ -67,10 +67,18 @@ func (s *Sorter) draw(yield func(Client) bool) {
 		at, _ := bits.Mul64(mix64(state), rest)
 		t := l.tickets[l.take(at)]
 		rest -= t.part
+		if l.stale && !s.isActive(t.client) { // yield has deactivated it
+			continue
+		}
 		if !yield(t.client) {
 			return
 		}
 	}
+}
+
+func (s *Sorter) isActive(c Client) bool {
+	id, ok := s.clients[c]
+	return ok && s.nodes[id].active
 }
 
 // deal gives every active leaf its ticket.

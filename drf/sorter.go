@@ -37,6 +37,8 @@ type Sorter struct {
 	epoch   uint64                        // counts changes of the totals; 0 before the first
 	clock   uint64                        // the last place among ties that was given out
 
+	toggles uint64 // counts the changes of clients' activity, so that walk notices them
+
 	reads  uint64 // orders read that used a weight for the first time, see look
 	unread bool   // there are weights that no order has used
 
@@ -279,8 +281,11 @@ func (s *Sorter) BeginAgent(run, agent uint64) {
 }
 
 // Ascend calls yield for each active client, in the order in which they should be served, until yield returns false. It visits the tree
-// depth first, so under [New] the clients of one subtree are adjacent. yield may call no method of s but [Sorter.Share]. Ascend allocates
-// nothing.
+// depth first, so under [New] the clients of one subtree are adjacent. Ascend allocates nothing.
+//
+// yield may call [Sorter.Share] and [Sorter.SetActive]. A client that it deactivates is not yielded afterwards; one that it activates may
+// or may not be. End the loop before any other call, such as [Sorter.Grant]: if the order changes meanwhile, clients can be skipped or
+// repeated.
 func (s *Sorter) Ascend(yield func(Client) bool) {
 	if s.unread {
 		s.reads++

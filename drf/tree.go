@@ -212,6 +212,7 @@ func (s *Sorter) setActive(id int32, on bool) {
 	}
 	n := s.mut(id)
 	n.active = on
+	s.toggles++
 	s.look(n, on)
 	s.redraw()
 	s.unsettle(id)

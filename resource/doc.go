@@ -2,9 +2,9 @@
 // text and JSON, and adds, subtracts and compares them without rounding errors.
 //
 // Begin with [Parse] or [MustParse], which read a text such as "cpus:4;mem:1024;ports:[31000-32000]" into [Resources]. [FromAmounts] builds
-// them from numbers. [Resources.Contains] tells whether a task fits, and [Resources.Sub] returns what is left. [Quantities] and [Limits]
-// are plain amounts by name, as in a quota. [Attributes] describe a machine, like node labels in Kubernetes, and are never consumed.
-// [docs/resources.md] has the syntax.
+// them from numbers. [Resources.Fit] chooses what a task takes from a machine, and [Resources.Sub] returns what is left. [Quantities] and
+// [Limits] are plain amounts by name, as in a task's need or a quota. [Attributes] describe a machine, like node labels in Kubernetes, and
+// are never consumed. [docs/resources.md] has the syntax.
 //
 // # Terms
 //
@@ -12,7 +12,7 @@
 // [Ranges] or a [Set]. The predefined names are cpus, mem, disk, gpus and ports; any other name is a custom resource.
 //
 // Most entries have no metadata. Entries are merged or subtracted only if their metadata is equal, so 2 reserved CPUs do not contain 1
-// unreserved CPU; [Resources.Find] ignores that difference. The metadata is:
+// unreserved CPU; [Resources.Fit] bridges that difference. The metadata is:
 //
 //   - Reservations. A reservation sets a resource aside for a role: a team or tenant, with a name such as "eng/web". "cpus(eng):8" is 8
 //     CPUs for eng. Reserving a part again for a sub-role refines the reservation, so an entry has a stack of reservations. The role of the

@@ -7,9 +7,12 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Find returns a part of r that covers target, whatever its reservations are, or false if r has too little. Use it to fit a task into an
-// offer: the result keeps the reservations that it has in r. All other metadata must match, including the allocation role. Ranges and sets
-// match by their members, so ports:[80-80] finds only port 80. For any port, use [Item.First].
+// Find returns a part of r that covers target, whatever its reservations are, or false if r has too little. The result keeps the
+// reservations that it has in r. All other metadata must match, including the allocation role. Ranges and sets match by their members, so
+// ports:[80-80] finds only port 80.
+//
+// To place a task, use [Resources.Fit] instead. Find does not know the task's role, so it also takes other roles' reservations. And for an
+// unreserved target it takes unreserved resources first, so the role's own reservation can idle while other roles get nothing.
 //
 // For each entry of target it first takes entries owned by the same role, then unreserved ones, then all others. Each time it follows the
 // order of [Resources.All], and skips what earlier entries have used. The cost grows with the entries of target times the entries of the

@@ -3,29 +3,30 @@ package take
 
 import (
 	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
 )
 
 // Plain reports whether any task may use e for a need of its name.
 func Plain(e resource.Resource) bool { return e.Disk == nil && !e.Revocable }
 
-// Amount returns an amount of a resource. Ports and members of sets count one each. Reserved resources come first, because other roles
-// cannot use them.
+// Amount returns an amount of a resource, as [resource.Resources.Fit] chooses it for the role of the offer. If the offer has too little,
+// it returns all that there is, and false.
 func Amount(offered resource.Resources, name string, need resource.Scalar) (got resource.Resources, ok bool) {
-	for _, reserved := range []bool{true, false} {
-		for e := range offered.Items() {
-			if need <= 0 || e.Name() != name || e.IsReserved() != reserved || !Plain(e.Resource()) {
-				continue
-			}
-			var part resource.Resources
-			if e.Kind() == resource.KindScalar {
-				part = e.Resources().ShrinkTo(resource.SumQuantities(resource.Quantity{Name: name, Amount: need}), nil)
-			} else {
-				part = e.First(uint64((need + 999) / 1000))
-			}
-			got, need = got.Add(part), need-part.Quantity(name)
+	got, ok = offered.Fit(lowestOwner(offered), resource.SumQuantities(resource.Quantity{Name: name, Amount: need}))
+	if !ok {
+		got = offered.Named(name).Filter(Plain)
+	}
+	return got, ok
+}
+
+// lowestOwner returns a role that may use all of an offer, whose reservations belong to its role and that role's ancestors.
+func lowestOwner(offered resource.Resources) (lowest role.Name) {
+	for e := range offered.Items() {
+		if len(e.Owner()) > len(lowest) {
+			lowest = e.Owner()
 		}
 	}
-	return got, need <= 0
+	return lowest
 }
 
 // Volume returns the volume with this id, mounted as at says. If at is nil, it is writable, and its path is its id.

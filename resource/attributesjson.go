@@ -30,9 +30,9 @@ func appendJSONAttribute(b []byte, a *Attribute) []byte {
 	return append(b, '}')
 }
 
-// UnmarshalJSON reads the JSON of MarshalJSON and ignores unknown keys. It rejects sets, and scalars above MaxScalar. Errors are
-// *ParseError, and leave a unchanged.
-func (a *Attributes) UnmarshalJSON(b []byte) error { return a.unmarshal(b, options{}) }
+// UnmarshalJSON reads the JSON of MarshalJSON and ignores unknown keys. It rejects sets, and scalars above MaxScalar. A string, such as
+// "rack:r1;zone:west", is read by [ParseAttributes]. Errors are *ParseError, and leave a unchanged.
+func (a *Attributes) UnmarshalJSON(b []byte) error { return unmarshalSetting(b, a, options{}) }
 
 func (a *Attributes) unmarshal(b []byte, o options) error {
 	p := newScanner(string(b))

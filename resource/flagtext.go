@@ -70,8 +70,8 @@ func (r Resources) MarshalText() ([]byte, error) {
 // error leaves r unchanged. [Attributes], [Quantities], [Limits], [Ranges] and [Set] have text forms, too.
 //
 // yaml.v2, yaml.v3, goccy/go-yaml, koanf, BurntSushi/toml and pelletier/go-toml read these texts. viper needs the option
-// viper.DecodeHook(mapstructure.TextUnmarshallerHookFunc()). sigs.k8s.io/yaml converts YAML to JSON, and so accepts only the JSON forms,
-// without units such as 2Gi.
+// viper.DecodeHook(mapstructure.TextUnmarshallerHookFunc()). encoding/json reads them from a string, and so does sigs.k8s.io/yaml, which
+// converts YAML to JSON.
 //
 // A map in place of the text, such as {cpus: 4}, is an error, except as [Limits.UnmarshalYAML] describes. viper and koanf report it as
 // "unsupported type for squash", koanf even for an empty map. But pelletier/go-toml silently drops it, unless you call its

@@ -11,8 +11,8 @@ func (q Quantities) MarshalJSON() ([]byte, error) { return appendJSONAmounts(nil
 
 // UnmarshalJSON reads the JSON of MarshalJSON, and also plain numbers instead of {"value": n}. The last of duplicate
 // names counts, and zeros are dropped. It accepts any name that a resource may have, also if the text form cannot hold
-// it. Errors are *ParseError, and leave q unchanged.
-func (q *Quantities) UnmarshalJSON(b []byte) error { return q.unmarshal(b, options{}) }
+// it. A string, such as "cpus:4;mem:8Gi", is read by [ParseQuantities]. Errors are *ParseError, and leave q unchanged.
+func (q *Quantities) UnmarshalJSON(b []byte) error { return unmarshalSetting(b, q, options{}) }
 
 func (q *Quantities) unmarshal(b []byte, o options) error {
 	qs, err := decodeAmounts(string(b), false, o)
@@ -26,8 +26,8 @@ func (q *Quantities) unmarshal(b []byte, o options) error {
 func (l Limits) MarshalJSON() ([]byte, error) { return appendJSONAmounts(nil, l.q), nil }
 
 // UnmarshalJSON reads the same JSON as for Quantities, but keeps zeros. The error wraps ErrTooSmall if a nonzero limit rounds to
-// zero.
-func (l *Limits) UnmarshalJSON(b []byte) error { return l.unmarshal(b, options{}) }
+// zero. A string, such as "cpus:4;gpus:0", is read by [ParseLimits].
+func (l *Limits) UnmarshalJSON(b []byte) error { return unmarshalSetting(b, l, options{}) }
 
 func (l *Limits) unmarshal(b []byte, o options) error {
 	qs, err := decodeAmounts(string(b), true, o)

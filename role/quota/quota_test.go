@@ -252,6 +252,24 @@ func TestConfigJSON(t *testing.T) {
 	require.Equal(t, `{"role":"x"}`, string(b))
 }
 
+// docs/resources.md §9
+func TestConfigJSONReadsWhatPeopleWrite(t *testing.T) {
+	want := config(t, "a", "cpus:1.5", "gpus:0;mem:8192")
+	for _, text := range []string{
+		`{"role":"a","guarantees":{"cpus":1.5},"limits":{"gpus":0,"mem":8192}}`,
+		`{"role":"a","guarantees":{"cpus":"1.5"},"limits":{"gpus":{"value":0},"mem":8192}}`,
+		`{"role":"a","guarantees": "cpus:1;cpus:500m" ,"limits":"gpus:0; mem:8Gi"}`,
+	} {
+		var c quota.Config
+		require.NoError(t, json.Unmarshal([]byte(text), &c), text)
+		require.Equal(t, want, c, text)
+
+		var tree quota.Tree
+		require.NoError(t, json.Unmarshal([]byte("["+text+"]"), &tree), text)
+		require.Equal(t, want.String(), tree.String())
+	}
+}
+
 // docs/roles.md §4
 func TestConfigJSONRefuses(t *testing.T) {
 	c := config(t, "keep", "cpus:1", "")
@@ -259,7 +277,7 @@ func TestConfigJSONRefuses(t *testing.T) {
 		`{"guarantees":{"cpus":{"value":1}}}`,
 		`{"role":7}`,
 		`[]`,
-		`{"role":"a","guarantees":{"cpus":1}}`,
+		`{"role":"a","guarantees":{"cpus":0.0004}}`,
 		`{"role":"a","guarantees":{"cpus":{}}}`,
 		`{"role":"a","guarantees":{"cpus":{"value":-1}}}`,
 		`{"role":"a","guarantees":{"cpus":{"value":1e19}}}`,
@@ -271,8 +289,10 @@ func TestConfigJSONRefuses(t *testing.T) {
 		`{"role":"a","limits":{"cpus":{"value":true}}}`,
 		`{"role":"a","limits":{"cpus":{"value":null}}}`,
 		`{"role":"a","limits":{"cpus":null}}`,
-		`{"role":"a","limits":{"cpus":1}}`,
-		`{"role":"a","limits":{"cpus":"1"}}`,
+		`{"role":"a","limits":{"cpus":-1}}`,
+		`{"role":"a","limits":"cpus:0.0004"}`,
+		`{"role":"a","limits":"cpus(r):1"}`,
+		`{"role":"a","guarantees":"4"}`,
 		`{"role":"a","limits":{"cpus(r)":{"value":1}}}`,
 		`{"role":"a","limits":[]}`,
 		`{"role":"a","guarantees":{"cpus":{"value":0.0004}}}`,
@@ -350,10 +370,10 @@ func TestTreeIsSorted(t *testing.T) {
 // docs/roles.md §4, docs/resources.md §3: what an operator writes wrongly is shown in the right form.
 func TestParseUpdateSaysWhatToWrite(t *testing.T) {
 	for text, want := range map[string]string{
-		`[{"role":"eng","limits":{"cpus":2}}]`:                     `"cpus": a scalar like {"value":10} expected, not 2`,
-		`[{"role":"eng","guarantees":{"mem":"1024"}}]`:             `[0].guarantees: byte 35: malformed quota: "mem": a scalar like {"value":10} expected, not "1024"`,
-		`[{"role":"eng","limits":{"ports":[1,2]}}]`:                `"ports": a scalar like {"value":10} expected, not an array`,
-		`[{"role":"eng","limits":"cpus:2"}]`:                       `an object expected, not "cpus:2"; write each quota as {"role":"eng","guarantees":{"cpus":{"value":10}}`,
+		`[{"role":"eng","limits":{"cpus:2":null}}]`:                `"cpus:2" has no amount`,
+		`[{"role":"eng","guarantees":"mem:4G"}]`:                   `4Gi`,
+		`[{"role":"eng","limits":{"ports":[1,2]}}]`:                `a number expected, not an array`,
+		`[{"role":"eng","limits":2}]`:                              `an object expected, not 2; write each quota as {"role":"eng","guarantees":{"cpus":10}`,
 		`{"role":"eng"}`:                                           `an array expected, not an object; write each quota as {"role":"eng"`,
 		`[{"limits":{}}]`:                                          `[0]: byte 1: malformed quota: no role given; write each quota as {"role":"eng"`,
 		`[{"role":"eng","limits":{"\u00a0cpus":{"value":2}}}]`:     `"\u00a0cpus": byte 0 is U+00A0 (no-break space)`,

@@ -1,35 +1,51 @@
-// Package drf decides who is served next when several clients compete for several kinds of resources. It implements weighted, hierarchical
-// Dominant Resource Fairness (DRF). Most programs use it only through package [github.com/proffer-go/proffer/offer].
+// Package drf decides who is served next when several teams compete for several kinds of resources. Begin with [NewShares]: [Shares]
+// records what each role holds, and [Shares.Compare] puts the roles in their fair order. [docs/own-scheduler.md] has a whole scheduler that
+// adds quota and machines.
 //
-// A client is anything that competes for resources, such as a team or a framework. Its dominant share is the largest fraction that it holds
-// of any one resource: with 3 of 9 CPUs and 12 of 18 GB, that is 2/3. The client with the lowest dominant share, divided by its weight, is
-// served first ([docs/roles.md §2]).
+// The order is that of weighted, hierarchical Dominant Resource Fairness (DRF). A role's dominant share is the largest fraction that it
+// holds of any one resource: with 3 of 9 CPUs and 12 of 18 GB, that is 2/3. The role with the lowest dominant share, divided by its weight,
+// is served first ([docs/roles.md §2]).
 //
-// Each client has a path, such as "eng/ml", and the paths form a tree. Shares and weights are compared between siblings, and the share of a
-// path includes the holdings of all its descendants.
+// Names such as "eng/ml" form a tree. Shares and weights are compared between siblings, and the share of "eng" includes the holdings of all
+// its descendants.
 //
-// Begin with [New], which returns a [Sorter]. Pass the cluster's resources to [Sorter.SetTotals], and call [Sorter.Add] for each client.
-// [Sorter.Ascend] then yields the clients in order, and [Sorter.Grant] and [Sorter.Release] record what each one holds. [NewRandom] returns
-// a weighted lottery instead.
+// Results are deterministic, and equal on every platform. Nothing is safe for concurrent use unless its comment says so.
 //
-// Amounts are passed as a [Vec]. The package does not know resource names, so the caller gives each name an index in the vector.
+// # Sorter
 //
-// Results are deterministic, and equal on every platform. Nothing is safe for concurrent use unless its comment says so. No function
-// retains or modifies a *Vec argument.
+// [Sorter] is the engine of Shares, and of the allocator in package [github.com/proffer-go/proffer/offer]. Use it directly for other
+// tie-breaks or share functions, or for so many competitors that you cannot compare them all for each decision. It uses numbers instead of
+// names: you give each competitor a [Client] number and a path in the tree, and each resource an index in a [Vec].
 //
+// Make one with [New], pass the cluster's resources to [Sorter.SetTotals], and call [Sorter.Add] for each client. [Sorter.Ascend] then
+// yields the clients in order, and [Sorter.Grant] and [Sorter.Release] record what each one holds. [NewRandom] returns a weighted lottery
+// instead. No function retains or modifies a *Vec argument.
+//
+// [docs/own-scheduler.md]: https://github.com/proffer-go/proffer/blob/main/docs/own-scheduler.md
 // [docs/roles.md §2]: https://github.com/proffer-go/proffer/blob/main/docs/roles.md#2-shares-and-weights
 package drf
 
 import "errors"
 
-// A Client identifies one competitor in an [Orderer]. The caller chooses the numbers, keeps them small and dense, and may reuse a number
-// after Remove.
+// A Client is the number of one competitor for resources, such as a team or a framework, in a [Sorter] or another [Orderer]. You choose the
+// number when you call [Sorter.Add], usually the competitor's index in your own slice, and [Sorter.Ascend] yields it back. The number has
+// no effect on the order, and is free again after [Sorter.Remove]. Keep the numbers small, because an Orderer may use them as indices.
+//
+// [Shares] takes role names instead, and needs no Client.
 type Client uint32
 
-// An Orderer decides the order in which clients are served. [Sorter] implements it; implement it yourself only to replace DRF.
+// An Orderer tracks what each [Client] holds, and lists the clients in the order in which they should be served. [Sorter] implements it
+// with DRF or a lottery.
 //
-// An Orderer need not be safe for concurrent use. The callback of [Orderer.Ascend] may call no method but [Orderer.Share]. A call that
-// returns an error has changed nothing.
+// You need this interface only to give the allocator another order, through NewOrderer in [github.com/proffer-go/proffer/offer.Config]. The
+// allocator then makes one Orderer for the roles, and one for the frameworks within each role. It reports every change to them, and calls
+// Ascend to learn who is offered an agent first. To rank roles in your own scheduler, use [Shares].
+//
+// A path, such as "eng/ml", is a client's place in a tree, and its holdings are the resources that it was granted and has not released. A
+// client is active while it wants more.
+//
+// An implementation need not be safe for concurrent use, and may assume that the callback of Ascend calls no method but Share. A call that
+// returns an error must change nothing.
 type Orderer interface {
 	// Add adds client c at path, without holdings. Ascend yields it only if it is active.
 	Add(c Client, path string, active bool) error
@@ -66,7 +82,7 @@ type Orderer interface {
 	Check() error
 }
 
-// The errors of this package. Returned errors wrap them and add the client or path, so test for them with [errors.Is].
+// The errors of this package. Returned errors wrap them and add the role, client or path, so test for them with [errors.Is].
 var (
 	ErrPath         = errors.New("drf: bad path: components must not be empty or a dot")
 	ErrExists       = errors.New("drf: client or path is already there: remove it first")

@@ -2,13 +2,59 @@ package drf_test
 
 import (
 	"fmt"
+	"log"
+	"slices"
 
 	"github.com/proffer-go/proffer/drf"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
 )
 
-// The example of the DRF paper: 9 CPU and 18 GB, user A runs tasks of ⟨1 CPU, 4 GB⟩, user B of ⟨3 CPU, 1 GB⟩.
-// Whoever is first gets a task as long as one fits.
+// The example of the DRF paper: a cluster has 9 CPUs and 18 GB. The tasks of a need 1 CPU and 4 GB, and those of b 3 CPUs and 1 GB. Each
+// ends up with two thirds of the resource that it needs most.
 func Example() {
+	amounts := func(text string) resource.Quantities { return resource.MustParse(text).Quantities() }
+	free := amounts("cpus:9;mem:18")
+	task := map[role.Name]resource.Quantities{"a": amounts("cpus:1;mem:4"), "b": amounts("cpus:3;mem:1")}
+
+	shares := drf.NewShares(free)
+	for {
+		next := slices.MinFunc([]role.Name{"a", "b"}, shares.Compare)
+		if !free.Contains(task[next]) {
+			break
+		}
+		if err := shares.Grant(next, task[next]); err != nil {
+			log.Fatal(err)
+		}
+		free = free.Sub(task[next])
+	}
+
+	fmt.Println("a holds", shares.Held("a"))
+	fmt.Println("b holds", shares.Held("b"))
+	// Output:
+	// a holds cpus:3; mem:12
+	// b holds cpus:6; mem:2
+}
+
+// One of two GPUs would give ml a share of 0.5. If the total has no GPUs, only its CPUs count.
+func ExampleShares_SetTotal() {
+	total := resource.MustParse("cpus:100;gpus:2").Quantities()
+	shares := drf.NewShares(total)
+	if err := shares.Grant("ml", resource.MustParse("cpus:10;gpus:1").Quantities()); err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(shares.Share("ml"))
+
+	shares.SetTotal(total.Filter(func(name string, _ resource.Scalar) bool { return name != "gpus" }))
+	fmt.Println(shares.Share("ml"), "with", shares.Held("ml"))
+	// Output:
+	// 0.5
+	// 0.1 with cpus:10; gpus:1
+}
+
+// The example of the DRF paper with a Sorter: 9 CPU and 18 GB, user A runs tasks of ⟨1 CPU, 4 GB⟩, user B of ⟨3 CPU, 1 GB⟩.
+// Whoever is first gets a task as long as one fits.
+func ExampleSorter() {
 	const cpus, gb = 0, 1 // the indices that the caller gave to the names
 	var total drf.Vec
 	total.Set(cpus, 9_000)

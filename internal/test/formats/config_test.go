@@ -165,11 +165,13 @@ func TestTOMLCanRejectATableOfLimits(t *testing.T) {
 }
 
 func TestYAMLOfKubernetesUsesTheJSONForms(t *testing.T) {
-	var c quota.Config
-	require.NoError(t, k8syaml.Unmarshal([]byte("role: web\nlimits: {cpus: {value: 4}}"), &c))
-	require.Equal(t, webQuota, c)
+	for _, limits := range []string{`"cpus:4"`, "cpus:4000m", "{cpus: 4}", "{cpus: {value: 4}}"} {
+		var c quota.Config
+		require.NoError(t, k8syaml.Unmarshal([]byte("role: web\nlimits: "+limits), &c), limits)
+		require.Equal(t, webQuota, c, limits)
+	}
 
-	for _, limits := range []string{`"cpus:4"`, "{cpus: 4}", "{mem: {value: 2Gi}}"} {
-		require.Error(t, k8syaml.Unmarshal([]byte("role: web\nlimits: "+limits), &c), limits)
+	for _, limits := range []string{"{cpus:4}", "{mem: 2Gi}", "{mem: {value: 2Gi}}"} {
+		require.Error(t, k8syaml.Unmarshal([]byte("role: web\nlimits: "+limits), new(quota.Config)), limits)
 	}
 }

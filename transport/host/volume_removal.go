@@ -9,23 +9,35 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/proffer-go/proffer/internal/base/dirs"
 	"github.com/proffer-go/proffer/internal/task/sandbox"
 )
 
 // This file deletes the files of a destroyed volume.
 
+// destroyVolume removes a volume's directory, or empties its MOUNT disk.
+func destroyVolume(dir string, isMount bool) error {
+	remove := removeVolume
+	if isMount {
+		remove = emptyVolume
+	}
+
+	err := remove(dir)
+	if _, hasMount := errors.AsType[*dirs.MountError](err); hasMount {
+		return fmt.Errorf("%w: %w; unmount it, and destroy the volume again", ErrVolume, err)
+	}
+	return err
+}
+
 // removeVolume removes the directory of a volume. If that fails or is interrupted, the agent still has the volume. So the directory is
 // renamed first, and no task can start on a part of its files. The next removal finishes the work.
 func removeVolume(dir string) error {
 	trash := trashOf(dir)
-	mounts := sandbox.ReadMounts()
-	for _, tree := range []string{dir, trash} {
-		if point := mounts.In(tree); point != "" {
-			return mountError(point)
-		}
+	if err := dirs.CheckMounts(dir); err != nil { // before the rename, so that the volume stays usable
+		return err
 	}
 
-	if err := removeAll(trash); err != nil {
+	if err := dirs.RemoveAll(trash); err != nil {
 		return err
 	}
 
@@ -34,7 +46,7 @@ func removeVolume(dir string) error {
 		return err
 	}
 
-	if err := removeAll(doomed); err != nil {
+	if err := dirs.RemoveAll(doomed); err != nil {
 		return err
 	}
 	return syncParent(dir)
@@ -80,33 +92,8 @@ func emptyVolume(dir string) error {
 		return err
 	}
 
-	if point := sandbox.ReadMounts().Below(dir); point != "" {
-		return mountError(point)
-	}
-
-	if removeContents(dir) != nil {
-		makeWritable(dir)
-		if err := removeContents(dir); err != nil {
-			return err
-		}
-	}
-	return sandbox.SyncDir(dir)
-}
-
-func removeContents(dir string) error {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
+	if err := dirs.Empty(dir); err != nil {
 		return err
 	}
-
-	for _, e := range entries {
-		if err := os.RemoveAll(filepath.Join(dir, e.Name())); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func mountError(point string) error {
-	return fmt.Errorf("%w: %q is a mount point, and its files may belong elsewhere; unmount it, and destroy the volume again", ErrVolume, point)
+	return sandbox.SyncDir(dir)
 }

@@ -3,7 +3,6 @@ package host_test
 import (
 	"context"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
@@ -12,50 +11,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/isolate"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/transport/host"
 )
-
-// inChild runs the test again in a process with these attributes. It returns true in that process.
-func inChild(t *testing.T, attributes *syscall.SysProcAttr) bool {
-	const marker = "PROFFER_TEST_CHILD"
-	if os.Getenv(marker) == t.Name() {
-		return true
-	}
-
-	child := exec.Command("/proc/self/exe", "-test.run=^"+t.Name()+"$")
-	child.Env = append(os.Environ(), marker+"="+t.Name(), "TMPDIR=/tmp", "GOTMPDIR=")
-	child.Dir = "/"
-	child.SysProcAttr = attributes
-
-	output, err := child.CombinedOutput()
-	if child.Process == nil {
-		t.Skip("this system does not allow the process: ", err)
-	}
-	require.NoError(t, err, "%s", output)
-	return false
-}
-
-// withoutRoot reports whether file modes apply to this process. If they do not, it runs the test as another user.
-func withoutRoot(t *testing.T) bool {
-	const nobody = 65534
-	return os.Geteuid() != 0 || inChild(t, &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}})
-}
-
-func withOwnMounts(t *testing.T) bool {
-	return inChild(t, &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS})
-}
-
-func bindMount(t *testing.T, from, to string) (unmount func()) {
-	require.NoError(t, os.MkdirAll(to, 0o755))
-	if err := syscall.Mount(from, to, "", syscall.MS_BIND, ""); err != nil {
-		t.Skip("needs the right to mount: ", err)
-	}
-
-	unmount = func() { _ = syscall.Unmount(to, syscall.MNT_DETACH) }
-	t.Cleanup(unmount)
-	return unmount
-}
 
 // withRows makes a directory with one file, and returns the file.
 func withRows(t *testing.T, dir string) string {
@@ -77,7 +36,7 @@ func requireEmptyDir(t *testing.T, dir string) {
 
 // Go's module cache has read-only directories. Links in a volume are not followed.
 func TestDestroyRemovesReadOnlyDirectories(t *testing.T) {
-	if !withoutRoot(t) {
+	if !isolate.WithoutRoot(t) {
 		return
 	}
 
@@ -109,7 +68,7 @@ func TestDestroyRemovesReadOnlyDirectories(t *testing.T) {
 
 // The agent keeps a volume that it could not destroy. Here the volume itself cannot be removed, so its files must stay.
 func TestDestroyThatCannotFinishDeletesNothing(t *testing.T) {
-	if !withoutRoot(t) {
+	if !isolate.WithoutRoot(t) {
 		return
 	}
 
@@ -126,7 +85,7 @@ func TestDestroyThatCannotFinishDeletesNothing(t *testing.T) {
 
 // One file belongs to another user, so the removal stops halfway. No task may start on the rest.
 func TestHalfDestroyedVolumeIsNotLinked(t *testing.T) {
-	if !withOwnMounts(t) { // only root gets there, and the process can change its user
+	if !isolate.WithOwnMounts(t) { // only root gets there, and the process can change its user
 		return
 	}
 
@@ -156,7 +115,7 @@ func TestHalfDestroyedVolumeIsNotLinked(t *testing.T) {
 
 // A task has left a bind mount of another volume in its own.
 func TestDestroyEntersNoMountPoint(t *testing.T) {
-	if !withOwnMounts(t) {
+	if !isolate.WithOwnMounts(t) {
 		return
 	}
 
@@ -164,9 +123,9 @@ func TestDestroyEntersNoMountPoint(t *testing.T) {
 		other, volume := t.TempDir(), filepath.Join(t.TempDir(), "eng db")
 		othersRows, ownRows := withRows(t, other), withRows(t, volume)
 		if isMount {
-			bindMount(t, volume, volume)
+			isolate.BindMount(t, volume, volume)
 		}
-		unmount := bindMount(t, other, filepath.Join(volume, "deep/other"))
+		unmount := isolate.BindMount(t, other, filepath.Join(volume, "deep/other"))
 
 		require.ErrorContains(t, destroyVolume(volume, isMount), `deep/other" is a mount point`)
 		require.FileExists(t, othersRows)
@@ -180,7 +139,7 @@ func TestDestroyEntersNoMountPoint(t *testing.T) {
 
 // A task has left a bind mount of its volume in its sandbox.
 func TestSweepEntersNoMountPoint(t *testing.T) {
-	if !withOwnMounts(t) {
+	if !isolate.WithOwnMounts(t) {
 		return
 	}
 
@@ -193,7 +152,7 @@ func TestSweepEntersNoMountPoint(t *testing.T) {
 		defer stop()
 
 		old := leftBehind(t, root, "old", time.Hour)
-		unmount := bindMount(t, filepath.Dir(rows), filepath.Join(old, "sealed"))
+		unmount := isolate.BindMount(t, filepath.Dir(rows), filepath.Join(old, "sealed"))
 
 		cell, cfg := newCell(t, ctx, false), agentConfig("agent-1")
 		cfg.WorkDir = root

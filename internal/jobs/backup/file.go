@@ -11,6 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+
+	"github.com/proffer-go/proffer/internal/base/dirs"
 )
 
 // ReadFile reads a backup, which may be gzipped. It refuses a file that is cut short or damaged.
@@ -74,12 +76,7 @@ func (b Backup) WriteFile(name string) error {
 }
 
 // SyncDir makes the names in a directory durable, where the system can do that.
-func SyncDir(dir string) {
-	if d, err := os.Open(dir); err == nil {
-		_ = d.Sync()
-		_ = d.Close()
-	}
-}
+func SyncDir(dir string) { _ = dirs.Sync(dir) }
 
 // checkReplaceable keeps a mistyped name from destroying a device or a store.
 func checkReplaceable(name string) error {

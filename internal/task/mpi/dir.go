@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+
+	"github.com/proffer-go/proffer/internal/base/dirs"
 )
 
 // launchDir is the directory with the files for mpiexec.
@@ -59,7 +61,7 @@ func (d *launchDir) keep(f *os.File) string {
 }
 
 func (d launchDir) remove() {
-	_ = os.RemoveAll(d.path) // an error: the rest goes with the sandbox
+	_ = dirs.RemoveAll(d.path) // an error: the rest goes with the sandbox
 	for _, f := range d.open {
 		f.Close()
 	}

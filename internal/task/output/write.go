@@ -3,6 +3,8 @@ package output
 import (
 	"bytes"
 	"os"
+
+	"github.com/proffer-go/proffer/internal/base/dirs"
 )
 
 // Writer copies a command's output into a file of its sandbox. A full file is renamed to NAME.1, which replaces the previous one. If the
@@ -89,7 +91,7 @@ func (w *Writer) rotate() {
 // never opened.
 func (w *Writer) create(name string, flag int) *os.File {
 	f, err := w.box.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY|flag, 0o644)
-	if os.IsExist(err) && w.box.RemoveAll(name) == nil {
+	if os.IsExist(err) && dirs.RemoveIn(w.box, name) == nil {
 		f, err = w.box.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY|flag, 0o644)
 	}
 	if err != nil {

@@ -3,14 +3,14 @@ package sandbox
 import (
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
-	"runtime"
 	"syscall"
+
+	"github.com/proffer-go/proffer/internal/base/dirs"
 )
 
-// syncFile is a variable for tests.
-var syncFile = (*os.File).Sync
+// syncDir is a variable for tests.
+var syncDir = dirs.Sync
 
 // syncPath syncs dir and all directories above it. An existing parent may be new, too: its creator may have crashed before the sync,
 // and an agent makes the root of a PATH disk when it starts.
@@ -28,28 +28,11 @@ func syncPath(dir string) error {
 	}
 }
 
-// SyncDir makes the entries of a directory durable. It skips a directory that this user cannot read, or whose file system cannot sync it.
+// SyncDir is [dirs.Sync] for the directories of an operator's disk. It skips one that is read-only, or that this user cannot read.
 func SyncDir(dir string) error {
-	if runtime.GOOS == "windows" { // its file system keeps a journal instead
-		return nil
-	}
-
-	file, err := os.Open(dir)
-	if errors.Is(err, fs.ErrPermission) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-
-	err = syncFile(file)
-	if cannotSync(err) {
+	err := syncDir(dir)
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
 		return nil
 	}
 	return err
-}
-
-func cannotSync(err error) bool {
-	return errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.EROFS) || errors.Is(err, errors.ErrUnsupported)
 }

@@ -3,18 +3,19 @@
 package sandbox
 
 import (
-	"os"
 	"path/filepath"
 	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/base/dirs"
 )
 
-func replaceSync(t *testing.T, sync func(*os.File) error) {
-	was := syncFile
-	t.Cleanup(func() { syncFile = was })
-	syncFile = sync
+func replaceSync(t *testing.T, sync func(string) error) {
+	was := syncDir
+	t.Cleanup(func() { syncDir = was })
+	syncDir = sync
 }
 
 // An agent does not recreate the directory of a volume, so the directory must be as durable as the record of it.
@@ -23,10 +24,10 @@ func TestNewVolumeIsSyncedWithItsParents(t *testing.T) {
 	volume := filepath.Join(top, "ssd/volumes/roles/db/data")
 
 	var synced []string
-	replaceSync(t, func(file *os.File) error {
+	replaceSync(t, func(dir string) error {
 		require.DirExists(t, volume)
-		synced = append(synced, file.Name())
-		return file.Sync()
+		synced = append(synced, dir)
+		return dirs.Sync(dir)
 	})
 
 	for range 2 { // the first agent may have crashed before its sync
@@ -40,9 +41,9 @@ func TestNewVolumeIsSyncedWithItsParents(t *testing.T) {
 }
 
 func TestFailedSyncFailsTheVolume(t *testing.T) {
-	replaceSync(t, func(*os.File) error { return syscall.EIO })
+	replaceSync(t, func(string) error { return syscall.EIO })
 	require.ErrorIs(t, MakeVolume(t.TempDir()), syscall.EIO)
 
-	replaceSync(t, func(*os.File) error { return syscall.EINVAL })
-	require.NoError(t, MakeVolume(t.TempDir()), "this file system syncs no directories")
+	replaceSync(t, func(string) error { return syscall.EROFS })
+	require.NoError(t, MakeVolume(t.TempDir()), "a read-only disk has nothing to sync")
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/proffer-go/proffer/internal/base/dirs"
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/internal/task/reaper"
 	"github.com/proffer-go/proffer/internal/task/sandbox"
@@ -192,7 +193,7 @@ func removeImageDir(dir string) bool {
 		_ = os.Remove(link) // an error: it is gone
 	}
 	if box, err := os.OpenRoot(dir); err == nil {
-		_ = box.RemoveAll(imageDir) // an error: the rest goes with the sandbox
+		_ = dirs.RemoveIn(box, imageDir) // an error: the rest goes with the sandbox
 		box.Close()
 	}
 	return true

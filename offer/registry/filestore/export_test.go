@@ -15,7 +15,6 @@ var (
 	LogHead                = len(appendHead(nil, logMagic(registryKind), 0))
 	Sector                 = sector
 	Explain                = explain
-	CannotSync             = cannotSync
 	_            io.Writer = file(nil)
 )
 

@@ -131,14 +131,6 @@ func TestLastRecordIsWrittenAgain(t *testing.T) {
 	require.Equal(t, whole, read(t, log))
 }
 
-// docs/failures.md §7: some file systems cannot sync a directory. This error is ignored, because nothing is lost. Other
-// errors count.
-func TestFileSystemsThatCannotSyncDirectories(t *testing.T) {
-	for err, want := range map[error]bool{syscall.EINVAL: true, syscall.ENOTSUP: true, syscall.EIO: false, syscall.ENOSPC: false, nil: false} {
-		require.Equal(t, want, filestore.CannotSync(err), "%v", err)
-	}
-}
-
 // docs/failures.md §7: a missing permission does not look like a store that is open elsewhere.
 func TestPermissionDenied(t *testing.T) {
 	if os.Geteuid() <= 0 {

@@ -29,7 +29,8 @@ type Executor interface {
 	// (with Checkpoint, for longer than [ExecutorConfig.Recovery]).
 	//
 	// The driver is aborted when Shutdown returns, so send final statuses before that; without a connection they are lost. An agent that
-	// has asked for the shutdown kills the executor after [msg.ExecutorInfo.ShutdownGrace], by default 5 seconds.
+	// has asked for the shutdown kills the executor after [msg.ExecutorInfo.ShutdownGrace], by default 5 seconds. For an executor in the
+	// agent's process, the default grows to the longest Kill.Grace of its tasks.
 	Shutdown(d ExecutorDriver)
 	// Error is called when the agent has ended the session, with the reason. The driver is already aborted, and no
 	// callback follows.

@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"log/slog"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -39,7 +40,8 @@ type misfits struct {
 // misfit is a task that did not fit into an offer.
 type misfit struct {
 	unit    resource.Quantities // of the hint, if the offer had that much; else empty
-	details []any               // for the log
+	advice  string
+	details []any // for the log
 }
 
 // hintedUnits has the first shape of each hint that cuts all offers, for up to mostMisfits roles.
@@ -108,6 +110,8 @@ func (d *hostDriver) NoteMisfit(task msg.TaskID, needs, lacks string, o msg.Offe
 
 	m := &n.misfits
 	found := misfit{details: []any{"task", task, "needs", needs, "lacks", lacks, "offered", o.Resources.String(), "host", o.Hostname, "role", o.Role}}
+	found.advice = adviceFor(lacks, d.Framework().Capabilities)
+
 	hinted := m.hinted.of(o.Role)
 	if o.Resources.ContainsQuantities(hinted.Unit) {
 		found.unit = hinted.Unit
@@ -124,6 +128,19 @@ func (d *hostDriver) NoteMisfit(task msg.TaskID, needs, lacks string, o msg.Offe
 			m.byHint[needs] = found
 		}
 	}})
+}
+
+// adviceFor says what to check if offers lack these things. The text of framework.Plan begins with the volumes.
+func adviceFor(lacks string, can msg.Capabilities) string {
+	const forVolumes = "check that its volume exists for this role and is not in use, and that a hint names it"
+
+	switch {
+	case !strings.HasPrefix(lacks, "volume "):
+		return "check the agents' size and the role's quota, and that a hint includes the task's ports, new volumes and executor"
+	case can.SharedResources:
+		return forVolumes
+	}
+	return "if its volume is shared, set FrameworkInfo.Capabilities.SharedResources; else " + forVolumes
 }
 
 func (d *hostDriver) NoteFit(needs string, o msg.Offer) {
@@ -167,8 +184,7 @@ func (n *SchedulerNode) warnOfMisfit(found misfit) {
 	}
 
 	if n.warns() {
-		n.log.Warn("a task keeps fitting no offer, although an agent is idle; check the agents' size and the role's quota, "+
-			"and that a hint includes the task's ports, new volumes and executor", found.details...)
+		n.log.Warn("a task keeps fitting no offer, although an agent is idle; "+found.advice, found.details...)
 	}
 }
 

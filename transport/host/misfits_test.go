@@ -65,6 +65,7 @@ func TestTaskThatKeepsFittingNoOfferIsLoggedOnce(t *testing.T) {
 		"hint without executor": {insisting: insisting{needs: small, hints: true, executor: "mem:32"}, says: "lacks=mem:32 ", runs: time.Minute},
 		"hint without disk":     {insisting: insisting{needs: small, hints: true, volumes: []framework.Volume{{ID: "v", MiB: 7}}}, says: "lacks=disk:7 ", runs: time.Minute},
 		"no such volume":        {insisting: insisting{needs: small, volumes: []framework.Volume{{ID: "v"}}}, says: `lacks="volume v"`},
+		"perhaps a shared one":  {insisting: insisting{needs: small, volumes: []framework.Volume{{ID: "v"}}}, says: "Capabilities.SharedResources"},
 		"no such port":          {insisting: insisting{needs: small + ";ports:[80-80]"}, says: "lacks=ports:[80-80] "},
 		"busy":                  {insisting: insisting{needs: "cpus:3;mem:64"}, runs: time.Hour},
 		"busy, with hint":       {insisting: insisting{needs: "cpus:3;mem:64", hints: true}, runs: time.Hour},

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/task/sandbox"
 	"github.com/proffer-go/proffer/transport/host"
 	"github.com/proffer-go/proffer/transport/httplink"
 )
@@ -37,7 +38,7 @@ type nodes struct {
 // serve starts nodes, waits until the daemon is asked to end or a node fails, and stops them.
 func (d *Daemon) serve(links httplink.Config, start func(context.Context, *nodes) error) error {
 	c := &nodes{server: d.server, daemon: d, ended: make(chan error, 1), network: httplink.New(links), leads: make(chan struct{})}
-	err := start(d.asked, c)
+	err := start(sandbox.WithLog(d.asked, c.Log), c)
 	if err == nil {
 		select {
 		case <-d.asked.Done():

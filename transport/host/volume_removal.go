@@ -32,7 +32,7 @@ func destroyVolume(dir string, isMount bool) error {
 // removeVolume removes the directory of a volume. If that fails or is interrupted, the agent still has the volume. So the directory is
 // renamed first, and no task can start on a part of its files. The next removal finishes the work.
 func removeVolume(dir string) error {
-	trash := trashOf(dir)
+	trash := beside(dir, ".removing-")
 	if err := dirs.CheckMounts(dir); err != nil { // before the rename, so that the volume stays usable
 		return err
 	}
@@ -49,13 +49,22 @@ func removeVolume(dir string) error {
 	if err := dirs.RemoveAll(doomed); err != nil {
 		return err
 	}
+
+	if err := dirs.RemoveAll(markerOf(dir)); err != nil { // last, so that a failed removal leaves no directory without its marker
+		return err
+	}
 	return syncParent(dir)
 }
 
-// trashOf returns the path of a volume during its removal. An id may be too long for a part of a file name.
-func trashOf(dir string) string {
-	sum := sha256.Sum256([]byte(filepath.Base(dir)))
-	return filepath.Join(filepath.Dir(dir), fmt.Sprintf(".destroyed-%x", sum[:16]))
+// beside returns a path that belongs to a volume, next to its directory.
+func beside(dir, prefix string) string {
+	return filepath.Join(filepath.Dir(dir), prefix+hashedName(filepath.Base(dir)))
+}
+
+// hashedName stands for an id or a path, which may be too long for a part of a file name.
+func hashedName(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return fmt.Sprintf("%x", sum[:16])
 }
 
 // moveAside renames dir to trash if it can, and returns where the files are now.

@@ -23,13 +23,13 @@ import (
 )
 
 // A task sees all that was written to its volume, or does not start. One agent has a root disk and two PATH disks, with real files.
-// It restarts in all ways, its disks go and return, and operations fail.
+// It restarts in all ways, its disks go and return, volumes are created again, and operations fail.
 // docs/reservations.md §3
 func TestTaskSeesItsWholeVolumeOrDoesNotStart(t *testing.T) {
 	for seed := range uint64(long.Or(t, 40, 2)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			s := newStorage(t, seed)
-			steps := []func(){s.create, s.create, s.destroy, s.changeDisk, s.changeDisk, s.restart, s.useOne, s.useOne, s.useOne}
+			steps := []func(){s.create, s.create, s.destroy, s.recreate, s.changeDisk, s.changeDisk, s.restart, s.useOne, s.useOne, s.useOne}
 			for range 60 {
 				pick(s.random, steps...)()
 			}
@@ -202,6 +202,26 @@ func (s *storage) destroy() {
 	}
 	if works {
 		s.volumes = slices.DeleteFunc(s.volumes, func(v *modelVolume) bool { return slices.Contains(chosen, v) })
+	}
+}
+
+// recreate destroys a volume and creates it again. If its directory is hidden, that stays, and may show again later.
+func (s *storage) recreate() {
+	for _, v := range s.existing() {
+		if v.disk.state == broken || v.doomed {
+			continue
+		}
+
+		s.operate(reservation.Destroy{Volumes: v.resources})
+		require.False(s.t, s.agentHas(v), v.id)
+
+		s.operate(reservation.Create{Volumes: v.resources})
+		require.True(s.t, s.agentHas(v), v.id)
+		s.noteCreated(v)
+		v.written = ""
+
+		s.use(v)
+		return
 	}
 }
 

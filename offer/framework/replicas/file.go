@@ -76,7 +76,12 @@ func replaceFile(path string, data []byte) error {
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	if err := os.Rename(temporary, path); err != nil {
+
+	err = os.Rename(temporary, path)
+	if errors.Is(err, syscall.EBUSY) {
+		return fmt.Errorf("%w; if the file is a mount point, mount its directory instead", err)
+	}
+	if err != nil {
 		return err
 	}
 	return syncDirectory(filepath.Dir(path))

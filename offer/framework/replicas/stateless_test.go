@@ -33,7 +33,7 @@ func TestStartsOnAFullClusterAndThenRests(t *testing.T) {
 			p.restart()
 			p.awaitReady(t, 3*time.Minute)
 			require.Equal(t, tasks, p.tasks())
-			require.Equal(t, saves, p.saves)
+			require.Equal(t, saves+1, p.saves) // each start tests its store
 		}
 	})
 }

@@ -30,8 +30,38 @@ func (s *Scheduler) adopt(volumeID, host string) error {
 
 	next := s.record.clone()
 	next.addReplicas(index + 1)
+	if first := next.Replicas[index].Volume; first.isUnverified() && first.ID != volumeID {
+		return fmt.Errorf("replica %d has just adopted %s, and can have only one volume; restart the program, and adopt only the one with "+
+			"its data, which proffer volume list shows as USED while the old tasks run", index, first.ID)
+	}
+
 	next.attach(index, volumeID, host)
-	return s.commit(next)
+	next.startByAdoption()
+	if err := s.commit(next); err != nil {
+		return err
+	}
+
+	s.isAdopting = s.cfg.Clustered
+	return nil
+}
+
+// isUnverified reports whether v, which may be nil, was just adopted, and no offer has confirmed or refuted that yet.
+func (v *volume) isUnverified() bool { return v != nil && v.justAdopted && v.sighting == notOffered }
+
+// startByAdoption ends the wait for a founding. A volume that was made for that founding must not replace one that may have data.
+func (rec *record) startByAdoption() {
+	if rec.Started {
+		return
+	}
+	rec.Started = true
+
+	for index, r := range rec.Replicas {
+		isUnused := r.Volume != nil && !r.Volume.justAdopted
+		if isUnused && len(rec.unknownOf(r)) > 0 {
+			rec.setAside(r)
+			rec.Replicas[index] = r.withoutVolume(rec.Version)
+		}
+	}
 }
 
 // attach gives a volume to a replica. It replaces what it changes, so that the original of a clone stays as it is.
@@ -51,6 +81,7 @@ func (rec *record) attach(index int, volumeID, host string) {
 		v.Host = host
 		v.sighting = notOffered
 	}
+	v.justAdopted = true
 	v.Stage = created
 	v.Operation = ""
 	v.Membership = joiner
@@ -60,7 +91,7 @@ func (rec *record) attach(index int, volumeID, host string) {
 	r.Volume = &v
 	rec.Replicas[index] = r
 	rec.Abandoned = slices.DeleteFunc(rec.Abandoned, func(old *abandoned) bool { return old.Volume == volumeID })
-	rec.markStarted()
+	delete(rec.Unknown, volumeID)
 }
 
 // setAside keeps track of the volume that r loses to an adoption. Only Scheduler.Abandon allows its destruction.

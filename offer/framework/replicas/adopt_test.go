@@ -219,3 +219,109 @@ func TestWarnsOfUnknownVolumes(t *testing.T) {
 		require.Regexp(t, "Scheduler.Adopt.* volume="+old.replica(0).Volume+" host=a1", fresh.log.String())
 	}
 }
+
+func TestSecondVolumeOfAnIndexIsRejected(t *testing.T) {
+	const first, second = "db-0-1-0123abcd", "db-0-9-0123abcd"
+	p := newProgram(offertest.New(t, site(v2, "a1")...), clustered(1))
+	p.open()
+	require.NoError(t, p.Adopt(first, "a1"))
+	require.NoError(t, p.Adopt(first, "a1"))
+
+	require.Regexp(t, "has just adopted "+first+".*restart the program.*USED", p.Adopt(second, "a1"))
+	require.Equal(t, first, p.replica(0).Volume)
+
+	p.open()
+	require.NoError(t, p.Adopt(second, "a1"))
+
+	p.c.Scheduler(p.Framework(), p)
+	p.c.Advance(time.Minute)
+	require.NoError(t, p.Adopt(first, "a1"), "an offer has refuted the second")
+}
+
+func TestReplicasWaitForTheirOldVolumes(t *testing.T) {
+	for _, hasRun := range []bool{true, false} {
+		c := offertest.New(t, site(v2, agentNames(8))...)
+		old := start(c, quorum(3))
+		old.awaitReady(t, time.Minute)
+		before := old.Status()
+		c.KillScheduler("db")
+		old.tearDown()
+
+		p := newProgram(c, quorum(3))
+		if hasRun {
+			p.start()
+			c.Advance(time.Minute)
+			c.KillScheduler("db")
+		}
+		addSlowRival(c, before, 5*time.Second)
+
+		p.open()
+		require.NoError(t, p.Adopt(before.Replicas[0].Volume, before.Replicas[0].Host))
+		c.Scheduler(p.Framework(), p)
+		c.Advance(time.Minute)
+		p.restart()
+
+		for _, r := range before.Replicas[1:] {
+			c.Advance(time.Minute)
+			require.Regexp(t, r.Host+" has the unknown volume "+r.Volume+".*call Adopt, or call Abandon", p.replica(r.Index).Why)
+			require.NoError(t, p.Adopt(r.Volume, r.Host))
+		}
+
+		p.awaitReady(t, time.Minute)
+		require.Len(t, p.starts, 3)
+		require.Equal(t, addresses(before), addresses(p.Status()))
+	}
+}
+
+func TestAbandonEndsTheWaitForAnUnknownVolume(t *testing.T) {
+	c := offertest.New(t, site(v2, "a1 b1 c1")...)
+	old, p := loseState(t, c, quorum(2), (*program).tearDown)
+	kept, unwanted := old.replica(0), old.replica(1)
+	c.StopAgent(msg.Node(unwanted.Host))
+
+	require.NoError(t, p.Adopt(kept.Volume, kept.Host))
+	c.Advance(15 * time.Minute)
+	require.Equal(t, 1, p.Status().Ready)
+
+	require.NoError(t, p.Abandon(unwanted.Volume))
+	p.awaitReady(t, time.Minute)
+
+	c.RestartAgent(msg.Node(unwanted.Host))
+	p.await(t, 10*time.Minute, func() bool { return p.Status().Abandoned == nil })
+	require.True(t, reservedOn(c, unwanted.Host).IsEmpty())
+}
+
+func TestAbandoningTheOldVolumesAllowsANewFounding(t *testing.T) {
+	old, p := loseState(t, offertest.New(t, site(v2, "a1")...), clustered(1), (*program).tearDown)
+	require.NoError(t, p.Abandon(old.replica(0).Volume))
+
+	p.awaitReady(t, time.Minute)
+	requireStarts(t, p, 1, false, addresses(p.Status()))
+}
+
+// The search has missed the old machines, so the service has made new volumes before it could be founded.
+func TestUnusedVolumeDoesNotReplaceAnOldOne(t *testing.T) {
+	c := offertest.New(t, site(v2, "a1 b1 c1")...)
+	old, p := loseState(t, c, quorum(3), func(old *program) {
+		old.tearDown()
+		for _, name := range []msg.Node{"a1", "b1", "c1"} {
+			must(0, c.Operate(msg.DeactivateAgent{Agent: agentID(c, name)}))
+		}
+		c.AddAgent("d1", agentSize)
+		c.AddAgent("e1", agentSize)
+	})
+	require.NotEmpty(t, p.replica(1).Volume)
+
+	for _, name := range []msg.Node{"a1", "b1", "c1"} {
+		require.NoError(t, c.Operate(msg.ReactivateAgent{Agent: agentID(c, name)}))
+	}
+	c.Advance(time.Minute)
+
+	for _, r := range old.Status().Replicas {
+		require.NoError(t, p.Adopt(r.Volume, r.Host))
+		c.Advance(10 * time.Second)
+	}
+	p.awaitReady(t, time.Minute)
+	require.Len(t, p.starts, 3)
+	require.Len(t, p.Status().Abandoned, 2)
+}

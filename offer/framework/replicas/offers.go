@@ -101,7 +101,7 @@ func (s *Scheduler) unplaced() (groups [][]*replica) {
 
 // placeReplicas gives each agent at most one new replica of a version, so that replicas spread even without a limit.
 func (s *Scheduler) placeReplicas(answers []*answer) {
-	if len(answers) == 0 {
+	if len(answers) == 0 || s.isSearching() {
 		return
 	}
 

@@ -46,7 +46,9 @@ func (s *Scheduler) decide(answers []*answer) {
 	s.retireFounders()
 
 	s.noteAgents(answers)
+	s.noteEligibleAgents(answers)
 	homes := s.surveyVolumes(answers)
+	s.advanceSearch(answers)
 	s.rollOut()
 
 	s.releaseAbandoned(answers)

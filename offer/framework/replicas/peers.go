@@ -9,9 +9,9 @@ import "slices"
 type membership string
 
 const (
-	joiner   membership = ""         // the safe default: it was added later, adopted, or used without Config.Clustered
+	joiner   membership = ""         // the safe default: it was added later, adopted, used without Config.Clustered, or its cluster was healthy
 	founding membership = "founding" // a founder that has never been steady, so its volume may still be empty
-	founder  membership = "founder"
+	founder  membership = "founder"  // it has been steady, but no health check has shown that the cluster exists
 )
 
 // peer is the address of a replica.
@@ -43,7 +43,7 @@ func (s *Scheduler) awaitedPeer() *replica {
 // found allows the first start of a clustered service, as soon as that is safe.
 func (s *Scheduler) found() {
 	isComplete := s.awaitsFounding() && s.cfg.Count > 0 && s.awaitedPeer() == nil
-	if !isComplete || s.mayHaveLostState() {
+	if !isComplete || s.mayHaveLostState() || s.isSearching() {
 		return
 	}
 
@@ -54,21 +54,26 @@ func (s *Scheduler) found() {
 	}
 }
 
-// retireFounders drops the list of founders when none of them needs it any more.
+// retireFounders turns founders into joiners once the cluster is known to exist, because an emptied volume must not found it again. It
+// drops the list of founders when none of them needs it any more.
 func (s *Scheduler) retireFounders() {
-	if s.record.Founders == nil {
-		return
-	}
+	isHealthy := func(r *replica) bool { return r.Volume != nil && s.isSteady(r) && r.Task.hasPassed }
+	clusterExists := slices.ContainsFunc(s.record.Replicas, isHealthy)
 
 	isNeeded := false
 	for _, r := range s.record.Replicas {
-		switch {
-		case r.Volume == nil || r.Volume.Membership != founding:
-		case s.isSteady(r):
-			r.Volume.Membership = founder
-		default:
-			isNeeded = true
+		v := r.Volume
+		if v == nil {
+			continue
 		}
+
+		if v.Membership == founding && s.isSteady(r) {
+			v.Membership = founder
+		}
+		if v.Membership == founder && clusterExists {
+			v.Membership = joiner
+		}
+		isNeeded = isNeeded || v.Membership == founding
 	}
 
 	if !isNeeded {

@@ -1,6 +1,7 @@
 package replicas_test
 
 import (
+	"bytes"
 	"testing"
 	"time"
 
@@ -190,4 +191,39 @@ func TestStatelessServiceMustStopBeforeItIsFounded(t *testing.T) {
 	p.scale(2)
 	p.awaitReady(t, time.Minute)
 	requireStarts(t, p, 2, false, addresses(p.Status()))
+}
+
+func TestFoundersJoinOnceTheClusterHasBeenHealthy(t *testing.T) {
+	for _, count := range []int{1, 3} {
+		p := start(offertest.New(t, site(v2, "a1 b1 c1")...), quorum(count))
+		p.awaitReady(t, time.Minute)
+		requireStarts(t, p, count, false, addresses(p.Status()))
+
+		p.c.KillScheduler("db")
+		for _, task := range p.tasks() {
+			task.Fail("its directory may be empty now")
+		}
+		p.start()
+		p.c.Advance(time.Minute)
+		requireStarts(t, p, count, true, addresses(p.Status()))
+	}
+}
+
+// Earlier releases kept the founders of a healthy cluster. One of them is down during the upgrade.
+func TestFoundersOfAnEarlierReleaseJoin(t *testing.T) {
+	c := offertest.New(t, site(v2, "a1 b1 c1")...)
+	p := start(c, quorum(3))
+	p.awaitReady(t, time.Minute)
+	c.KillScheduler("db")
+
+	p.saved = bytes.ReplaceAll(p.saved, []byte(`"stage":"created"`), []byte(`"stage":"created","membership":"founder"`))
+	p.saved = withoutFields(p.saved, 2)
+	p.starts = nil
+	c.KillAgent("c1")
+	p.start()
+	c.Advance(time.Minute)
+
+	c.RestartAgent("c1")
+	p.awaitReady(t, time.Minute)
+	requireStarts(t, p, 1, true, addresses(p.Status()))
 }

@@ -124,7 +124,8 @@ func (o *occupancy) fullDomains() []domain {
 // suits reports whether a new replica may go to the agent of a.
 func (s *Scheduler) suits(a *answer, taken *occupancy) bool {
 	hasAttributes := len(taken.domainsOf(a.place)) == len(taken.limits)
-	return hasAttributes && !taken.isFullAt(a.place) && !s.isImminent(a.latest().Window)
+	isAllowed := hasAttributes && s.agents[a.Agent].isEligible
+	return isAllowed && !taken.isFullAt(a.place) && !s.isImminent(a.latest().Window)
 }
 
 // agent is what the scheduler has lately learned about an agent.
@@ -132,6 +133,7 @@ type agent struct {
 	place
 	seen        offer.Time
 	lastFailure offer.Time // of a task
+	isEligible  bool       // the framework's constraints and capabilities allow it
 
 	// looksFree says that the role has idle reservations there which a new replica may not take. The master counts them as free, so it
 	// would keep no room elsewhere unless the hint avoids this agent.

@@ -3,6 +3,7 @@ package replicas
 import (
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -24,7 +25,7 @@ type record struct {
 
 	Started  bool             `json:"started,omitempty"`  // a task may have run on a volume, so the service is never founded again
 	Founders []peer           `json:"founders,omitempty"` // while one of them is still founding
-	Unknown  map[string]place `json:"unknown,omitempty"`  // volumes of its name that offers have shown before it has started
+	Unknown  map[string]place `json:"unknown,omitempty"`  // volumes of its name that offers have shown, and that it lacks
 
 	Generation uint64 `json:"generation"` // of the latest id
 }
@@ -34,6 +35,7 @@ func (rec *record) clone() *record {
 	made := *rec
 	made.Replicas = slices.Clone(rec.Replicas)
 	made.Abandoned = slices.Clone(rec.Abandoned)
+	made.Unknown = maps.Clone(rec.Unknown)
 	return &made
 }
 
@@ -41,11 +43,6 @@ func (rec *record) addReplicas(count int) {
 	for index := len(rec.Replicas); index < count; index++ {
 		rec.Replicas = append(rec.Replicas, &replica{index: index, Version: rec.Version})
 	}
-}
-
-func (rec *record) markStarted() {
-	rec.Started = true
-	rec.Unknown = nil
 }
 
 // newID returns an id for a task, a volume or an operation. Its last part keeps it unique even if the generation repeats, because the

@@ -74,7 +74,7 @@ const (
 )
 
 func (s *Scheduler) needOf(r *replica) need {
-	if s.isSurplus(r) || s.mayHaveLostState() || !s.clock.reached(r.backoff.until) {
+	if s.isSurplus(r) || s.mayHaveLostState() || s.awaitsOldVolume(r) || !s.clock.reached(r.backoff.until) {
 		return needsNothing
 	}
 

@@ -33,6 +33,7 @@ type session struct {
 	nextPass    *offer.Time           // nil: none is scheduled
 	nextSave    offer.Time            // after a failed one
 	filter      offerFilter           // the latest one that the driver got
+	narrowAt    offer.Time            // until then, offers may be for a widened search
 	nextWarning map[string]offer.Time // by its text
 }
 
@@ -43,6 +44,7 @@ type link struct {
 	strays        map[msg.TaskID]offer.AgentID // live tasks that no replica wants
 	standing      msg.Standing
 	demand        *demand // the latest one that was sent
+	search        search
 
 	nextRepeat, nextReconcile offer.Time
 }

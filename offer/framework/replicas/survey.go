@@ -1,14 +1,16 @@
 package replicas
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/proffer-go/proffer/offer"
 )
 
-// maxUnknown limits record.Unknown. One entry is enough to prevent a founding, and later offers show the others again.
-const maxUnknown = 100
+// maxUnknown limits record.Unknown. It allows for two clusters of the largest size.
+const maxUnknown = 2 * maxClustered
 
 // sighting is what the latest offer of a volume's machine has shown.
 type sighting int
@@ -123,9 +125,9 @@ func (s *Scheduler) noteUnknownVolumes(shown map[string]*answer, agents map[offe
 	}
 }
 
-// rememberUnknown saves the evidence, so that a restart of the program does not found the service either.
+// rememberUnknown saves the evidence, so that it also counts after a restart of the program, and while its machine is down.
 func (s *Scheduler) rememberUnknown(volumeID string, at place) {
-	if !s.awaitsFounding() || len(s.record.Unknown) >= maxUnknown {
+	if !s.cfg.Clustered || len(s.record.Unknown) >= maxUnknown {
 		return
 	}
 
@@ -137,3 +139,24 @@ func (s *Scheduler) rememberUnknown(volumeID string, at place) {
 
 // mayHaveLostState reports whether a service that seems new must not be founded, because it has probably run before.
 func (s *Scheduler) mayHaveLostState() bool { return s.awaitsFounding() && len(s.record.Unknown) > 0 }
+
+// awaitsOldVolume reports whether r must not get a new volume, because an unknown one may have its data.
+func (s *Scheduler) awaitsOldVolume(r *replica) bool {
+	if !s.cfg.Clustered || r.Volume != nil {
+		return false
+	}
+	return s.searchPhase() == awaitingAgents || len(s.record.unknownOf(r)) > 0
+}
+
+// unknownOf returns the sorted ids of the unknown volumes with the index of r.
+func (rec *record) unknownOf(r *replica) (ids []string) {
+	prefix := fmt.Sprintf("%s-%d-", rec.Name, r.index)
+	for id := range rec.Unknown { // any order: the list is sorted
+		if strings.HasPrefix(id, prefix) {
+			ids = append(ids, id)
+		}
+	}
+
+	slices.Sort(ids)
+	return ids
+}

@@ -15,6 +15,9 @@ import (
 // catchUpTime is how long health updates may be outdated after a reconnection. An agent sends those that it has kept one at a time.
 const catchUpTime = 5 * time.Second
 
+// electionTime is how long a failing health check may only mean that the replicas elect a leader.
+const electionTime = 20 * time.Second
+
 // task is one launch of a replica, until it has ended or is given up.
 type task struct {
 	ID msg.TaskID `json:"id"`
@@ -31,7 +34,9 @@ type task struct {
 
 	awaitsCheck bool       // its health check has had no result since the launch
 	symptom     string     // of its last failed health check
+	hasPassed   bool       // its health check, at any time
 	caughtUp    offer.Time // until then, its health may be outdated
+	firstReady  offer.Time // as far as this start of the program knows; 0: never
 }
 
 // phase is what the master has last said of a live task.
@@ -60,6 +65,7 @@ func (t *task) update(status msg.TaskStatus, now offer.Time) {
 	if status.Healthy != nil {
 		unhealthy = !*status.Healthy
 		t.awaitsCheck = false
+		t.hasPassed = t.hasPassed || *status.Healthy
 	}
 	if status.Reason == msg.ReasonTaskHealthCheckStatusUpdated {
 		t.symptom = msg.CutText(cmp.Or(status.Message, "its health check fails"), maxFailure)
@@ -76,6 +82,10 @@ func (t *task) update(status msg.TaskStatus, now offer.Time) {
 	t.phase = next
 	t.Unhealthy = unhealthy
 	t.confirmed = true
+
+	if t.firstReady == 0 && t.isReady() {
+		t.firstReady = now
+	}
 }
 
 // isReady reports whether t, which may be nil, serves.
@@ -89,6 +99,17 @@ func (t *task) isReady() bool {
 // failsHealthCheck reports whether t, which may be nil, runs and is known to be unhealthy.
 func (t *task) failsHealthCheck() bool {
 	return t != nil && t.phase == running && t.Unhealthy && !t.awaitsCheck
+}
+
+// mayBeElecting reports whether t, which may be nil, has failed its health check so briefly that an election may be the cause.
+func (s *Scheduler) mayBeElecting(t *task) bool {
+	return t.failsHealthCheck() && !s.clock.reached(t.since.Add(electionTime))
+}
+
+// hasJustStarted reports whether t, which may be nil, first became ready less than MinReady ago. Later changes of its health do not count,
+// because tasks that flap would keep their fix from arriving.
+func (s *Scheduler) hasJustStarted(t *task) bool {
+	return t != nil && t.firstReady != 0 && !s.clock.reached(t.firstReady.Add(s.cfg.MinReady))
 }
 
 // isUpToDate reports whether a rollout may rely on the phase and the health of t.

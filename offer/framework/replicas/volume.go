@@ -46,6 +46,7 @@ type volume struct {
 
 	uncertainSince offer.Time
 	wasRejected    bool // by the master, so nothing is reserved
+	justAdopted    bool // since the start of the program
 	sighting       sighting
 
 	spare                   resource.Quantities // reserved beyond Reserved, as far as offers have shown
@@ -135,7 +136,7 @@ func (s *Scheduler) useReservation(r *replica, a *answer) {
 	case s.awaitsFounding():
 	case !own.ContainsQuantities(unit): // it must grow first
 	case !own.PersistentVolumes().IsEmpty():
-		s.record.markStarted()
+		s.record.Started = true
 		s.launch(r, a, s.mounted(v.occupy(own, unit)))
 	}
 }

@@ -1,0 +1,118 @@
+package replicas
+
+import (
+	"slices"
+	"time"
+
+	"github.com/proffer-go/proffer/offer"
+)
+
+// A lost or outdated state lacks volumes. So before the first start of a clustered service, and after an incomplete adoption, the
+// scheduler searches for them: it makes no new volume until each agent has been offered.
+
+const (
+	searchTimeout = 30 * time.Second       // some agents are never offered, such as drained ones
+	quietTime     = 500 * time.Millisecond // without an offer of a further agent; then the search widens
+	filterLag     = 5 * time.Second        // offers for an earlier FrameworkInfo may arrive for so long
+)
+
+type searchPhase int
+
+const (
+	notSearching   searchPhase = iota
+	awaitingAgents             // the master has restarted, and agents have not returned yet
+	awaitingOffers
+	widened // it also asks for the agents that the framework's constraints and capabilities exclude, so that it need not time out
+)
+
+// search has the progress on one connection to a master.
+type search struct {
+	phase    searchPhase
+	seen     map[offer.AgentID]bool
+	widenAt  offer.Time
+	deadline offer.Time // 0: the timeout has not begun
+}
+
+// searchPhase is notSearching without a master.
+func (s *Scheduler) searchPhase() searchPhase {
+	if s.session.link == nil {
+		return notSearching
+	}
+	return s.session.link.search.phase
+}
+
+func (s *Scheduler) isSearching() bool { return s.searchPhase() != notSearching }
+
+// advanceSearch runs after the survey of the offers, and before any placement.
+func (s *Scheduler) advanceSearch(answers []*answer) {
+	link := s.session.link
+	lacksVolume := func(r *replica) bool { return r.Volume == nil }
+	s.isAdopting = s.isAdopting && slices.ContainsFunc(s.wanted(), lacksVolume)
+
+	isNew := s.awaitsFounding() && s.cfg.Count > 0
+	if !isNew && !s.isAdopting {
+		link.search = search{}
+		return
+	}
+
+	link.search.note(answers, s.clock.now)
+	link.search.advance(link.standing.Workers, link.standing.AwaitedAgents, &s.clock)
+
+	if wait := link.search.widenAt.Sub(s.clock.now); link.search.phase == awaitingOffers && wait > 0 {
+		s.passAfter(wait) // the clock's own deadlines are a second apart
+	}
+}
+
+func (h *search) note(answers []*answer, now offer.Time) {
+	if h.seen == nil {
+		h.seen = map[offer.AgentID]bool{}
+	}
+
+	for _, a := range answers {
+		if !h.seen[a.Agent] && h.phase != widened {
+			h.widenAt = now.Add(quietTime)
+		}
+		h.seen[a.Agent] = true
+	}
+}
+
+// advance takes the master's numbers of agents. A master that reports none, such as Mesos, leaves only the timeout.
+func (h *search) advance(connected, awaited int, c *clock) {
+	if awaited > 0 {
+		h.phase = awaitingAgents
+		h.deadline = 0
+		return
+	}
+	if len(h.seen) == 0 {
+		h.phase = awaitingOffers
+		return
+	}
+
+	if h.deadline == 0 {
+		h.deadline = c.now.Add(searchTimeout)
+		h.widenAt = c.now.Add(quietTime)
+	}
+
+	hasSeenAll := connected > 0 && len(h.seen) >= connected
+	switch {
+	case hasSeenAll || c.reached(h.deadline):
+		h.phase = notSearching
+	case c.now >= h.widenAt:
+		h.phase = widened
+	default:
+		h.phase = awaitingOffers
+	}
+}
+
+// noteEligibleAgents keeps replicas off the agents that only a widened search has shown. They would never be offered again.
+func (s *Scheduler) noteEligibleAgents(answers []*answer) {
+	if s.session.filter.everywhere {
+		s.session.narrowAt = s.clock.now.Add(filterLag)
+	}
+
+	if s.clock.reached(s.session.narrowAt) {
+		for _, a := range answers {
+			s.agents[a.Agent].isEligible = true
+		}
+	}
+}

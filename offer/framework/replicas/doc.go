@@ -37,6 +37,7 @@ package replicas
 //	maintenance.go  inverse offers, and successors
 //	volume.go       how a replica gets its volume, and returns to it
 //	survey.go       what offers show of volumes, also of unknown ones
+//	search.go       the wait for an offer of each agent, if the state may lack volumes
 //	resize.go       how a reservation grows and shrinks
 //	peers.go        clustered services: the first start, founders and joiners
 //	adopt.go        volumes that the saved state lacks
@@ -47,5 +48,6 @@ package replicas
 //
 // The rigs of the tests
 //
-//	fixture_test.go  program: runs a service with its store, in virtual time
-//	random_test.go   observer: checks each call of a service, from outside
+//	fixture_test.go        program: runs a service with its store, in virtual time
+//	random_test.go         observer: checks each call of a service, from outside
+//	random_quorum_test.go  story: plays a database with elections, and its operator

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/offer/framework/replicas"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
 )
@@ -168,4 +169,124 @@ func TestRepairIgnoresOutdatedHealth(t *testing.T) {
 			require.Len(t, p.starts, reached, "health %v, latency %v", history, latency)
 		}
 	}
+}
+
+// elect fails the checks of all tasks for three seconds.
+func elect(p *program) {
+	for _, task := range p.tasks() {
+		task.SetHealthy(false)
+		p.c.After(3*time.Second, func() { task.SetHealthy(true) })
+	}
+}
+
+func TestElectionStopsNoSecondMember(t *testing.T) {
+	var p *program
+	electAtEachUpgrade := offertest.WithTasks(func(task *offertest.Task) {
+		task.Running()
+		if task.Info.Command.Value == "v2" {
+			task.After(0, func() { elect(p) })
+		}
+	})
+
+	for name, test := range map[string]struct {
+		minReady time.Duration
+		before   func(*program)
+	}{
+		"after the first start": {2 * time.Minute, elect},
+		"after two crashes": {0, func(p *program) {
+			for range 2 {
+				p.c.Fail(p.replica(2).Task, "no quorum to join yet")
+				p.c.Advance(time.Minute)
+			}
+		}},
+		"when the version arrives": {0, func(p *program) {
+			elect(p)
+			p.c.Advance(2 * time.Second)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, cfg := range []replicas.Config{quorum(3), checked(3)} {
+				cfg.MinReady = test.minReady
+				p = start(offertest.New(t, site(v2, "a1 b1 c1", electAtEachUpgrade)...), cfg)
+				p.awaitReady(t, time.Minute)
+
+				test.before(p)
+				requireTasksBetween(p, 2, 3)
+				p.deploy("v2")
+				p.awaitReady(t, 10*time.Minute)
+			}
+		})
+	}
+}
+
+func TestPartitionedMembersAreUpgradedOneAtATime(t *testing.T) {
+	c := offertest.New(t, site(v2, "a1 b1 c1")...)
+	cfg := quorum(3)
+	cfg.MinReady = time.Hour
+	p := start(c, cfg)
+	p.awaitReady(t, time.Minute)
+
+	heals := []func(){c.Partition("a1", "master"), c.Partition("b1", "master")}
+	c.Advance(12 * time.Minute)
+	p.deploy("v2")
+	c.Advance(time.Minute)
+
+	requireTasksBetween(p, 2, 3)
+	for _, heal := range heals {
+		heal()
+	}
+	c.Advance(5 * time.Minute)
+	require.LessOrEqual(t, len(p.starts), 4)
+}
+
+func TestRolloutWaitsForAMemberThatHasJustRestarted(t *testing.T) {
+	for name, deploy := range map[string]func(*program){
+		"by Update": func(p *program) { p.deploy("v2") },
+		"by a restart": func(p *program) {
+			p.cfg.Version = "v2"
+			p.restart()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cfg := quorum(3)
+			cfg.MinReady = 2 * time.Minute
+			p := start(offertest.New(t, site(v2, "a1 b1 c1")...), cfg)
+			p.c.Advance(3 * time.Minute)
+
+			p.c.Fail(p.replica(2).Task, "crashed")
+			p.c.Advance(5 * time.Second)
+			tasks := p.tasks()
+
+			deploy(p)
+			p.c.Advance(110 * time.Second)
+			require.Equal(t, tasks, p.tasks())
+			require.Contains(t, p.replica(0).Why, "the rollout waits for replica")
+
+			p.c.Advance(20 * time.Second)
+			require.Equal(t, "v2", p.replica(0).Version)
+		})
+	}
+}
+
+func TestFixReachesMembersThatFlap(t *testing.T) {
+	flapping := offertest.WithTasks(func(task *offertest.Task) {
+		task.Running()
+
+		var flap func(isHealthy bool)
+		flap = func(isHealthy bool) {
+			task.SetHealthy(isHealthy)
+			task.After(time.Duration(3+indexOf(task.Info))*time.Second, func() { flap(!isHealthy) })
+		}
+		if task.Info.Command.Value == "v1" {
+			flap(true)
+		}
+	})
+
+	cfg := quorum(3)
+	cfg.MinReady = 30 * time.Second
+	p := start(offertest.New(t, site(v2, "a1 b1 c1", flapping)...), cfg)
+	p.c.Advance(time.Minute)
+
+	p.deploy("v2")
+	p.awaitReady(t, 3*time.Minute)
 }

@@ -35,14 +35,6 @@ import (
 
 // The program of Example_etcd runs real etcd on real daemons, beside a backlog, while a client writes.
 func TestEtcdLosesNoWrite(t *testing.T) {
-	long.Only(t, "runs etcd on daemons")
-	for _, name := range []string{"etcd", "etcdctl"} {
-		if _, err := exec.LookPath(name); err != nil {
-			t.Skip(name, "is not installed")
-		}
-	}
-	t.Parallel()
-
 	s := newEtcdSite(t)
 	s.restartProgram("-needs", "cpus:1;mem:512")
 	s.awaitMembers("mem:512")
@@ -71,6 +63,35 @@ func TestEtcdLosesNoWrite(t *testing.T) {
 	s.requireOneClusterWith(client.acknowledged())
 }
 
+// A single member gets Joins like any other. It must restart with its data, and never without.
+func TestSingleEtcdMemberRestartsOnlyWithItsData(t *testing.T) {
+	s := newEtcdSite(t)
+	only := func() printedMember { return s.members.get()[0] }
+	entry := map[string][]byte{"key": []byte("key-0")}
+
+	s.restartProgram("-count", "1")
+	s.await("a write succeeds", func() bool { return only().call(t.Context(), "kv/put", entry, &struct{}{}) })
+	s.await("the member is no founder any more", func() bool {
+		return !bytes.Contains(must(os.ReadFile(s.statePath())), []byte("membership"))
+	})
+
+	s.restartProgram("-count", "1", "-needs", "cpus:1;mem:600")
+	s.await("it has restarted", func() bool { return only().state == "running" && strings.Contains(only().version, "mem:600") })
+
+	var stored struct{ Kvs []struct{ Key []byte } }
+	s.await("it answers", func() bool { return only().call(t.Context(), "kv/range", entry, &stored) })
+	require.Len(t, stored.Kvs, 1)
+
+	stopDaemon(s.agents[only().host])
+	data := filepath.Join(s.dir, only().host, "volumes", "roles", "etcd", only().volume, "etcd")
+	require.DirExists(t, data)
+	require.NoError(t, os.RemoveAll(data))
+	s.startAgent(only().host)
+
+	s.await("it refuses to start", func() bool { return strings.Contains(s.members.printed(), "exited with status 1") })
+	require.NoDirExists(t, data)
+}
+
 // etcdSite is a master with three agents. Each has its own loopback address, so other tests cannot take its ports.
 type etcdSite struct {
 	*testing.T
@@ -84,6 +105,14 @@ type etcdSite struct {
 }
 
 func newEtcdSite(t *testing.T) *etcdSite {
+	long.Only(t, "runs etcd on daemons")
+	for _, name := range []string{"etcd", "etcdctl"} {
+		if _, err := exec.LookPath(name); err != nil {
+			t.Skip(name, "is not installed")
+		}
+	}
+	t.Parallel()
+
 	s := &etcdSite{
 		T:           t,
 		dir:         t.TempDir(),
@@ -111,6 +140,8 @@ func newEtcdSite(t *testing.T) *etcdSite {
 }
 
 func (s *etcdSite) masterAddress() string { return s.network + "10:15050" }
+
+func (s *etcdSite) statePath() string { return filepath.Join(s.dir, "etcd.json") }
 
 func (s *etcdSite) client() *mesosv1.Client {
 	return &mesosv1.Client{URL: "http://" + s.masterAddress()}
@@ -171,7 +202,7 @@ func (s *etcdSite) inBackground(f func(context.Context)) (stop func()) {
 
 func (s *etcdSite) restartProgram(args ...string) {
 	s.stopProgram()
-	args = append(args, "-master", s.client().URL, "-state", filepath.Join(s.dir, "etcd.json"))
+	args = append(args, "-master", s.client().URL, "-state", s.statePath())
 
 	out := s.members.follow()
 	s.stopProgram = s.inBackground(func(ctx context.Context) {

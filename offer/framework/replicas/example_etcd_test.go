@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -21,10 +22,14 @@ import (
 )
 
 // Three members of etcd on a cluster of daemons. To change the service, restart this program with other flags; the members keep running
-// meanwhile.
+// meanwhile. The new start cannot build the old version. So if the new size does not fit, roll it back soon: until then, a member that
+// crashes stays down.
 //
 // It needs three agents with etcd and etcdctl, and with different host names and addresses. So "proffer local" does not do. On one Linux
 // machine, start each agent with flags such as "--hostname 127.0.0.2 --listen 127.0.0.2:5051".
+//
+// etcd listens on its agent's address. On a machine with several, give the agent --advertise with the host name. If the machine resolves
+// that name to a loopback address, as Debian does, give it --listen with the right address instead.
 //
 // WARNING: etcd has no TLS and no authentication here. Everybody who can reach the agents' addresses can read and change its data.
 func Example_etcd() {
@@ -39,12 +44,17 @@ func Example_etcd() {
 func runEtcd(ctx context.Context, args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("etcd", flag.ContinueOnError)
 	master := flags.String("master", "http://127.0.0.1:5050", "`URL` of the master")
-	state := flags.String("state", "etcd.json", "`file` for the state of the service; back it up")
+	state := flags.String("state", "/var/lib/etcd-service/state.json", "absolute `path` of the state of the service; back it up")
+	count := flags.Int("count", 3, "`number` of members; remove members from etcd before you lower it")
 	needs := flags.String("needs", "cpus:1;mem:512", "`resources` of one member; a change starts a rollout")
 	abandon := flags.String("abandon", "", "destroy the `volume` with this id, and replace its member")
 	adopt := flags.String("adopt", "", "after a loss of the state: the volumes, as `ID@HOST,…`")
 	if err := flags.Parse(args); err != nil {
 		return err
+	}
+
+	if !filepath.IsAbs(*state) { // a start in another directory would find no state
+		return fmt.Errorf("-state is %q; pass an absolute path", *state)
 	}
 
 	size, err := resource.Parse(*needs)
@@ -54,7 +64,7 @@ func runEtcd(ctx context.Context, args []string, out io.Writer) error {
 
 	service, err := replicas.Open(*state, replicas.Config{
 		Name:      "etcd",
-		Count:     3,
+		Count:     *count,
 		MaxPer:    map[string]int{"hostname": 1},
 		Version:   "1 with " + size.String(),
 		Needs:     size,
@@ -108,7 +118,7 @@ func etcdMember(r replicas.Replica) msg.TaskInfo {
 
 	// This check fails without a quorum. That must pause a rollout, but not kill the survivors.
 	isServing := msg.CheckInfo{
-		Command:  &msg.CommandInfo{Value: `etcdctl --endpoints "$CLIENT_URL" endpoint health`, Shell: true, Env: env},
+		Command:  &msg.CommandInfo{Value: ownAddress + `etcdctl --endpoints "$ip:${CLIENT_URL##*:}" endpoint health`, Shell: true, Env: env},
 		Delay:    time.Second,
 		Interval: 2 * time.Second,
 	}
@@ -118,14 +128,21 @@ func etcdMember(r replicas.Replica) msg.TaskInfo {
 	}
 }
 
+// ownAddress sets ip to the address of the agent, which it passes to each command. On the machine itself, the host name may stand for
+// another address, such as 127.0.1.1.
+const ownAddress = `
+ip=$MESOS_CONTAINER_IP
+case $ip in *:*) ip=[$ip] ;; esac
+`
+
 // startEtcd runs in the sandbox, where the volume is the directory "data". etcd ignores its initial cluster once it has data.
-const startEtcd = `
+const startEtcd = ownAddress + `
 set -e
 member() { etcdctl --endpoints "$ENDPOINTS" member "$@"; }
 
 state=new
 if [ "$JOINS" = true ] && [ ! -d data/etcd/member/wal ]; then
-	# An empty volume takes the place of its predecessor. Without a quorum this fails, and the scheduler retries.
+	# An empty volume replaces its predecessor, under a new member id. Without a quorum this fails, and the scheduler retries.
 	for old in $(member list | grep -F -e ", $NAME," -e ", $PEER_URL," | cut -d, -f1); do
 		member remove "$old"
 	done
@@ -134,10 +151,7 @@ if [ "$JOINS" = true ] && [ ! -d data/etcd/member/wal ]; then
 	state=existing
 fi
 
-# Listen only on the address of the agent, which it passes to each command.
-ip=$MESOS_CONTAINER_IP
-case $ip in *:*) ip=[$ip] ;; esac
-
+# Listen only on the address of the agent.
 exec etcd --name "$NAME" --data-dir data/etcd \
 	--initial-cluster "$CLUSTER" --initial-cluster-state $state \
 	--advertise-client-urls "$CLIENT_URL" --listen-client-urls "http://$ip:${CLIENT_URL##*:}" \

@@ -169,7 +169,9 @@ func (e *Election) suspend(self msg.Node) (wake func()) {
 	}
 }
 
-// Blind hides changes of the leader from self until See. It reports whether self asks for the leader.
+// Blind injects a fault: the node self is no longer told when the leader changes, as if it had lost its connection to the election
+// service. It keeps the leader that it last heard of, until [Election.See]. A candidacy of self is not affected.
+// Blind applies only to the running [Election.Detect] calls of self. If there is none, it does nothing, and returns false.
 func (e *Election) Blind(self msg.Node) bool { return e.look(self, true) }
 
 // See ends Blind: self is told who leads now.

@@ -86,8 +86,8 @@ func TestReadme(t *testing.T) {
 	require.Equal(t, []string{"go run ./cmd/proffer demo", "go test ./..."}, commands)
 	programs := block.FindAllStringSubmatch(string(readme), -1)
 	require.Len(t, programs, 4)
-	require.Contains(t, programs[0][1], "package main", "the first one is a whole program")
-	for i, lines := range []int{79, 12, 23, 18} { // the first has 16 lines of imports
+	require.Contains(t, programs[1][1], "package main", "a whole program follows the first fragment")
+	for i, lines := range []int{18, 79, 23, 18} { // the whole program has 16 lines of imports
 		require.LessOrEqual(t, strings.Count(programs[i][1], "\n"), lines)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,7 +15,7 @@ import (
 	"github.com/proffer-go/proffer/internal/test/long"
 )
 
-// entryPages returns the README, and the pages to which its first table leads.
+// entryPages returns the pages at which users begin: the README, those of its first table, and those of the queue's products.
 func entryPages(t *testing.T) []string {
 	readme, err := os.ReadFile("README.md")
 	require.NoError(t, err)
@@ -22,23 +23,28 @@ func entryPages(t *testing.T) []string {
 	_, table, _ := strings.Cut(string(readme), "\n| you want to |")
 	table, _, _ = strings.Cut(table, "\n\n")
 
-	pages := []string{"README.md"}
+	pages := []string{"README.md", "docs/gate.md", "docs/queue/pool.md", "docs/queue/README.md"}
 	for _, l := range link.FindAllStringSubmatch(table, -1) {
 		require.Empty(t, l[2], "a row must lead to the top of %s", l[1])
 		pages = append(pages, l[1])
 	}
-	require.Greater(t, len(pages), 5)
-	return pages
+	require.Greater(t, len(pages), 9)
+
+	// The index has no code. A transport is only a part of a program, so its page links to a whole Example.
+	return slices.DeleteFunc(pages, func(page string) bool { return page == "docs/README.md" || page == "docs/transport.md" })
 }
 
-// firstProgram returns the first Go code of a page, and the output that the page shows for it.
+// firstProgram returns the first Go code of a page, and the output that the page shows for it. It skips the README's opening fragment.
 func firstProgram(t *testing.T, page string) (code, prints string) {
 	text, err := os.ReadFile(page)
 	require.NoError(t, err)
 
-	found := block.FindStringSubmatch(string(text))
-	require.NotNil(t, found, "%s has no Go code", page)
-	return found[1], found[2]
+	found := block.FindAllStringSubmatch(string(text), -1)
+	require.NotEmpty(t, found, "%s has no Go code", page)
+	if page == "README.md" {
+		found = found[1:]
+	}
+	return found[0][1], found[0][2]
 }
 
 // runProgram builds a program or a file of tests outside the module, runs it, and returns its standard output and its log.

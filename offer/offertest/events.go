@@ -23,6 +23,7 @@ type events struct {
 	mu       sync.Mutex
 	list     []event
 	story    story // the events for dumps
+	heard    lastHeard
 	known    map[string]bool
 	short    []string // pairs for strings.NewReplacer: a long id and its short form
 	masters  int
@@ -45,7 +46,7 @@ type plain string
 func (p plain) String() string { return string(p) }
 
 func newEvents() *events {
-	return &events{known: map[string]bool{}, agentIDs: map[msg.Node]offer.AgentID{}}
+	return &events{heard: newLastHeard(), known: map[string]bool{}, agentIDs: map[msg.Node]offer.AgentID{}}
 }
 
 // add records an event of a node. It skips messages, because their effects are events, too.
@@ -53,8 +54,10 @@ func (e *events) add(o host.Observation) {
 	switch w := o.What.(type) {
 	case host.Sent:
 		e.noteAgentID(w)
+		e.noteLaunches(o.Node, w)
 	case host.Delivered:
 	case host.Callback:
+		e.noteCallback(o.Node, w.Call)
 		e.put(event{at: o.Time, node: o.Node, what: callback{w.Call}})
 	case host.ExecutorCallback:
 		e.put(event{at: o.Time, node: o.Node, what: executorCallback{w.Call}})

@@ -26,10 +26,10 @@ const (
 	// ReusedTaskID means that the framework launches two tasks with one id, also after a restart of its scheduler.
 	ReusedTaskID Mistake = "ReusedTaskID"
 	// UnknownTask means that a task still runs at the end, and the restarted scheduler has never learned of it. Call Reconcile after each
-	// subscription.
+	// subscription, and again when agents had time to return.
 	UnknownTask Mistake = "UnknownTask"
 	// NoReconciliation means that the scheduler has missed the end or the return of a task, and has not called Reconcile
-	// since it last subscribed.
+	// since it last subscribed. Name the tasks in that call, and repeat it until each has an answer.
 	NoReconciliation Mistake = "NoReconciliation"
 	// ForgottenKill means that a task still runs at the end, because the scheduler did not repeat a Kill that was lost.
 	ForgottenKill Mistake = "ForgottenKill"
@@ -55,6 +55,11 @@ const (
 	callsPerChange = 20
 	mostWaste      = 4 // kills and refused launches at rest
 )
+
+// reconcileAdvice is for a scheduler that has missed an update. One call is not enough: a new master does not answer for an agent that
+// may still return.
+const reconcileAdvice = "updates can get lost, so name your tasks in Reconcile after each subscription, " +
+	"and repeat that call until each has an answer"
 
 // fail ends the run because of a mistake, unless the test accepts it.
 func (k *conduct) fail(m Mistake, format string, args ...any) {
@@ -178,7 +183,7 @@ func (k *conduct) findOmissions(found func(m Mistake, format string, args ...any
 	}
 
 	if wrong := k.wrongBeliefs(live, k.lostAgents); k.mustReconcile && len(wrong) > 0 {
-		found(NoReconciliation, "%s; updates can get lost, so call Reconcile after each subscription", wrong[0])
+		found(NoReconciliation, "%s; %s", wrong[0], reconcileAdvice)
 	}
 }
 
@@ -226,7 +231,7 @@ func (k *conduct) masterKills(id msg.TaskID) (kills bool) {
 func (k *conduct) wrongBeliefs(live map[msg.TaskID]msg.Node, lost map[offer.AgentID]bool) (wrong []string) {
 	for _, id := range slices.Sorted(maps.Keys(k.tasks)) {
 		b := k.tasks[id]
-		alive := !b.state.Terminal() && b.state != msg.TaskUnreachable && b.state != msg.TaskUnknown
+		alive := isAlive(b.state)
 		switch on, runs := live[id]; {
 		case k.now().Sub(b.changed) < time.Minute: // the next update may be on its way
 		case runs && !alive:
@@ -274,7 +279,7 @@ func (k *conduct) notes(f *failure) (notes []string) {
 	}
 	wrong := k.wrongBeliefs(live, nil)
 	for _, text := range wrong[:min(len(wrong), mostNotes)] {
-		notes = append(notes, k.sentence("%s; name such tasks in Reconcile, and repeat that until there is an answer", text))
+		notes = append(notes, k.sentence("%s; %s", text, reconcileAdvice))
 	}
 	if k.suppressed && len(notes) == 0 {
 		notes = append(notes, k.sentence("has suppressed offers; it gets none until it calls Revive"))

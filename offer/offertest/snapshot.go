@@ -192,8 +192,18 @@ func orNone(s string) string { return cmp.Or(s, "none") }
 // Dump returns the text that a failing test logs: the snapshot and the last events, one line each, in a fixed order. Routine events, such
 // as declined offers, are folded into one line. Earlier faults and changes of tasks are shown, too. Ids that were assigned by master number
 // n begin with M<n>. Each start of an executor is named X<n>.
+//
+// If a scheduler has missed the end or the return of a task, a note after the snapshot says what it last heard, and what the master knows.
 func (c *Cluster) Dump() string {
 	c.t.Helper()
-	state := c.Snapshot().String()
+	s := c.Snapshot()
+	state := s.String()
+
+	if c.trial == nil { // CheckScheduler has its own notes
+		for _, note := range c.events.missedUpdates(s) {
+			state += fmt.Sprintf("%-10s %s\n", "note", note)
+		}
+	}
+
 	return fmt.Sprintf("the cluster (seed %d):\n%s%s", c.cfg.seed, c.events.brief(state), c.events.tell(c.cfg.shown))
 }

@@ -46,7 +46,13 @@ func newSample(seed uint64, plain bool) *sample {
 	s.gpus = []int{2, 2, 9}[s.pick(3)]
 
 	agents := []int{3, blockSize, blockSize + 1, 200}[s.pick(4)]
-	s.Cluster = New(func(v *amount.Vec) float64 { return float64(max(4*v.Get(0), v.Get(1))) }, agents)
+	if s.pick(4) == 0 {
+		s.Cluster = New(sawtoothShare, agents)
+	} else {
+		s.Cluster = New(dominantShare, agents)
+		s.Monotonic = !plain
+	}
+
 	s.roles = []*Node{s.Root}
 	for range 5 {
 		if role := s.addRole(agents); plain {
@@ -67,6 +73,11 @@ func newSample(seed uint64, plain bool) *sample {
 	}
 	return s
 }
+
+func dominantShare(v *amount.Vec) float64 { return float64(max(4*v.Get(0), v.Get(1))) }
+
+// sawtoothShare often falls back to 0, as a user's own function may.
+func sawtoothShare(v *amount.Vec) float64 { return float64(v.Get(0) % 3) }
 
 func (s *sample) amounts(cpus int) *amount.Vec {
 	var v amount.Vec
@@ -103,6 +114,7 @@ func (s *sample) addAgent(index int32) {
 func (s *sample) addClient() {
 	client := s.roles[s.pick(len(s.roles))].AddMember()
 	client.Past = float64(s.pick(2))
+	client.FirstBelow = float64(s.pick(2) * s.pick(100))
 	s.clients = append(s.clients, client)
 
 	for n := client.Up; n != s.Root; n = n.Up {

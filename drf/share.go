@@ -30,7 +30,7 @@ func (p *Pool) SetTotals(t *Vec) {
 // It has the same bits on every platform, because only two divisions use floats, and both are correctly
 // rounded. Equal fractions give equal shares if quantities are below 2^53.
 func (p *Pool) Share(held *Vec, weight float64) float64 {
-	return max(p.largest(held.N[:], 0), p.largest(held.More, inline)) / weight
+	return max(p.largest(held.N[:min(len(p.by), inline)], 0), p.largest(held.More, inline)) / weight
 }
 
 // SlimShare is like [Pool.Share], for holdings in a [Slim].
@@ -71,6 +71,9 @@ func (p *Pool) set(t *Vec, c *config) {
 	p.by = p.by[:0]
 	for i := range t.Len() {
 		p.by = append(p.by, c.divisor(i, t.Get(i)))
+	}
+	for len(p.by) > 0 && p.by[len(p.by)-1] == 0 { // so that Share reads fewer amounts
+		p.by = p.by[:len(p.by)-1]
 	}
 }
 

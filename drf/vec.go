@@ -2,7 +2,8 @@ package drf
 
 import "slices"
 
-// inline is the number of quantities a Vec holds without a slice of its own.
+// inline is the number of quantities a Vec holds without a slice of its own. Add, Sub and Contains spell them out, because the
+// compiler unrolls no loop.
 const inline = 8
 
 // A Vec has one amount for each kind of resource, in thousandths: 1000 is one CPU, or one MiB. The caller gives each resource name an
@@ -39,9 +40,16 @@ func (v *Vec) Set(i int, q int64) {
 
 // Add adds d to v in place. It does not check for overflow.
 func (v *Vec) Add(d *Vec) {
-	for i := range v.N {
-		v.N[i] += d.N[i]
-	}
+	a, b := &v.N, &d.N
+	a[0] += b[0]
+	a[1] += b[1]
+	a[2] += b[2]
+	a[3] += b[3]
+	a[4] += b[4]
+	a[5] += b[5]
+	a[6] += b[6]
+	a[7] += b[7]
+
 	if len(d.More) == 0 {
 		return
 	}
@@ -53,9 +61,16 @@ func (v *Vec) Add(d *Vec) {
 
 // Sub subtracts d from v in place. Amounts can become negative.
 func (v *Vec) Sub(d *Vec) {
-	for i := range v.N {
-		v.N[i] -= d.N[i]
-	}
+	a, b := &v.N, &d.N
+	a[0] -= b[0]
+	a[1] -= b[1]
+	a[2] -= b[2]
+	a[3] -= b[3]
+	a[4] -= b[4]
+	a[5] -= b[5]
+	a[6] -= b[6]
+	a[7] -= b[7]
+
 	if len(d.More) == 0 {
 		return
 	}
@@ -90,11 +105,20 @@ func (v *Vec) Equal(d *Vec) bool {
 
 // Contains reports whether v has at least as much of every resource as d.
 func (v *Vec) Contains(d *Vec) bool {
-	for i := range v.N {
-		if v.N[i] < d.N[i] {
-			return false
-		}
+	a, b := &v.N, &d.N
+	if a[0] < b[0] || a[1] < b[1] {
+		return false
 	}
+	if a[2] < b[2] || a[3] < b[3] {
+		return false
+	}
+	if a[4] < b[4] || a[5] < b[5] {
+		return false
+	}
+	if a[6] < b[6] || a[7] < b[7] {
+		return false
+	}
+
 	for i := range max(len(v.More), len(d.More)) {
 		if v.Get(inline+i) < d.Get(inline+i) {
 			return false

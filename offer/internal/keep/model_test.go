@@ -20,14 +20,14 @@ import (
 // site has the keeper of a real allocator, because the classes depend on how that describes clients and shapes.
 type site struct {
 	*offer.Allocator
-	t      *testing.T
+	t      testing.TB
 	keeper *keep.Keeper
 	random *rand.Rand
 }
 
 func v2() offer.Config { return offer.Config{Rules: offer.DefaultRules(offer.V2)} }
 
-func newSite(t *testing.T, cfg offer.Config) *site {
+func newSite(t testing.TB, cfg offer.Config) *site {
 	a, err := offer.New(cfg)
 	require.NoError(t, err)
 

@@ -41,7 +41,7 @@ func (m *model) isOverdue(s *shape) bool {
 	}
 
 	user := m.clients[c.index].user
-	share := max(k.shareWithJob(&m.used[user].Vec, s), k.books.Holdings(c.index).PastOfUser)
+	share := max(k.shareWithJob(&m.used[user.Number].Vec, s), k.books.Holdings(c.index).PastOfUser)
 	return c.fair.parts > 0 && share*c.fair.parts <= 1+tiny
 }
 

@@ -21,10 +21,10 @@ func (o *Order) SetPast(ofRole func(role string, own bool) float64, ofPrincipal 
 		}
 		s.SetPast(func(path string) float64 {
 			name, isPrincipal := strings.CutPrefix(path, "p")
-			principal, err := hex.DecodeString(name) // an error: it is the path of a client
-			if !isPrincipal || err != nil {
+			if !isPrincipal || strings.Contains(name, "/") { // it is the path of a client
 				return 0
 			}
+			principal, _ := hex.DecodeString(name) // path has encoded it
 			return ofPrincipal(r.name, string(principal))
 		})
 	}

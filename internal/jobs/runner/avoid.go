@@ -219,21 +219,26 @@ func (r *Run) evidence(open []*Command) (worked offer.Time, hope bool) {
 
 // steer keeps a command that begins to wait off the agents that it should avoid.
 func (r *Run) steer(c *Command) {
-	if len(r.avoided) > 0 || c.Leave != "" || c.Tries > 0 {
+	if len(r.avoided)+len(r.outages) > 0 || c.Leave != "" || c.Tries > 0 {
 		r.avoidFor(c)
 	}
 }
 
-// avoidFor tells the queue which agents a waiting command avoids. It leaves the command enough others.
+// avoidFor tells the queue which agents a waiting command avoids. It leaves the command enough others, unless they lack its volume.
 func (r *Run) avoidFor(c *Command) {
 	now := r.s.now()
-	var wish, avoid []offer.AgentID
+	avoid := r.closedTo(c)
+
+	var wish []offer.AgentID
 	if now < c.leaveUntil {
 		wish = append(wish, c.Leave)
 		r.s.wary[r] = true
 		r.s.tickLater()
 	}
 	for _, id := range r.avoided {
+		if r.awaitsVolumeOn(id) { // its outage has a probe of its own
+			continue
+		}
 		if k := r.streaks[id]; k != nil && (c != r.probe || !k.mayProbe(now)) {
 			wish = append(wish, id)
 		}
@@ -246,7 +251,7 @@ func (r *Run) avoidFor(c *Command) {
 	if len(wish) > 0 && c.Only == "" {
 		usable, known := r.usable()
 		spare := len(usable) - max(r.Nodes, 1)
-		for _, id := range c.avoids {
+		for _, id := range slices.Concat(c.avoids, avoid) {
 			if _, is := usable[id]; is {
 				spare--
 			}
@@ -259,6 +264,7 @@ func (r *Run) avoidFor(c *Command) {
 		}
 	}
 	err := r.s.Avoid(c.job, avoid) // an error: the queue has refused the job, or it has no room for more constraints; then any agent will do
+	c.unsteered = err != nil
 	c.leaving = err == nil && slices.Contains(avoid, c.Leave)
 }
 

@@ -58,6 +58,9 @@ type Run struct {
 	template   *template              // nil until it is needed
 	refusal    error                  // why the queue has no room for one of its commands now
 	suspicion
+
+	outages        map[offer.AgentID]*outage // of the disks of its volumes
+	choosingProbes bool                      // the timer of chooseProbesSoon is set
 }
 
 // template has what the jobs of all commands of a run share.
@@ -106,6 +109,7 @@ func (s *Scheduler) Add(runs ...*Run) {
 			s.narrow()
 		}
 		r.s, r.open, r.startedOn = s, map[int]*Command{}, map[offer.AgentID]bool{}
+		r.outages = map[offer.AgentID]*outage{}
 		r.join()
 		r.weight = r.Spec.weight()
 		for _, c := range r.Resumed {
@@ -253,6 +257,7 @@ func (r *Run) remove(c *Command) {
 func (r *Run) countWaiting(n int) {
 	r.waiting += n
 	r.backlog.waiting += n * r.weight
+	r.chooseProbesSoon()
 }
 
 // fill queues more commands: of this run, and then of later ones in its backlog.

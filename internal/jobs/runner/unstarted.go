@@ -31,7 +31,7 @@ func (s *Scheduler) returned(id queue.JobID, last msg.TaskStatus, avoids []offer
 	c.showEnd(last)
 	c.avoids = avoids
 
-	awaitsVolume := r.mayAwaitVolume(c, last)
+	awaitsVolume := r.mayAwaitVolume(c)
 	if c.Killed || blamed && !awaitsVolume && r.isHopeless(c) {
 		_ = s.Cancel(id) // an error: Kill has cancelled it already
 		r.giveUp(c)
@@ -45,12 +45,14 @@ func (s *Scheduler) returned(id queue.JobID, last msg.TaskStatus, avoids []offer
 	if r.halted {
 		return
 	}
-	r.steer(c)
-	if awaitsVolume {
-		r.awaitVolume(c)
+
+	if awaitsVolume { // a new job, because the queue would keep this one off the agent for good
+		r.drop(c)
+		r.Again(c.Position, c.Attempt)
 		return
 	}
 
+	r.steer(c)
 	if len(avoids) > 0 {
 		s.agents.avoiding[id] = c
 		s.refreshAgents()

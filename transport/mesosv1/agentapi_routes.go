@@ -41,7 +41,7 @@ func (a AgentAPI) serveRoute(w http.ResponseWriter, r *http.Request, at string) 
 	switch {
 	case serve == nil || a.Do == nil && !strings.HasPrefix(at, "/files/"):
 		paths := strings.Join(slices.Sorted(maps.Keys(agentRoutes)), ", ")
-		http.Error(w, "This agent serves /api/v1, "+paths+" and /health.", http.StatusNotFound)
+		http.Error(w, agentServes+" /api/v1, "+paths+" and /health.", http.StatusNotFound)
 	case r.Method != http.MethodGet && r.Method != http.MethodHead && r.Method != http.MethodPost:
 		w.Header().Set("Allow", http.MethodGet)
 		http.Error(w, r.Method+" is not possible here.", http.StatusMethodNotAllowed)

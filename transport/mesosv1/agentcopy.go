@@ -109,6 +109,7 @@ func (c *AgentClient) CopyPatiently(ctx context.Context, w io.Writer, name strin
 type outputReader struct {
 	tail     tail // its mark is the position in the stream, too
 	plain    bool // the agent does not serve the file as a stream, so tail reads it
+	streamed bool // the agent has done so, so a later 404 is from its proxy
 	gaps     MissingError
 	ended    bool  // the task has ended
 	end      int64 // size of the stream at the first read after that
@@ -124,7 +125,10 @@ func (r *outputReader) next(ctx context.Context) ([]byte, error) {
 	}
 	at := &r.tail.at
 	part, err := r.tail.agent.readOutput(ctx, r.tail.name, at.offset)
-	if r.plain = errors.Is(err, output.ErrNoRecord); r.plain {
+	r.streamed = r.streamed || err == nil || errors.Is(err, ErrNoFile)
+
+	isOldAgent := !r.streamed && errors.As(err, new(unroutedError))
+	if r.plain = isOldAgent || errors.Is(err, output.ErrNoRecord); r.plain {
 		return r.next(ctx)
 	}
 	if err != nil {

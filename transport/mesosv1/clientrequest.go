@@ -52,6 +52,17 @@ func statusCode(err error) int {
 // refusedForGood reports whether the server has refused a request, and would refuse it again.
 func refusedForGood(err error) bool { return httpclient.Final(statusCode(err)) }
 
+// unrouted reports whether err is a 404 that may come from a proxy, while the master behind it restarts.
+func unrouted(err error) bool {
+	s, ok := errors.AsType[*StatusError](err)
+	return ok && httpclient.Unrouted(s.Code, s.Text)
+}
+
+// unroutedError is such a 404, if it need not be final. It hides the status.
+type unroutedError struct{ answer error }
+
+func (e unroutedError) Error() string { return e.answer.Error() }
+
 // retryAfter returns how long to wait before the next request, after err.
 func retryAfter(err error) time.Duration {
 	s, ok := errors.AsType[*StatusError](err)

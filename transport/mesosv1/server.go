@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/protocol/httpclient"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
@@ -141,7 +142,7 @@ func (s *Server) notFound(w http.ResponseWriter) {
 		operators = "For operators and /metrics, the program must set mesosv1.Options.Ask, or use console.Embed."
 	}
 
-	http.Error(w, "There is nothing at this path. "+schedulers+" "+operators+" GET /health tells that the master runs.", http.StatusNotFound)
+	http.Error(w, httpclient.NoSuchPath+" "+schedulers+" "+operators+" GET /health tells that the master runs.", http.StatusNotFound)
 }
 
 // under reports whether path is an endpoint or a path below it, because some clients add to the path.

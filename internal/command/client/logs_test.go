@@ -2,13 +2,18 @@ package client
 
 import (
 	"context"
+	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/protocol/httpclient"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/role"
@@ -37,4 +42,39 @@ func TestLogsWaitForARunOverAFailover(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, rows, 1)
 	require.Equal(t, msg.TaskID("t"), rows[0].ID)
+}
+
+// handlerClient serves requests without a network.
+type handlerClient http.HandlerFunc
+
+func (h handlerClient) Do(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	h(w, r)
+	return w.Result(), nil
+}
+
+// A proxy answers 502 when the master stops, and 404 once it has dropped the route. logs -f and drain tell each cause once, and go on.
+func TestWatchOutlastsALostRoute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		proxy := func(w http.ResponseWriter, r *http.Request) {
+			switch since := time.Since(began); {
+			case since < time.Second || since > time.Hour:
+				_, _ = w.Write([]byte(`{"type":"GET_STATE","get_state":{}}`))
+			case since < time.Minute:
+				w.WriteHeader(http.StatusBadGateway)
+			default:
+				http.NotFound(w, r)
+			}
+		}
+
+		var told strings.Builder
+		o := operator{
+			Call:   &cli.Call{Ctx: t.Context(), Stderr: &told},
+			master: &mesosv1.Client{URL: "http://proxy", HTTP: handlerClient(proxy)},
+			routes: new(httpclient.Routes),
+		}
+		require.NoError(t, o.watch(msg.TaskFilter{}, func(master.StateResult) (bool, error) { return time.Since(began) > time.Hour, nil }))
+		require.Regexp(t, "^.* 502 .*\n.* 404 .*\n$", told.String())
+	})
 }

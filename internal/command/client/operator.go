@@ -24,6 +24,7 @@ type operator struct {
 	*cli.Call
 	remote remote.Cluster
 	master *mesosv1.Client
+	routes *httpclient.Routes // that have worked for this command
 	json   bool
 
 	hasChanged bool // a change has taken effect
@@ -63,6 +64,7 @@ func (c operatorCommand) command() cli.Command {
 			}
 			return check, func(call *cli.Call) error {
 				o.Call, o.master = call, o.remote.Client()
+				o.routes = new(httpclient.Routes)
 				if err := do(&o); err != nil {
 					return cli.PrintableError{Err: err}
 				}
@@ -101,8 +103,14 @@ func askMaster[R master.Result](o *operator, call msg.OperatorCall) (R, error) {
 		result, err := o.master.Ask(o.Ctx, call)
 		unconfirmed = unconfirmed || errors.Is(err, master.ErrUnconfirmed)
 
+		if err == nil {
+			o.routes.Add(operatorRoute)
+		}
+
 		status := statusOf(err)
-		again := httpclient.Busy(status) || reads && status != 0 && !httpclient.Final(status) || drains && status == http.StatusConflict
+		readMayPass := reads && status != 0 && !o.isFinal(err)
+		drainMustWait := drains && status == http.StatusConflict
+		again := httpclient.Busy(status) || readMayPass || drainMustWait
 		if again && time.Since(began) < busyPatience && o.sleepAfter(err, wait) == nil {
 			continue
 		}
@@ -113,6 +121,20 @@ func askMaster[R master.Result](o *operator, call msg.OperatorCall) (R, error) {
 		}
 		return r, withCure(err)
 	}
+}
+
+// operatorRoute is the route of all operator calls.
+const operatorRoute = "/api/v1"
+
+// isFinal reports whether a call that reads would be refused again.
+func (o *operator) isFinal(err error) bool {
+	refused, ok := errors.AsType[*mesosv1.StatusError](err)
+	if !ok {
+		return false
+	}
+
+	routeIsLost := httpclient.Unrouted(refused.Code, refused.Text) && o.routes.HasWorked(operatorRoute)
+	return httpclient.Final(refused.Code) && !routeIsLost
 }
 
 // withCure adds a hint to the error of a call. err may be nil.
@@ -165,19 +187,24 @@ func (o *operator) sleepAfter(err error, d time.Duration) error {
 
 // watch reads a part of the cluster's state until done returns true or an error. It outlasts a failover of the master.
 func (o *operator) watch(only msg.TaskFilter, done func(master.StateResult) (bool, error)) error {
-	for wait, failed := 50*time.Millisecond, false; ; wait = min(2*wait, time.Second) {
+	const none = -1
+	told := none // the status of the last failure
+
+	for wait := 50 * time.Millisecond; ; wait = min(2*wait, time.Second) {
 		state, err := askMaster[master.StateResult](o, msg.GetState{Only: &only})
-		switch status := statusOf(err); {
+		switch {
 		case err == nil:
+			told = none
 			if is, err := done(state); is || err != nil {
 				return err
 			}
-		case o.Ctx.Err() != nil || httpclient.Final(status):
+		case o.Ctx.Err() != nil || o.isFinal(err):
 			return err
-		case !failed:
+		case statusOf(err) != told:
+			told = statusOf(err)
 			o.Tell(cli.Printable("no answer of the master; trying again: " + err.Error()))
 		}
-		failed = err != nil
+
 		if err := o.sleepAfter(err, wait); err != nil {
 			return err
 		}

@@ -10,7 +10,7 @@ import (
 )
 
 // Final reports whether a request with this status would get the same answer again. Status 0 stands for no answer. After any other
-// error status a client may repeat a request that is safe to repeat.
+// error status a client may repeat a request that is safe to repeat. A 404 is final only at the first contact: see Routes.
 func Final(status int) bool {
 	switch status {
 	case 0, http.StatusTemporaryRedirect, http.StatusRequestTimeout, http.StatusTooManyRequests:

@@ -19,10 +19,14 @@ import (
 const (
 	renewAfter = Life / 3        // the rest of a ticket's life outlasts a failover
 	renewLimit = 3 * time.Second // for a renewal while the old ticket is valid
+	otherLimit = time.Second     // for the other masters, after a 404 that may be from a proxy
 )
 
 // errNoTickets means that the masters issue none.
 var errNoTickets = errors.New("the master issues no tickets for agents; start it with --ticket-key")
+
+// errUnrouted is a 404 that may be from a proxy, which has lost its route to a master or does not pass Path on.
+var errUnrouted = errors.New("404 Not Found, probably from a proxy")
 
 // A Source gets a user's tickets from the masters.
 type Source struct {
@@ -32,7 +36,8 @@ type Source struct {
 	// PasswordIfNone shows the password to agents if the masters issue no tickets.
 	PasswordIfNone bool
 
-	none atomic.Bool // they issue none
+	none   atomic.Bool // they issue none
+	routes httpclient.Routes
 }
 
 // For returns a client that adds a ticket to its requests. They must all go to one agent, over HTTPS.
@@ -64,12 +69,23 @@ func (s *Source) issue(ctx context.Context, c claims) (string, error) {
 	var worst error // a refusal says more than a failed connection
 	for range s.Masters {
 		a := <-answers
-		if a.err == nil || a.err == errNoTickets {
-			return a.ticket, a.err
-		}
-		if worst == nil || errors.As(a.err, new(*mesosv1.StatusError)) {
+		switch {
+		case a.err == nil:
+			s.routes.Add(Path)
+			return a.ticket, nil
+		case a.err == errNoTickets:
+			return "", a.err
+		case a.err == errUnrouted && !s.routes.HasWorked(Path):
+			worst = errNoTickets
+			defer time.AfterFunc(otherLimit, cancel).Stop()
+		case worst == errNoTickets:
+		case worst == nil || errors.As(a.err, new(*mesosv1.StatusError)):
 			worst = a.err
 		}
+	}
+
+	if worst == errNoTickets {
+		return "", worst
 	}
 	return "", fmt.Errorf("no master gives a ticket for the agent: %w", worst)
 }
@@ -92,6 +108,9 @@ func (s *Source) issueAt(ctx context.Context, master string, c claims) (string, 
 	}
 	// A proxy may pass only the paths that it knows. No challenge of an agent must lead to these cases.
 	refused := (*mesosv1.StatusError)(httpclient.ReadRefusal(answer))
+	if httpclient.Unrouted(refused.Code, refused.Text) {
+		return "", errUnrouted
+	}
 	if code := refused.Code; code == http.StatusNotFound || code == http.StatusMethodNotAllowed ||
 		code == http.StatusForbidden && refused.Proxy != "" {
 		return "", errNoTickets

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/protocol/httpclient"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
@@ -21,6 +22,7 @@ import (
 type world struct {
 	key        ed25519.PrivateKey // nil: the master issues no tickets
 	masterDown bool
+	routeLost  bool                // a proxy answers for the master
 	agents     map[string]*Checker // nil: it takes no tickets
 	shown      []string            // the Authorization headers that agents got
 }
@@ -34,13 +36,23 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 		<-r.Context().Done()
 		return nil, r.Context().Err()
 	}
+	if r.URL.Host == "unrouted" { // the same
+		return &http.Response{StatusCode: http.StatusNotFound, Body: http.NoBody}, nil
+	}
+	if r.URL.Host == "slow" {
+		time.Sleep(100 * time.Millisecond)
+		r.URL.Host = "master"
+	}
+
 	answer, checker := httptest.NewRecorder(), w.agents[r.URL.Host]
 	user, _, _ := r.BasicAuth()
 	switch {
 	case r.URL.Host == "master" && w.masterDown:
 		return nil, io.ErrUnexpectedEOF
+	case r.URL.Host == "master" && w.routeLost:
+		http.NotFound(answer, r)
 	case r.URL.Host == "master" && w.key == nil:
-		answer.WriteHeader(http.StatusNotFound)
+		http.Error(answer, httpclient.NoSuchPath, http.StatusNotFound)
 	case r.URL.Host == "master":
 		Issue(answer, r, w.key, user)
 	case r.URL.Path == "/health" && checker != nil:
@@ -139,4 +151,32 @@ func TestWhoGetsThePassword(t *testing.T) {
 	s.PasswordIfNone = true
 	require.NoError(t, call(t, s.For(s.HTTP), "plain"))
 	require.Equal(t, []string{"Basic YW5uOnNlY3JldA=="}, w.shown)
+}
+
+// A proxy's 404 means "no tickets" only if no master issues one, or has done so before.
+func TestALostRouteShowsNoPassword(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, s := newWorld(t)
+		s.Masters, s.PasswordIfNone = []string{"https://unrouted", "https://slow"}, true
+		client := s.For(s.HTTP)
+		require.NoError(t, call(t, client, "a"))
+
+		w.routeLost = true
+		time.Sleep(2 * Life)
+		err := call(t, client, "a")
+		require.ErrorContains(t, err, "404")
+		require.NotErrorAs(t, err, new(*mesosv1.StatusError), "that would be final")
+
+		w.routeLost = false
+		require.NoError(t, call(t, client, "a"))
+		require.NotContains(t, strings.Join(w.shown, " "), "Basic")
+	})
+}
+
+func TestAProxyThatPassesNoTickets(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, s := newWorld(t)
+		w.routeLost = true
+		require.ErrorContains(t, call(t, s.For(s.HTTP), "a"), "--ticket-key")
+	})
 }

@@ -171,3 +171,53 @@ func TestExplainTellsHowLongALimitWaits(t *testing.T) {
 	s.after(30*time.Second - 1)
 	s.after(1, "A -> Q/q/sub: cpus:4; mem:1024")
 }
+
+// A reason speaks of the role's part of the free resources, and says for whom the rest is reserved.
+func TestExplainSetsReservationsOfOtherRolesApart(t *testing.T) {
+	const rest = `; other free resources there are reserved for role "db"`
+
+	for name, test := range map[string]struct {
+		total, used, hint, want string
+	}{
+		"below the minimum": {
+			total: "cpus:4;mem:2048;cpus(db):8;mem(db):4096", used: "cpus:4;mem:512",
+			want: `what is free on agent "A" for role "web", mem:1536, is below the minimum of an offer (cpus:0.01; mem:32); ` +
+				`a framework can set a lower MinAllocatable` + rest,
+		},
+		"nothing free": {
+			total: "cpus:4;mem:2048;cpus(db):8;cpus(ml):1;mem(db):64", used: "cpus:4;mem:2048",
+			want: `agent "A" has nothing free that role "web" may have` + rest + " and 1 more",
+		},
+		"the task would fit into the reservation": {
+			total: "cpus:4;mem:2048;cpus(db):8", used: "cpus:3", hint: "cpus:2",
+			want: `agent "A" has too little free: framework "F" waits with tasks of cpus:2, which do not fit` + rest,
+		},
+		"the task would fit nowhere": {
+			total: "cpus:4;mem:2048;cpus(db):8", used: "cpus:3", hint: "cpus:20",
+			want: `agent "A" has too little free: framework "F" waits with tasks of cpus:20, which do not fit`,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLoop(t, offer.Config{Rules: offer.DefaultRules(offer.V2)})
+			l.framework("F", "web")
+			require.NoError(t, l.a.AddAgent(0, offer.AgentSpec{ID: "A", Total: resource.MustParse(test.total)}))
+			require.NoError(t, l.a.Charge(0, offer.Allocation{Framework: "F", Role: "web", Agent: "A"}, resource.MustParse(test.used)))
+			if test.hint != "" {
+				require.NoError(t, l.a.SetHint(0, "F", "web", &offer.Hint{Unit: resource.MustParse(test.hint).Quantities(), Count: 1}))
+			}
+
+			require.Equal(t, test.want, l.a.Explain("F", "web", "A").Reason)
+		})
+	}
+}
+
+// An offer of another role's reservation takes nothing from a role.
+func TestExplainBlamesNoOfferOfAnotherRolesReservation(t *testing.T) {
+	s := ours(t)
+	s.framework("D", "db")
+	s.agent("A", "cpus(db):4")
+	s.expect("A -> D/db: cpus(reservations: [(STATIC,db)]):4")
+
+	s.framework("F", "web")
+	require.Equal(t, `agent "A" has nothing free that role "web" may have`, s.a.Explain("F", "web", "A").Reason)
+}

@@ -162,9 +162,15 @@ func (o *standingReview) inspect() *explain.Inspector {
 	}
 
 	m := o.m
+	services := m.servicesByAgent()
 	workers := mapped(m.sortedAgents(), func(a *agent) explain.Worker {
 		isOrdered := a.deactivated || m.schedule.isDown(a.info)
-		return explain.Worker{Spec: agentSpec(a.info, a.total), WhyNot: m.whyAgentIsNotOffered(a), Ordered: isOrdered && a.link != nil}
+		return explain.Worker{
+			Spec:     agentSpec(a.info, a.total),
+			WhyNot:   m.whyAgentIsNotOffered(a),
+			Ordered:  isOrdered && a.link != nil,
+			Services: services[a.info.ID],
+		}
 	})
 
 	quota := explain.Quota{Limits: m.standings.limits, Guarantees: m.standings.guarantees}

@@ -1,12 +1,18 @@
 package master_test
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
 )
 
 // standingsIn returns the standings among messages, in order.
@@ -60,4 +66,57 @@ func TestStandingCountsTheAgentsThatANewMasterAwaits(t *testing.T) {
 
 	r.alive(11*time.Minute, "early", "late")
 	requireTold(2, 0)
+}
+
+// A task of web needs 4 cpus. Both its standing and GetWaiting name services only if they block it for good.
+func TestServicesAreNamedIfTheyBlockATaskForGood(t *testing.T) {
+	for name, test := range map[string]struct {
+		total        string
+		service, job string // tasks of db
+		detail       string // of the obstacle; "": there is none
+		apart        string // what the reason says of reservations
+	}{
+		"a service":         {total: "cpus:4;mem:1024", service: "cpus:1", detail: "it needs cpus:4, and a.example has only cpus:3 beside them"},
+		"a job":             {total: "cpus:4;mem:1024", job: "cpus:1"},
+		"it fits beside it": {total: "cpus:5;mem:1024", service: "cpus:1", job: "cpus:1"},
+		"a service in its reservation": {
+			total: "cpus:4;cpus(db):2;mem:1024", service: "cpus(db):2", job: "cpus:1",
+		},
+		"a service beside its reservation": {
+			total: "cpus:4;cpus(db):2;mem:1024", service: "cpus:1", detail: "it needs cpus:4, and a.example has only cpus:3 beside them",
+			apart: "has only cpus:3 free, apart from reservations for other roles",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, a, db, o := cluster(t, test.total, info("db"))
+			tasks := []msg.TaskInfo{task("service", a, test.service), task("job", a, test.job)}
+			r.launch("s", o, slices.DeleteFunc(tasks, func(t msg.TaskInfo) bool { return t.Resources.IsEmpty() })...)
+			r.say("s", msg.Suppress{})
+			for _, o := range r.offers(db) {
+				r.say("s", msg.Decline{Offers: []msg.OfferID{o.ID}})
+			}
+
+			services := []offer.Service{{Agent: a, Holds: resource.MustParse(test.service).Quantities()}}
+			r.say("s", msg.SetHint{Role: "db", Hint: &offer.Hint{Unit: cpus(1), Services: services}})
+
+			r.up("web")
+			r.say("web", msg.Subscribe{Framework: info("web"), WantsStanding: true, Suppressed: []role.Name{"web"}})
+			r.say("web", msg.SetHint{Role: "web", Hint: &offer.Hint{Shapes: []offer.Shape{{Unit: cpus(4), Count: 1, ID: 7}}}})
+			r.say("web", msg.Revive{})
+			r.settle()
+
+			var want []msg.Obstacle
+			if test.detail != "" {
+				want = []msg.Obstacle{{Role: "web", Shape: 7, Cause: "held-by-services", Detail: test.detail}}
+			}
+			told := standingsIn(r.took("web"))
+			require.Equal(t, want, told[len(told)-1].Obstacles)
+
+			reason := read[master.WaitingResult](r, msg.GetWaiting{}).Frameworks[0].Reason
+			require.Contains(t, reason, "all suitable agents are busy")
+			require.Equal(t, want != nil, strings.Contains(reason, "services, which never end, leave too little"), reason)
+			require.Equal(t, test.apart != "", strings.Contains(reason, "reservations"), reason)
+			require.Contains(t, reason, test.apart)
+		})
+	}
 }

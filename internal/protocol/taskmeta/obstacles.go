@@ -13,6 +13,7 @@ const (
 	WorkersAway    = "workers-away"
 	WorkersAwaited = "workers-awaited" // after a restart of the master
 	AtLimit        = "at-limit"
+	HeldByServices = "held-by-services" // it does not fit beside the tasks that never end
 	FreeIsReserved = "free-is-reserved"
 	FreeIsHeadroom = "free-is-headroom"
 	FreeIsKept     = "free-is-kept"

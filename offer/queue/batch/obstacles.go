@@ -78,6 +78,7 @@ var causes = map[string]*cause{
 		reason: queue.Reason{Cause: queue.Inactive},
 		text:   "the workers that it needs are away", joint: ": ", cure: "look into that worker's log, or start another one",
 	},
+	taskmeta.HeldByServices: heldByServices,
 	taskmeta.WorkersAwaited: {reason: queue.Reason{Cause: queue.NoAgents}, text: "after a restart or failover, the master waits for missing workers"},
 	taskmeta.AtLimit:        {reason: queue.Reason{Cause: queue.Limit}, text: "its role, or one above it, would exceed its limit"},
 	taskmeta.FreeIsReserved: {reason: queue.Reason{Cause: queue.TooFull}, text: "the free room belongs to reservations of other roles"},
@@ -94,6 +95,13 @@ var causes = map[string]*cause{
 
 // unjudged has no text, because the scheduler then says what it knows from the offers.
 var unjudged = &cause{}
+
+// heldByServices only explains a wait. It bars no job, because an urgent one may preempt its role's services.
+var heldByServices = &cause{
+	reason: queue.Reason{Cause: queue.TooFull},
+	text:   "all workers are busy, and services, which never end, leave too little for it", joint: ": ",
+	cure: "lower Job.Needs, stop a service, or start another worker",
+}
 
 // aboveLimit is the only cause with Never that no worker can end.
 var aboveLimit = &cause{

@@ -24,6 +24,8 @@ func (in *Inspector) Passing(f *msg.FrameworkInfo, r role.Name, s offer.Shape, e
 		return msg.Obstacle{Cause: taskmeta.Unjudged}
 	case found.free >= members:
 		return in.whyWithheld(f, r, s, earlier)
+	case found.besideServices < members && !in.awaits:
+		return found.heldByServices(s)
 	case found.freeForOthers >= members:
 		return msg.Obstacle{Cause: taskmeta.FreeIsReserved}
 	case found.closed != nil && found.closed.Ordered && found.closed.free.Contains(s.Unit):
@@ -92,9 +94,6 @@ type verdictKey struct {
 	guarantor role.Name
 }
 
-// commonGates treat the roles of a framework alike, if the same guarantee covers them.
-var commonGates = []offer.Gate{0, offer.GateHeadroom, offer.GateKept, offer.GateHeld, offer.GateScarce, offer.GateRegion}
-
 // ask returns the allocator's most telling verdict on the free room. In a crowd, a role reuses the verdict of a similar one.
 func (in *Inspector) ask(f offer.FrameworkID, r role.Name, found *survey) (v offer.Verdict, isKnown bool) {
 	key := verdictKey{found, in.guarantorOf(r)}
@@ -114,7 +113,7 @@ func (in *Inspector) ask(f offer.FrameworkID, r role.Name, found *survey) (v off
 		}
 	}
 
-	if !hasOwnPool && slices.Contains(commonGates, v.Gate) {
+	if !hasOwnPool && gateClasses[v.Gate].isCommon {
 		in.verdicts[key] = v
 	}
 	return v, true
@@ -130,20 +129,11 @@ func (in *Inspector) guarantorOf(r role.Name) role.Name {
 
 // obstacleAt leaves out the allocator's sentences that may name another framework.
 func obstacleAt(v offer.Verdict) msg.Obstacle {
-	switch v.Gate {
-	case offer.GateHeadroom:
-		return msg.Obstacle{Cause: taskmeta.FreeIsHeadroom}
-	case offer.GateKept:
-		return msg.Obstacle{Cause: taskmeta.FreeIsKept}
-	case offer.GateLimit:
-		return msg.Obstacle{Cause: taskmeta.AtLimit}
-	case offer.GateHeld:
-		return msg.Obstacle{Cause: taskmeta.WorkersAwaited}
-	case offer.GateConstraints, offer.GateTooLittle, offer.GateCutTooSmall, offer.GateScarce, offer.GateRegion, offer.GateStripped,
-		offer.GatePaused, offer.GatePolicy:
-		return msg.Obstacle{Cause: taskmeta.FreeIsWithheld, Detail: v.Reason}
+	found := msg.Obstacle{Cause: gateClasses[v.Gate].cause}
+	if found.Cause == taskmeta.FreeIsWithheld {
+		found.Detail = v.Reason
 	}
-	return msg.Obstacle{}
+	return found
 }
 
 // hasOtherWorkers reports whether a job can start when tasks end, although a gate withholds the room that is free now. Beyond the
@@ -153,7 +143,7 @@ func (in *Inspector) hasOtherWorkers(f *msg.FrameworkInfo, r role.Name, s offer.
 		return true
 	}
 
-	isAboutRoom := gate == offer.GateTooLittle || gate == offer.GateCutTooSmall || gate == offer.GateStripped
+	isAboutRoom := gateClasses[gate].isAboutRoom
 	allows := in.filterOf(s)
 	admits := in.settingsOf(f, r)
 	lacking := max(s.Members, 1)

@@ -26,6 +26,8 @@ type Worker struct {
 	Spec    offer.AgentSpec
 	WhyNot  string // why it is not offered; "": it is
 	Ordered bool   // an operator is the cause of that
+
+	Services resource.Quantities // what the services of regular frameworks hold
 }
 
 // Quota has the quota of all roles.
@@ -48,7 +50,7 @@ type Inspector struct {
 	unmetBelow map[role.Name]resource.Quantities // the sum of unmet of a role's children; "" has the top roles
 
 	surveys          map[surveyKey]*survey
-	verdicts         map[verdictKey]offer.Verdict // with one of commonGates
+	verdicts         map[verdictKey]offer.Verdict // with a gate that is common; see gateClass
 	lastMatch        cachedMatch
 	looks, gateLooks int
 	goodFor          time.Duration
@@ -58,6 +60,7 @@ type Inspector struct {
 type inspected struct {
 	Worker
 	freeResources resource.Resources
+	usedResources resource.Resources
 	total, free   resource.Quantities
 	hasReserved   bool
 }
@@ -79,7 +82,11 @@ type survey struct {
 	offered int // only on workers that are offered
 	free    int // only in free room
 
-	freeForOthers int // like free, but with the reservations of other roles
+	freeForOthers  int // like free, but with the reservations of other roles
+	besideServices int // like usable, but without what services hold
+
+	blocked     *inspected          // a worker that would do without its services
+	blockedRoom resource.Quantities // what they leave of it
 
 	nearest, closed *inspected      // the worker that lacks least; one that would do, but is not offered
 	withRoom        []offer.AgentID // the first few that count in free
@@ -118,6 +125,7 @@ func (in *Inspector) addWorker(w Worker) {
 	one := inspected{
 		Worker:        w,
 		freeResources: books.Free,
+		usedResources: books.Allocated,
 		total:         w.Spec.Total.Quantities(),
 		free:          books.Free.Quantities(),
 		hasReserved:   !reserved.IsEmpty(),
@@ -349,6 +357,7 @@ func (found *survey) add(w *inspected, owner role.Name, s offer.Shape) {
 		free = membersIn(w.freeResources.AllocatableTo(owner).Quantities(), s)
 	}
 	found.usable += usable
+	found.addBesideServices(w, owner, s, usable)
 
 	if w.WhyNot != "" {
 		if usable > 0 && (found.closed == nil || w.Ordered && free > 0) {

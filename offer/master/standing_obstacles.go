@@ -15,7 +15,7 @@ type standingReview struct {
 	m         *Machine
 	limits    *limitReview
 	inspector *explain.Inspector // nil until a shape needs it
-	hints     int                // that it has read
+	hints     int                // that it has read; a task counts like one
 }
 
 func newStandingReview(m *Machine) *standingReview {
@@ -85,12 +85,37 @@ func (l *obstacleList) addRole(r role.Name) {
 			continue
 		}
 
-		if found := o.inspect().Lasting(f.info.ID, r, shape, l.mayRead); found.Cause != "" {
+		isHeld := i >= len(asking)
+		switch found := o.inspect().Lasting(f.info.ID, r, shape, l.mayRead); {
+		case found.Cause != "":
 			l.add(r, shape.ID, found, &l.lastingLeft)
-		} else if i < len(asking) && (l.passingLeft > 0 || !l.isCut) {
+		case isHeld:
+			l.add(r, shape.ID, l.oldTasks(r, shape), &l.lastingLeft)
+		case l.passingLeft > 0 || !l.isCut:
 			l.add(r, shape.ID, l.passing(r, shape, asking[:i]), &l.passingLeft)
 		}
 	}
+}
+
+// oldTasks returns the obstacle that offer.Shape.Waited asks for. Borrowers do not count, because they can be preempted.
+func (l *obstacleList) oldTasks(r role.Name, shape offer.Shape) msg.Obstacle {
+	m := l.review.m
+	if shape.Waited <= 0 || len(shape.Hosts) != 1 || m.agents[shape.Hosts[0]] == nil {
+		return msg.Obstacle{}
+	}
+
+	a := m.agents[shape.Hosts[0]]
+	left := a.total.AllocatableTo(r).Quantities()
+	for _, t := range a.tasks { // any order: this is a sum
+		owner := m.frameworks[t.Framework]
+		isOfRival := owner != nil && owner != l.f && !m.borrows(owner.info)
+		if isOfRival && t.holds() && m.now.Sub(t.Launched) >= shape.Waited {
+			left = left.Sub(t.Resources.Unallocate().NonShared().AllocatableTo(r).Quantities())
+		}
+	}
+
+	l.review.hints += len(a.tasks)
+	return explain.BesideOldTasks(left, shape)
 }
 
 // add lists an obstacle that has a cause, if bytes are left for it. Silence means that the workers are busy, so a cut is marked.

@@ -13,6 +13,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
 )
 
 // standingsIn returns the standings among messages, in order.
@@ -117,6 +118,43 @@ func TestServicesAreNamedIfTheyBlockATaskForGood(t *testing.T) {
 			require.Equal(t, want != nil, strings.Contains(reason, "services, which never end, leave too little"), reason)
 			require.Equal(t, test.apart != "", strings.Contains(reason, "reservations"), reason)
 			require.Contains(t, reason, test.apart)
+		})
+	}
+}
+
+// Role web, with a limit of 4 cpus, asks whether a task of 4 cpus could start beside a task of db that has run for a minute.
+func TestAHeldShapeIsJudgedBesideTasksThatOutlastItsWait(t *testing.T) {
+	for name, test := range map[string]struct {
+		total, task string
+		waited      time.Duration
+		isBlocked   bool
+	}{
+		"an older task":           {"cpus:4;mem:1024", "cpus:1", 30 * time.Second, true},
+		"a younger task":          {"cpus:4;mem:1024", "cpus:1", 2 * time.Minute, false},
+		"no wait":                 {"cpus:4;mem:1024", "cpus:1", 0, false},
+		"a negative wait":         {"cpus:4;mem:1024", "cpus:1", -time.Second, false},
+		"it fits beside the task": {"cpus:5;mem:1024", "cpus:1", 30 * time.Second, false},
+		"a task in a reservation": {"cpus:4;cpus(db):1;mem:1024", "cpus(db):1", 30 * time.Second, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, a, _, o := cluster(t, test.total, info("db"))
+			r.launch("s", o, task("t", a, test.task))
+			r.say("s", msg.Suppress{})
+			r.alive(time.Minute, "a")
+
+			limit, err := quota.Parse("web", "", "cpus:4")
+			require.NoError(t, err)
+			require.NoError(t, r.operate(msg.UpdateQuota{Configs: []quota.Config{limit}}))
+
+			question := offer.Shape{Unit: cpus(4), Count: 1, ID: 2, Hosts: []offer.AgentID{a}, Waited: test.waited}
+			r.up("web")
+			r.say("web", msg.Subscribe{Framework: info("web"), WantsStanding: true})
+			r.say("web", msg.SetHint{Role: "web", Hint: &offer.Hint{Unit: cpus(4), Held: []offer.Shape{question}}})
+			r.settle()
+
+			told := standingsIn(r.took("web"))
+			obstacles := told[len(told)-1].Obstacles
+			require.Equal(t, test.isBlocked, len(obstacles) > 0, obstacles)
 		})
 	}
 }

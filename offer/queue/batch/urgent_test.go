@@ -84,8 +84,8 @@ func (c *contest) endedOf(tasks []*offertest.Task) int {
 	return ended
 }
 
-// The scheduler cannot see that the jobs of another framework never end.
-func TestStopsInVainAreFew(t *testing.T) {
+// Only the master can see that the job of another framework does not end.
+func TestNoStopsBesideALongJobOfAnotherFramework(t *testing.T) {
 	c := newContest(t, 1, offertest.WithAgents(1, "cpus:4;mem:1024"))
 	c.submit(c.scheduler(queue.Config{}, "bob"), "bob", endless)
 	jobs := c.scheduler(forPriority, "ann")
@@ -94,8 +94,8 @@ func TestStopsInVainAreFew(t *testing.T) {
 
 	c.submit(jobs, "ann", urgentFourCPUs)
 	c.Advance(20 * time.Minute)
-	require.LessOrEqual(t, len(low.starts), 4)
-	require.Len(t, c.Tasks(), 2, "the stopped job runs again")
+	require.Len(t, low.starts, 1)
+	require.Len(t, c.Tasks(), 2)
 }
 
 func TestTwoKindsOfUrgentJobsShareOneSlot(t *testing.T) {

@@ -58,3 +58,11 @@ func (found *survey) heldByServices(s offer.Shape) msg.Obstacle {
 	}
 	return msg.Obstacle{Cause: taskmeta.HeldByServices, Detail: detail}
 }
+
+// BesideOldTasks returns an obstacle unless a shape fits into left, the part of one agent that old tasks leave. They count as services.
+func BesideOldTasks(left resource.Quantities, s offer.Shape) msg.Obstacle {
+	if membersIn(left, s) >= max(s.Members, 1) {
+		return msg.Obstacle{}
+	}
+	return msg.Obstacle{Cause: taskmeta.HeldByServices, Detail: "it does not fit beside the tasks that have run during its whole wait"}
+}

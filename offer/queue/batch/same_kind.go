@@ -10,7 +10,7 @@ import (
 // sameKind reports whether two shapes differ at most in Count and Running. It runs for each job, so it avoids reflection where it can.
 func sameKind(x, y offer.Shape) bool {
 	sameSize := x.Unit.Equal(y.Unit) && x.Members == y.Members && x.Apart == y.Apart
-	sameTime := x.TimeLimit == y.TimeLimit && x.Service == y.Service
+	sameTime := x.TimeLimit == y.TimeLimit && x.Service == y.Service && x.Waited == y.Waited
 	sameAgents := slices.Equal(x.Hosts, y.Hosts) && slices.Equal(x.Avoid, y.Avoid)
 	sameFixtures := slices.Equal(x.Volumes, y.Volumes) && slices.Equal(x.Ports, y.Ports)
 	sameConstraints := sameGroups(x.Constraints, y.Constraints) && sameGroups(x.Prefer, y.Prefer)

@@ -25,6 +25,22 @@ func (q *Queue) ForgetRecentWork() {
 	})
 }
 
+// RunsSeenToGainRoom returns how many running jobs byAgent yields until there is room for a job.
+func (q *Queue) RunsSeenToGainRoom(id JobID) (seen int) {
+	t := q.newTrial(q.jobs[id], func(*agent) bool { return true }, true)
+	defer t.putBack(0)
+
+	q.liftUntilDone(t, func(yield func(*run) bool) {
+		for r := range q.byAgent(t) {
+			seen++
+			if !yield(r) {
+				return
+			}
+		}
+	})
+	return seen
+}
+
 // LiftsToGainRoom reports whether waiting can give room to a job with a semaphore, and how many running jobs were lifted to find out.
 func (q *Queue) LiftsToGainRoom(id JobID) (lifts int, canGain bool) {
 	canGain = q.canGainRoom(q.jobs[id])

@@ -61,7 +61,8 @@ func (q *Queue) byAge(t *trial, top *team, last int64, mark **run) iter.Seq[*run
 	}
 }
 
-// byAgent yields the runs and promises that t has not lifted, one agent after the other.
+// byAgent yields the runs and promises that t has not lifted, one agent after the other. The agents that could hold the job come
+// first, because the runs on others matter only for its quota.
 func (q *Queue) byAgent(t *trial) iter.Seq[*run] {
 	agents := q.agents
 	if t.isLocal() {
@@ -69,14 +70,16 @@ func (q *Queue) byAgent(t *trial) iter.Seq[*run] {
 	}
 
 	return func(yield func(*run) bool) {
-		for _, g := range agents {
-			if g == nil {
-				continue
-			}
+		for _, couldHold := range [...]bool{true, false} {
+			for _, g := range agents {
+				if g == nil || g.couldHold(t.job) != couldHold {
+					continue
+				}
 
-			for _, p := range g.places {
-				if !p.run.lifted && !yield(p.run) {
-					return
+				for _, p := range g.places {
+					if !p.run.lifted && !yield(p.run) {
+						return
+					}
 				}
 			}
 		}

@@ -472,19 +472,27 @@ func TestNoSlotIsKeptBehindALastingJob(t *testing.T) {
 // Each Poll asks whether a kept slot can still help its job. The jobs of one agent have very different ages here, as after some churn.
 func TestOneAgentShowsThatAKeptSlotCanHelp(t *testing.T) {
 	const agents, cpus = 50, 8
-	f := newFloor(t, queue.Config{Fill: queue.Spread}, slices.Repeat([]string{fmt.Sprint("cpus:", cpus)}, agents)...)
-	f.add(agents*cpus, "plain", 1, time.Minute)
-	f.settle()
+	for _, tooSmall := range []int{0, 40, agents - 1} {
+		sizes := slices.Repeat([]string{fmt.Sprint("cpus:", cpus)}, agents)
+		for i := range tooSmall {
+			sizes[i] = fmt.Sprint("cpus:", cpus-1)
+		}
 
-	large := f.add(1, "large", cpus, time.Minute, func(j *queue.Job) {
-		j.Semaphore = "vendor"
-		j.SemaphoreLimit = 1
-	})
-	f.settle()
+		f := newFloor(t, queue.Config{Fill: queue.Spread}, sizes...)
+		f.add(agents*cpus-tooSmall, "plain", 1, time.Minute)
+		f.settle()
 
-	lifts, canGain := f.LiftsToGainRoom(large)
-	require.True(t, canGain)
-	require.Equal(t, cpus, lifts)
+		large := f.add(1, "large", cpus, time.Minute, func(j *queue.Job) {
+			j.Semaphore = "vendor"
+			j.SemaphoreLimit = 1
+		})
+		f.settle()
+
+		lifts, canGain := f.LiftsToGainRoom(large)
+		require.True(t, canGain)
+		require.Equal(t, cpus, lifts)
+		require.Equal(t, cpus, f.RunsSeenToGainRoom(large), "behind %d agents that are too small", tooSmall)
+	}
 }
 
 // A third tenant needs no slot, and keeps all agents busy.

@@ -145,3 +145,29 @@ func TestUrgentJobWithinItsShareIsNotOvertaken(t *testing.T) {
 	urgent := f.add(1, "ann", 4, time.Minute, priority(9))
 	require.LessOrEqual(t, f.minutesUntilStart(urgent, refill), 2*90, "twice the longest job")
 }
+
+// Bob's only jobs run all the time, and Ann's urgent job needs up to all the rest. So it waits only for her running jobs.
+func TestPropertyPriorityCountsBesideARoleThatLacksNothing(t *testing.T) {
+	eachSeed(t, 100, 12, func(seed uint64) {
+		random := rand.New(rand.NewPCG(seed, 84))
+		f := newFloor(t, queue.Config{}, "cpus:8;mem:1024")
+		ofBob := 1 + random.IntN(2)
+		f.add(ofBob, "bob", 1, 0)
+
+		refill := func(int) { f.keepBusy(random, 12, "ann", 1) }
+		for minute := range 100 {
+			refill(minute)
+			f.pass(time.Minute)
+		}
+
+		cpus := 8 - ofBob - random.IntN(2)
+		shapes := []func(*queue.Job){
+			func(*queue.Job) {},
+			func(j *queue.Job) { j.Needs = scalars(cpus, 512, 0) }, // her other jobs hold no memory
+			func(j *queue.Job) { j.Needs, j.Count = scalars(1, 0, 0), cpus },
+		}
+
+		urgent := f.add(1, "ann", cpus, time.Minute, priority(9), shapes[seed%3])
+		require.LessOrEqual(t, f.minutesUntilStart(urgent, refill), 90, "the longest job; seed %d", seed)
+	})
+}

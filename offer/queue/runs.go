@@ -177,6 +177,7 @@ func (q *Queue) end(r *run) {
 	j, t := r.job, r.job.leaf
 	if !r.fresh {
 		q.countEnd(j)
+		q.kept.chargeRun(r)
 	}
 	q.unlist(r)
 	for i := 0; i < len(r.places) && !r.fresh; i++ {

@@ -1,0 +1,108 @@
+package queue_test
+
+import (
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/role"
+)
+
+// All roles have backlogs on one agent, and Ann repeats a long job for all of it. She pays for its run time, and still gets to run it.
+func TestPropertyLongWideJobsLeaveOthersMostOfTheirShares(t *testing.T) {
+	eachSeed(t, 12, 2, func(seed uint64) {
+		const steps, cpus = 1500, 8
+		random := rand.New(rand.NewPCG(seed, 85))
+		roles := []role.Name{"ann", "bob", "cy", "di"}[:3+seed%2]
+		f := newFloor(t, queue.Config{}, "cpus:8")
+
+		var wide queue.JobID
+		pause, wideJobs, ofOthers := 0, 0, 0
+		for step := range steps {
+			for _, name := range roles {
+				for f.waiting[name] <= cpus {
+					f.add(1, name, 1, minutes(2+random.IntN(5)))
+				}
+			}
+
+			if _, exists := f.Status(wide); !exists {
+				pause++
+			}
+			if pause == 4 {
+				wide = f.add(1, "ann", cpus, minutes(90+random.IntN(20)), priority(9))
+				wideJobs++
+				pause = 0
+			}
+
+			if step%100 == 0 {
+				f.Queue = f.Fork()
+			}
+			f.pass(time.Minute)
+			for _, name := range roles[1:] {
+				ofOthers += f.cpus(name)
+			}
+		}
+
+		fair := float64(steps*cpus*(len(roles)-1)) / float64(len(roles))
+		require.Greater(t, float64(ofOthers)/fair, .6, "seed %d", seed)
+		require.GreaterOrEqual(t, wideJobs, 4, "seed %d", seed)
+	})
+}
+
+// Ann's job runs for ten hours. She owes only for the time in which Bob has waited for what it holds.
+func TestAWideRunIsChargedWhileOthersWaitForIt(t *testing.T) {
+	const indebted = "such a job of its role has recently kept other roles waiting"
+	withGPU := func(j *queue.Job) { j.Needs = scalars(4, 0, 1) }
+	allCPUs := func(*queue.Job) {}
+
+	for name, c := range map[string]struct {
+		needs          func(*queue.Job)
+		bobWaits, debt time.Duration
+	}{
+		"all the time":     {allCPUs, 10 * time.Hour, 10 * time.Hour},
+		"in the last hour": {allCPUs, time.Hour, time.Hour},
+		"not for that GPU": {withGPU, 10 * time.Hour, 0},
+	} {
+		f := newFloor(t, queue.Config{}, "cpus:8;gpus:1")
+		f.add(1, "ann", 8, 10*time.Hour, c.needs)
+		f.settle()
+		f.pass(10*time.Hour - c.bobWaits)
+		f.add(9, "bob", 1, 100*time.Hour)
+		f.settle()
+		f.pass(c.bobWaits)
+
+		next := f.add(1, "ann", 8, time.Hour, c.needs)
+		if c.debt > 0 {
+			f.pass(c.debt - time.Second)
+			require.Contains(t, f.Explain(next), indebted, name)
+		}
+
+		f.pass(time.Second)
+		require.Equal(t, queue.TooFull, f.Why(next).Cause, name)
+		require.NotContains(t, f.Explain(next), indebted, name)
+	}
+}
+
+// Ann has a backlog of jobs for the larger of two agents. They must not follow each other because her debt has made them late.
+func TestADebtDoesNotHurryTheNextWideJob(t *testing.T) {
+	f := newFloor(t, queue.Config{Weights: []role.Weight{{Role: "bob", Weight: 3}}}, "cpus:8", "cpus:7")
+	random := rand.New(rand.NewPCG(1, 86))
+
+	const steps = 3000
+	ofAnn := 0
+	for range steps {
+		for f.waiting["bob"] < 15 {
+			f.add(1, "bob", 1, minutes(1+random.IntN(3)))
+		}
+		f.add(2-f.waiting["ann"], "ann", 8, minutes(100))
+
+		f.pass(time.Minute)
+		ofAnn += f.cpus("ann")
+	}
+
+	const fair = 15. / 4
+	require.Less(t, float64(ofAnn)/steps, 1.15*fair)
+}

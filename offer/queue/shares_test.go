@@ -182,7 +182,7 @@ func (l *lab) play(t *testing.T, seed uint64) []float64 {
 	return held
 }
 
-// Each user holds three quarters of what the model says, or lacks at most one and a half of the largest jobs.
+// Each user lacks at most a tenth of what the model says, plus the largest job, as docs/queue/README.md promises.
 // Little room stays idle for that.
 func TestPropertyMixedRolesGetWhatTheyAreDue(t *testing.T) {
 	eachSeed(t, 300, 4, func(seed uint64) {
@@ -196,7 +196,7 @@ func TestPropertyMixedRolesGetWhatTheyAreDue(t *testing.T) {
 			size := float64(u.cpus * u.nodes)
 			used, usable = used+held[i]*size, usable+due[i]*size
 			story := fmt.Sprintf("seed %d: %s holds %.1f of %v jobs\nall hold %.1f of %v\n%+v", seed, u.role, held[i], due[i], held, due, l)
-			require.False(t, held[i] < 0.75*due[i] && (due[i]-held[i])*size > 1.5*float64(largest), story)
+			require.GreaterOrEqual(t, held[i]*size, 0.9*due[i]*size-float64(largest), story)
 			require.False(t, held[i] == 0 && due[i] > 0, story)
 		}
 		require.Greater(t, used, 0.85*usable, "seed %d: %+v", seed, l)

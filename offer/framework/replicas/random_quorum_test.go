@@ -242,7 +242,7 @@ func (s *story) checkKill(id msg.TaskID) {
 
 	isBroken := m.firstHealthy == 0 || m.failingSince != 0 && now.Sub(m.failingSince) >= 20*time.Second
 	if !isBroken {
-		s.require(len(s.upgrading) == 0, "it stops several members at once: %d and %v", m.index, s.upgrading)
+		s.require(len(s.upgrading) == 0, "it stops member %d, although these are still down: %v", m.index, s.upgrading)
 		for _, other := range s.members {
 			isFresh := other.firstHealthy != 0 && now.Sub(other.firstHealthy) < s.cfg.MinReady
 			s.require(!isFresh, "it stops member %d, although member %d has just started", m.index, other.index)

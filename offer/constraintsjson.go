@@ -196,9 +196,18 @@ func (c *Constraint) readPredicate(w *wireConstraint) error {
 func readConstraint(b []byte, v any) error {
 	d := strictjson.New(b)
 	d.Exact = true
+	d.Unmarshal = unmarshalWithoutText
 	err := d.Decode(v)
 	if e, ok := err.(*strictjson.Error); ok && !errors.Is(err, ErrConstraint) {
 		e.Err = fmt.Errorf("%w: %w", e.Err, ErrConstraint)
 	}
 	return err
+}
+
+// unmarshalWithoutText is v.UnmarshalJSON, but rejects the text form of amounts, which the HTTP API does not have.
+func unmarshalWithoutText(v json.Unmarshaler, b []byte) error {
+	if _, isAmounts := v.(*resource.Quantities); isAmounts && b[0] == '"' {
+		return fmt.Errorf(`write a map like {"cpus":4}, not %.40s`, b)
+	}
+	return v.UnmarshalJSON(b)
 }

@@ -85,8 +85,11 @@ func amountsByName(o *Object, name string, there bool, v interface {
 	Own(o, name, May, there, func(b []byte) error { return readAmounts(b, v) }, v.MarshalJSON)
 }
 
-// readAmounts reads {"value": n}, as in Mesos. It refuses plain numbers, which package resource would also accept.
+// readAmounts reads {"value": n}, as in Mesos. It refuses a text and plain numbers, which package resource would also accept.
 func readAmounts(b []byte, v json.Unmarshaler) (err error) {
+	if b[0] == '"' {
+		return fmt.Errorf("an object is expected, not %.40s", b)
+	}
 	if b[0] == '{' {
 		members(b, func(name, value []byte) bool {
 			if value[0] != '{' && string(value) != "null" {
@@ -126,7 +129,12 @@ func single(o *Object, name string, v *resource.Resource) {
 }
 
 func attributes(o *Object, name string, v *resource.Attributes) {
-	Own(o, name, May, v.Len() > 0, func(b []byte) error { return v.UnmarshalJSON(asList(b)) }, v.MarshalJSON)
+	Own(o, name, May, v.Len() > 0, func(b []byte) error {
+		if b[0] == '"' { // package resource would read it as the text form
+			return fmt.Errorf("a list is expected, not %.40s", b)
+		}
+		return v.UnmarshalJSON(asList(b))
+	}, v.MarshalJSON)
 }
 
 func labels(o *Object, name string, v *[]resource.Label) {

@@ -22,10 +22,10 @@ import (
 // of a task only the unreserved part; what a sub-role takes of its parent's reservation thus counts only for the parent. [Shares.Held] is
 // then also the consumption that [github.com/proffer-go/proffer/role/quota.Tree.Admit] needs.
 //
-// Nothing is persisted. After a restart, set the weights again and grant each running task, oldest first. That restores all shares; only
-// ties can come out differently.
+// Nothing is persisted, and Shares has no JSON form. After a restart, set the weights again and grant each running task, oldest first.
+// That restores all shares. To restore ties too, then grant each role an empty amount, in the order of their last grants.
 //
-// Make one with [NewShares]; the zero value is not usable. Shares is not safe for concurrent use.
+// The zero value has an empty total. Shares is not safe for concurrent use.
 type Shares struct {
 	sorter  *Sorter  // its clients are inactive, so it maintains no order: Compare reads their nodes
 	removed []Client // numbers to use again
@@ -37,9 +37,16 @@ const maxUncounted = 1024
 
 // NewShares returns the Shares of a cluster with this total, in which nothing is held; see [Shares.SetTotal].
 func NewShares(total resource.Quantities) *Shares {
-	s := &Shares{sorter: New()}
+	s := &Shares{}
 	s.SetTotal(total)
 	return s
+}
+
+// prepare must precede each change. Reads need no sorter, because subtree then finds no role.
+func (s *Shares) prepare() {
+	if s.sorter == nil {
+		s.sorter = New()
+	}
 }
 
 // SetTotal sets the resources of all machines together, used or not; shares are fractions of this total. Call it when a machine joins or
@@ -49,6 +56,7 @@ func NewShares(total resource.Quantities) *Shares {
 // leave them out of total, for example with [resource.Quantities.Filter]. [resource.Resources.ScalarQuantities] leaves out ports. If total
 // is empty, all shares are 0.
 func (s *Shares) SetTotal(total resource.Quantities) {
+	s.prepare()
 	s.names.learn(total, s.isInUse)
 
 	amounts := s.names.vec(total)
@@ -61,6 +69,8 @@ func (s *Shares) SetWeight(r role.Name, w float64) error {
 	if err := checkRole(r); err != nil {
 		return fmt.Errorf("set a weight: %w", err)
 	}
+
+	s.prepare()
 	return s.sorter.SetWeight(string(r), w)
 }
 
@@ -76,6 +86,8 @@ func (s *Shares) Grant(r role.Name, q resource.Quantities) error {
 			return fmt.Errorf("grant: %w", err)
 		}
 	}
+
+	s.prepare()
 	if err := s.checkGrant(q); err != nil {
 		return fmt.Errorf("grant to role %q: %w", r, err)
 	}
@@ -216,6 +228,10 @@ func (s *Shares) keyOf(n *node) key {
 
 // subtree returns the node that sums up r and its sub-roles, or nil if none of them has had a grant.
 func (s *Shares) subtree(r role.Name) *node {
+	if s.sorter == nil {
+		return nil
+	}
+
 	id, ok := s.sorter.paths[string(r)]
 	if !ok {
 		return nil

@@ -195,6 +195,30 @@ func TestRolesTakeTurnsOnOneSlotEvenWithoutATotal(t *testing.T) {
 	}
 }
 
+func TestZeroSharesAreUsable(t *testing.T) {
+	var unused, weighted, granted drf.Shares
+
+	unused.Remove("a")
+	require.Equal(t, []role.Name{"a", "a/x", "b"}, sorted(&unused, "b", "a/x", "a"))
+	require.Zero(t, unused.Share("a"))
+	require.True(t, unused.Held("a").IsEmpty())
+	require.ErrorIs(t, unused.Release("a", amounts("cpus:1")), drf.ErrNotHeld)
+
+	require.NoError(t, weighted.SetWeight("a", 2))
+
+	require.NoError(t, granted.Grant("a", amounts("cpus:1")))
+	granted.SetTotal(amounts("cpus:4"))
+	require.Equal(t, 0.25, granted.Share("a"))
+}
+
+func TestEmptyGrantsRestoreTies(t *testing.T) {
+	restarted := drf.NewShares(amounts("cpus:1"))
+	for _, r := range []role.Name{"c", "a", "b"} {
+		require.NoError(t, restarted.Grant(r, resource.Quantities{}))
+	}
+	require.Equal(t, []role.Name{"c", "a", "b"}, sorted(restarted, "a", "b", "c"))
+}
+
 func TestRemoveKeepsWeightAndSubRoles(t *testing.T) {
 	s := drf.NewShares(amounts("cpus:10"))
 	require.NoError(t, s.SetWeight("ops", 2))

@@ -11,6 +11,9 @@ import "github.com/proffer-go/proffer/role"
 //
 // For ranges and sets, need has the number of members, rounded up, and Fit takes the lowest: a need of ports:2 is any two ports. Fit takes
 // no volume, no mounted or other disk with a source, and nothing revocable. For those, or for a certain port, use [Resources.Find].
+//
+// Read a need with [ParseQuantities], as in "cpus:1;ports:2". Fit does not validate it: half a GPU fits, and a misspelt name never does.
+// [NearPredefined] detects such names.
 func (r Resources) Fit(n role.Name, need Quantities) (Resources, bool) {
 	if !r.ContainsQuantities(need) { // most machines of a busy cluster end here, without an allocation
 		return Resources{}, false

@@ -25,6 +25,9 @@ import (
 // reserved resources out of both need and free. If a task takes the resources r, its need is r.Unreserved().ScalarQuantities(). Leave
 // revocable resources out of all three.
 //
+// So what a sub-role takes of an ancestor's reservation neither counts against its own limit, nor fills its own guarantee, which is kept
+// free in addition. To apply a sub-role's quota to reserved resources, reserve them for the sub-role itself.
+//
 // Only the resources in need are checked, each by itself. So guarantee every resource that a role's tasks need: a guarantee of CPUs keeps
 // no memory free.
 //

@@ -123,7 +123,7 @@ const changePatience = 2 * time.Minute
 // runs returns a client for submitted runs.
 func (o *operator) runs(patience time.Duration) *runs.Client {
 	return &runs.Client{Masters: o.remote.Masters, HTTP: o.master.HTTP.(*http.Client), User: o.remote.Credential.Principal,
-		Password: o.remote.Credential.Secret, Patience: patience,
+		Password: o.remote.Credential.Secret, Patience: patience, Routes: o.routes,
 		Retrying: func(err error) { o.Tell(cli.Printable("no answer of the master; trying again: " + err.Error())) }}
 }
 

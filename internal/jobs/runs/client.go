@@ -40,6 +40,9 @@ const Forever time.Duration = math.MaxInt64
 // ErrUnsure means that a request has had no answer, so it may have had its effect or not.
 var ErrUnsure = errors.New("the master has not confirmed it")
 
+// errLeaderSilent means that a standby has named a leader. So a master listens, and the address is not wrong.
+var errLeaderSilent = errors.New("the leader does not answer")
+
 // Client uses the API of the leading master. A refusal is a *mesosv1.StatusError. Its code is 410 for an unknown run, and 404 if the master
 // is of a release without runs.
 type Client struct {
@@ -49,6 +52,8 @@ type Client struct {
 	// Patience is how long a request is repeated while no master answers it. Retrying, if set, is told the first cause.
 	Patience time.Duration
 	Retrying func(error)
+	// Routes, if set, lets the client retry a 404 on a route that has worked. The clients of one command share it.
+	Routes *httpclient.Routes
 }
 
 // Submit stores a run, at most once. Its commands run as a Unix user.
@@ -156,7 +161,11 @@ func ask[R any](ctx context.Context, c *Client, path string, body []byte) (R, er
 
 // askRepeatedly is like ask. It also reports whether a master may have had a change without confirming it.
 func askRepeatedly[R any](ctx context.Context, c *Client, path string, body []byte) (result R, unconfirmed bool, err error) {
-	began, sent, told := time.Now(), false, c.Retrying == nil
+	began := time.Now()
+	route := routeOf(path)
+	told := c.Retrying == nil
+	var sent, routeIsLost bool
+
 	Poll(ctx, func() bool {
 		var master string
 		if master, err = c.leader(ctx); err == nil {
@@ -172,7 +181,10 @@ func askRepeatedly[R any](ctx context.Context, c *Client, path string, body []by
 			}
 		}
 
-		if final(err) || ctx.Err() != nil || time.Since(began) >= patience || patience != Forever && !sent && unreachable(err) {
+		routeIsLost = unrouted(err) && (sent || c.Routes.HasWorked(route))
+		isFinal := final(err) && !routeIsLost
+		nobodyListens := patience != Forever && !sent && unreachable(err)
+		if isFinal || nobodyListens || ctx.Err() != nil || time.Since(began) >= patience {
 			return true
 		}
 		if !told && time.Since(began)+wait > time.Second {
@@ -186,10 +198,33 @@ func askRepeatedly[R any](ctx context.Context, c *Client, path string, body []by
 		return false
 	})
 
-	if code := codeOf(err); sent && (!final(err) || code == http.StatusUnauthorized || code == http.StatusNotFound) {
+	switch code := codeOf(err); {
+	case err == nil:
+		c.Routes.Add(route)
+	case sent && (!final(err) || code == http.StatusUnauthorized || code == http.StatusNotFound):
 		err = fmt.Errorf("%w: %v", ErrUnsure, err)
+	case routeIsLost: // without the status, which would stand for an old master
+		err = fmt.Errorf("a proxy has probably lost its route to the master: %v", err)
 	}
 	return result, sent, err
+}
+
+// oldestRoutes matches the paths that every master with runs serves.
+var oldestRoutes = regexp.MustCompile(`^` + Path + `(/r\d+(/commands|/kill)?)?$`)
+
+// routeOf returns the same name for paths that a master serves either all or not at all.
+func routeOf(pathAndQuery string) string {
+	path, _, _ := strings.Cut(pathAndQuery, "?")
+	if oldestRoutes.MatchString(path) {
+		return Path
+	}
+	return path
+}
+
+// unrouted reports whether err is a 404 that may come from a proxy, while the master behind it restarts.
+func unrouted(err error) bool {
+	refused, ok := errors.AsType[*mesosv1.StatusError](err)
+	return ok && httpclient.Unrouted(refused.Code, refused.Text)
 }
 
 func codeOf(err error) int {
@@ -236,17 +271,32 @@ func (c *Client) leader(ctx context.Context) (string, error) {
 			answers <- answer{strings.TrimSuffix(leader, Path+"/leader"), err}
 		}()
 	}
-	var worst error // an answer says more than a refused connection
+	var worst error
 	for range c.Masters {
 		a := <-answers
 		if a.err == nil {
 			return a.master, nil
 		}
-		if worst == nil || unreachable(worst) || final(a.err) {
+		if worst == nil || significance(a.err) > significance(worst) {
 			worst = a.err
 		}
 	}
 	return "", worst
+}
+
+// significance ranks the errors of several masters by how much they say about the cluster.
+func significance(err error) int {
+	switch {
+	case unreachable(err):
+		return 0
+	case unrouted(err):
+		return 2
+	case final(err):
+		return 4
+	case codeOf(err) != 0 || errors.Is(err, errLeaderSilent):
+		return 3
+	}
+	return 1 // no answer
 }
 
 // send makes one attempt, and returns the URL that has answered.
@@ -273,7 +323,7 @@ func (c *Client) send(ctx context.Context, timeout time.Duration, to string, bod
 	}
 	answer, err := httpclient.Do(&client, r)
 	if err != nil && redirected {
-		return "", fmt.Errorf("the leader does not answer: %v", err) // a master listens, so this is no wrong address
+		return "", fmt.Errorf("%w: %v", errLeaderSilent, err)
 	} else if err != nil {
 		return "", err
 	}

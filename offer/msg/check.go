@@ -20,6 +20,9 @@ type CheckInfo struct {
 }
 
 // HTTPCheck sends a GET to http://127.0.0.1:Port/Path, on the task's machine. So the task must listen on the loopback address too.
+//
+// As in Mesos, the request has the header "Accept: */*", and the whole response must arrive within the timeout. So a check of an endless
+// stream fails. The command executor reads at most 1 GiB.
 type HTTPCheck struct {
 	Port   int    // 1 to 65535
 	Path   string // "", or a path that begins with "/"

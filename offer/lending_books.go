@@ -80,6 +80,8 @@ func (b lenderBooks) withholds() bool {
 	return b.isPaused() || b.a.sched.hold.limits > 0 || b.a.keeper.IsRecovering()
 }
 
+func (b lenderBooks) awaitsService(g *agent) bool { return b.a.keeper.AwaitsService(g.index) }
+
 func (b lenderBooks) whyNotOffered(id AgentID) string {
 	_, why := b.a.explainAgent(id)
 	return why

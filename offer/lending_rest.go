@@ -9,7 +9,7 @@ import (
 )
 
 // Regular work often takes freed resources again. If they were lent meanwhile, it would stop a borrower and wait each time. So an agent
-// rests after a regular task has ended, and lends only what has stayed idle for the whole rest.
+// rests after a regular task has ended, and lends only what has stayed idle for the whole rest. It goes on while a service may restart there.
 
 const (
 	restTime = 10 * time.Second
@@ -80,7 +80,7 @@ func (l *lender) reviewRests() {
 
 		switch {
 		case g == nil || !g.rests(): // it was removed
-		case l.now() < g.rest.until:
+		case l.now() < g.rest.until, l.regular.awaitsService(g):
 			l.reviewLater(g)
 			l.mirror(g, true)
 		default:

@@ -356,7 +356,7 @@ func TestProperty30(t *testing.T) {
 	})
 }
 
-// expected computes a detected amount directly by the rules of docs/resources.md §6, in whole MiB and GiB.
+// expected computes a detected amount directly by the rules in the package's overview, in whole MiB and GiB.
 func expected(p Fixed, opts Options, name string) resource.Scalar {
 	limits := p.Limits
 	if !opts.ClampToCgroup {

@@ -295,7 +295,7 @@ type scratch struct {
 }
 
 // rekey brings a whole level up to new totals. Totals change all shares, but seldom much of the order: keys that stay
-// in place are overwritten where they are, the others are taken out and put back (docs/allocator.md §9).
+// in place are overwritten where they are, the others are taken out and put back.
 func (s *Sorter) rekey(at int32) {
 	l, m := &s.levels[at], &s.scratch
 	m.kin = m.kin[:0]

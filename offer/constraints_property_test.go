@@ -41,7 +41,7 @@ func plainFacts(g offer.AgentSpec, c offer.Constraint, every bool) (facts []*str
 	return facts
 }
 
-// plainHolds is the table of docs/allocator.md §5, cell by cell.
+// plainHolds evaluates a constraint (docs/allocator.md §5) in the plainest way.
 func plainHolds(g offer.AgentSpec, c offer.Constraint, every bool) bool {
 	facts := plainFacts(g, c, every)
 	meets := func(text *string) bool {

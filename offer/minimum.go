@@ -8,7 +8,7 @@ import (
 )
 
 // This file finds the rests of agents that are too little for every client. On a busy cluster most agents keep such a rest, so this saves
-// a look for each client (docs/allocator.md §9).
+// a look for each client.
 
 // restUse says which rests below the rules' minimum a client may take.
 type restUse uint8

@@ -72,7 +72,7 @@ func prepare(total resource.Resources, op Op, c Context, tag bool) (Op, error) {
 	return Unallocated(op), nil
 }
 
-// fillIn checks and completes the allocation roles of op (docs/reservations.md §2).
+// fillIn checks and completes the allocation roles of op.
 func fillIn(op Op, c Context) (Op, error) {
 	if err := checkParts(op); err != nil {
 		return nil, err

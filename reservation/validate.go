@@ -9,8 +9,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// validate checks op, which has its allocation roles already: first the rules for its type, then those for resources in use
-// (docs/resources.md §7).
+// validate checks op, which has its allocation roles already: first the rules for its type, then those for resources in use.
 func validate(total resource.Resources, op Op, c Context) error {
 	if err := validateKind(total, op, c); err != nil {
 		return err
@@ -38,7 +37,7 @@ func validateKind(total resource.Resources, op Op, c Context) error {
 	return ErrUnknownOp
 }
 
-// validateReserve: docs/reservations.md §2.
+// validateReserve checks the rules that Reserve documents.
 func validateReserve(op Reserve, c Context) error {
 	for r := range op.Resources.All() {
 		if err := validateReserved(r, c); err != nil {
@@ -103,7 +102,7 @@ func validateSource(op Reserve) error {
 	return nil
 }
 
-// validateUnreserve: docs/reservations.md §2.
+// validateUnreserve checks the rules that Unreserve documents.
 func validateUnreserve(op Unreserve) error {
 	for r := range op.Resources.All() {
 		switch {
@@ -118,7 +117,7 @@ func validateUnreserve(op Unreserve) error {
 	return nil
 }
 
-// validateCreate: docs/reservations.md §3.
+// validateCreate checks the rules that Create documents.
 func validateCreate(total resource.Resources, op Create, c Context) error {
 	taken := volumeIDs(total, c.Volumes)
 	for r, count := range op.Volumes.All() {
@@ -169,13 +168,13 @@ func checkVolume(r resource.Resource) error {
 	return nil
 }
 
-// isInside reports whether a relative container path stays within its directory (docs/frameworks.md §2).
+// isInside reports whether a relative container path stays within its directory.
 func isInside(p string) bool {
 	clean := path.Clean(p)
 	return p != "" && !path.IsAbs(p) && clean != ".." && !strings.HasPrefix(clean, "../")
 }
 
-// validateDestroy: docs/reservations.md §3. Convert checks that the volume exists.
+// validateDestroy checks the rules that Destroy documents. Convert checks that the volume exists.
 func validateDestroy(op Destroy, c Context) error {
 	for r := range op.Volumes.All() {
 		if err := checkVolume(r); err != nil {
@@ -188,7 +187,7 @@ func validateDestroy(op Destroy, c Context) error {
 	return nil
 }
 
-// validateResize: docs/reservations.md §3. There are no volumes on BLOCK and RAW disks (§3).
+// validateResize checks the rules that Resize documents. There are no volumes on BLOCK and RAW disks.
 func validateResize(op Resize, c Context) error {
 	v := op.Volume
 	switch {

@@ -134,7 +134,7 @@ func (d *Disk) indivisible() bool {
 	return s != nil && (s.Type == SourceMount || s.Type == SourceBlock || s.Type == SourceRaw && s.ID != "")
 }
 
-// checkDisk checks disk information by the rules of docs/reservations.md §3. foreign allows persistence on BLOCK and
+// checkDisk validates the source, persistence and volume of a disk. foreign allows persistence on BLOCK and
 // RAW.
 func checkDisk(d *Disk, foreign bool) error {
 	if s := d.Source; s != nil {

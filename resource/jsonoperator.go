@@ -2,7 +2,7 @@ package resource
 
 import "github.com/proffer-go/proffer/role"
 
-// parseJSONItems reads an operator's JSON strictly, by the rules of docs/resources.md §1.
+// parseJSONItems reads an operator's JSON strictly (docs/resources.md §4).
 func parseJSONItems(text string, o options) ([]entry, error) {
 	p := newScanner(text)
 	p.strict = true
@@ -35,7 +35,7 @@ func parseJSONItems(text string, o options) ([]entry, error) {
 // stated has the offsets of fields that an operator must not set, or 0 if the field is absent.
 type stated struct{ reservation, allocation, provider, revocable, shared, volume int }
 
-// checkStated checks one item, as written, by the rules of docs/resources.md §1.
+// checkStated checks one item, as written, by the rules that Parse documents.
 func checkStated(w *Wire, st stated, off int) error {
 	for _, f := range [...]struct {
 		off  int

@@ -19,7 +19,7 @@ func (p *scanner) scalar(resource bool) (Scalar, error) {
 	return *out, nil
 }
 
-// amount reads a number, which may be written as a string (docs/resources.md §4).
+// amount reads a number, which may be written as a string.
 func (p *scanner) amount(resource bool) (Scalar, error) {
 	off := p.Next()
 	text, _, err := p.number()

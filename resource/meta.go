@@ -8,7 +8,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// meta is the metadata key of docs/resources.md §7. Only entries with equal keys merge, or are subtracted from one
+// meta is the key of an entry: all but its value (docs/resources.md §7). Only entries with equal keys merge, or are subtracted from one
 // another. A meta is immutable, and collections share it. compareMeta compares two of them, and is fast if both are the
 // same pointer.
 type meta struct {
@@ -126,8 +126,8 @@ func (m *meta) restacked(stack []Reservation, alloc role.Name) *meta {
 	return c.finish(m.class == whole)
 }
 
-// compareMeta orders keys by name, owner role, kind and the bytes of the diagnostic form without the ignored fields
-// (docs/resources.md §4), then by the fields that this form does not show. It returns 0 for equal keys.
+// compareMeta orders keys by name, owner role, kind and the bytes of the diagnostic form without the ignored fields,
+// then by the fields that this form does not show. It returns 0 for equal keys.
 func compareMeta(a, b *meta) int {
 	if a == b {
 		return 0

@@ -15,7 +15,7 @@ type options struct {
 	dynamicBy   *string // nil: reservations in a text are static
 	foreign     bool
 	stored      bool
-	summed      bool // the limits on inputs do not apply, because an entry of a collection may be a sum (docs/resources.md §2)
+	summed      bool // the limits on inputs do not apply, because an entry of a collection may be a sum
 }
 
 // WithDefaultRole statically reserves every parsed item that names no role for r. The default is "*", which leaves such items unreserved.

@@ -111,7 +111,7 @@ func clonePtr(p *string) *string {
 	return &s
 }
 
-// checkStack checks a reservation stack by the rules of docs/reservations.md §1.
+// checkStack validates a reservation with its refinements (docs/reservations.md §1).
 func checkStack(stack []Reservation) error {
 	if len(stack) > MaxStack {
 		return why(ErrTooMany, "%d reservations in one stack, at most %d", len(stack), MaxStack)

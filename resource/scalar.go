@@ -120,7 +120,7 @@ type number struct {
 }
 
 // parseNumber reads a plain decimal number: optional sign, digits with at most one dot, optional exponent. For other
-// texts it returns ErrNotNumber (docs/resources.md §1).
+// texts it returns ErrNotNumber.
 func parseNumber(text string) (number, error) {
 	if s, ok := parseShort(text); ok {
 		return number{s: s}, nil

@@ -10,7 +10,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// maxPort is the largest port (docs/resources.md §1).
+// maxPort is the largest port.
 const maxPort = 65535
 
 // Validate checks the structure of r, in this order: name, kind, value, disk,
@@ -123,7 +123,7 @@ func (r *Resource) checkValue(o *options) error {
 	return checkSize(&r.Ranges)
 }
 
-// checkPredefined checks the rules for predefined names (docs/resources.md §1).
+// checkPredefined checks the rules for predefined names, such as whole GPUs.
 func (r *Resource) checkPredefined() error {
 	want := KindScalar
 	switch r.Name {

@@ -14,7 +14,7 @@ type Allowance struct {
 	Unlimited []string
 }
 
-// burstable has the names for which a task's limits may exceed its resources (docs/reservations.md §5).
+// burstable has the names for which a task's limits may exceed its resources.
 var burstable = [...]string{"cpus", "mem"}
 
 // maxBurst is more than any machine has. It prevents overflow in sums of limits.

@@ -60,7 +60,7 @@ func (m *Machine) resend(t *task) {
 	m.forward(t)
 }
 
-// updatesPerSecond limits the unacknowledged updates to the master. Its link holds 10,000 messages (docs/design.md §4), and an agent
+// updatesPerSecond limits the unacknowledged updates to the master. Its link holds 10,000 messages, and an agent
 // may have many more tasks.
 const updatesPerSecond = 5_000
 

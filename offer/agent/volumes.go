@@ -164,7 +164,7 @@ func inSandbox(dir string, r resource.Resource) (string, error) {
 	return path.Join(dir, p), nil
 }
 
-// rootIn returns the root of a disk source. A relative root starts at the work directory (docs/resources.md §6).
+// rootIn returns the root of a disk source. A relative root starts at the work directory.
 func rootIn(workDir, root string) string {
 	if path.IsAbs(root) || root[0] == '\\' || len(root) > 1 && root[1] == ':' { // the last two are for Windows
 		return root

@@ -10,7 +10,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// maxMessage is the largest number of bytes in one framework message (docs/design.md §4).
+// maxMessage is the largest number of bytes in one framework message.
 const maxMessage = 1 << 20
 
 // NewDriver returns a [Driver] that passes its calls to q. Only hosts need it.

@@ -159,7 +159,7 @@ func (m *Machine) dropOperations(a *agent, s msg.OperationState, why string) {
 	}
 }
 
-// adoptOrphans is how long operations wait for an unknown framework (docs/failures.md §3, docs/design.md §4).
+// adoptOrphans is how long operations wait for an unknown framework.
 const adoptOrphans = 10 * time.Minute
 
 // orphanOperation makes an operation wait for its framework.

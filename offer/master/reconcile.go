@@ -42,7 +42,7 @@ func (m *Machine) reconcile(f *framework, b msg.Reconcile) error {
 	return nil
 }
 
-// answersPerSecond bounds the answers to reconciliations. A framework's host holds 10,000 messages of a link (docs/design.md §4).
+// answersPerSecond bounds the answers to reconciliations. A framework's host holds 10,000 messages of a link.
 const answersPerSecond = 5_000
 
 func (m *Machine) answerReconciliation(f *framework) {

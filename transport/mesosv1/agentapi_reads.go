@@ -29,7 +29,7 @@ type agentView struct {
 	ended      map[msg.TaskState]int
 }
 
-// agentReads has a function for each call that reads an agent's state. It lists the fields of the answer (docs/http.md §1).
+// agentReads has a function for each call that reads an agent's state. It lists the fields of the answer.
 var agentReads = map[string]func(*wire.Object, *agentView){
 	"GET_AGENT": func(o *wire.Object, v *agentView) {
 		wire.Message(o, "agent_info", wire.May, func(o *wire.Object) { wire.AgentInfo(o, &v.info) })

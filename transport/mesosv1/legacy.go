@@ -14,7 +14,7 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
-// legacyEndpoint is a path of docs/http.md §1.
+// legacyEndpoint is a path from before the v1 API, such as /state. The package's overview lists them.
 type legacyEndpoint struct {
 	read   func(*legacyRequest) ([]byte, error) // nil: the path cannot be read
 	write  legacyWrites                         // by HTTP method

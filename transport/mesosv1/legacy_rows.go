@@ -11,7 +11,7 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
-// The functions of this file list the fields of legacy documents (docs/http.md §1, mesosv1/clients.md). Ids are plain strings there, and
+// The functions of this file list the fields of legacy documents (mesosv1/clients.md). Ids are plain strings there, and
 // resources are sums.
 
 // rows is a list that is written even if it is empty, because some clients need it.

@@ -77,7 +77,7 @@ func everyMessage(t TB, h trial) {
 	}
 }
 
-// largestMessage checks docs/design.md §4, the size of a message.
+// largestMessage checks that a message of the largest allowed size arrives.
 func largestMessage(t TB, h trial) {
 	h.Patience = max(h.Patience, time.Minute) // with the race detector, decoding alone takes seconds
 	size := msg.DefaultCodecBounds().Bytes

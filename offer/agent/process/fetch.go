@@ -54,7 +54,7 @@ func (l *Launcher) fetch(ctx context.Context, c reaper.Command, uris []msg.URI) 
 	return nil
 }
 
-// fetch downloads or copies a file, and unpacks it if it is an archive (docs/frameworks.md §4).
+// fetch downloads or copies a file, and unpacks it if it is an archive.
 func (f *fetcher) fetch(u msg.URI) error {
 	name := u.OutputFile
 	if name == "" {

@@ -64,7 +64,7 @@ type update struct {
 	state msg.TaskState
 }
 
-// remembered is how long uuids are remembered. It is longer than an agent's longest retry delay (docs/design.md §4).
+// remembered is how long uuids are remembered. It is longer than an agent's longest retry delay (docs/failures.md §3).
 const remembered = offer.Time(20 * time.Minute)
 
 func newUpdates(w *world) *updates {

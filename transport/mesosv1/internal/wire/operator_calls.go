@@ -68,7 +68,7 @@ func changesAgent[O reservation.Op](f func(*Object, *O)) operatorKind {
 	return k
 }
 
-// operatorCalls are the supported calls of docs/http.md §1.
+// operatorCalls are the supported calls of the operator API.
 var operatorCalls = map[string]operatorKind{
 	"GET_HEALTH":               reads(msg.GetHealth{}, func(o *Object, r *master.HealthResult) { Flag(o, "healthy", &r.Healthy) }),
 	"GET_FLAGS":                reads(msg.GetFlags{}, func(o *Object, r *master.FlagsResult) { List(o, "flags", &r.Flags, FlagRow) }),

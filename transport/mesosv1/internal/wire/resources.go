@@ -11,7 +11,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Resources is a list of resources. It is read in any format of docs/http.md §5, and written in the one that the framework understands.
+// Resources is a list of resources. It is read in the old or new reservation format, and written in the one that the framework understands.
 func Resources(o *Object, name string, v *resource.Resources) {
 	Own(o, name, May, !v.IsEmpty(), func(b []byte) (err error) {
 		*v, err = o.decodeResources(b)

@@ -57,7 +57,6 @@ func TestBackoffGrowsAndEnds(t *testing.T) {
 	require.LessOrEqual(t, downtime(), 3.0)
 }
 
-// Without the guarantee, the backlog takes its resources during the backoff.
 func TestGuaranteeRestartsAReplicaAtOnceBesideABacklog(t *testing.T) {
 	c := offertest.New(t, site(v2, "a1 b1")...)
 	guarantee(c, "cpus:4;mem:2048")

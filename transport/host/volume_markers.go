@@ -65,8 +65,11 @@ func (m *volumeMarkers) do(volumes Volumes, v agent.Volume) error {
 // check returns an error if dir is not the directory that Create has seen.
 func (m *volumeMarkers) check(dir string) error {
 	wanted, isKnown := sandbox.ReadNote(m.copyOf(dir))
-	found, isMarked := sandbox.ReadNote(markerOf(dir))
-	if !isKnown || !isMarked || found == wanted {
+	if !isKnown { // as for a MOUNT volume, whose parent may be an automounter's
+		return nil
+	}
+
+	if found, isMarked := sandbox.ReadNote(markerOf(dir)); !isMarked || found == wanted {
 		return nil
 	}
 
@@ -128,12 +131,35 @@ func newToken(dir string) string {
 
 // mark gives dir a marker with this token, unless it has one. It returns the token that counts.
 func mark(dir, token string) string {
-	if found, isMarked := sandbox.ReadNote(markerOf(dir)); isMarked {
+	marker := markerOf(dir)
+	if found, isMarked := sandbox.ReadNote(marker); isMarked {
 		return found
 	}
 
-	_ = writeDurably(markerOf(dir), token) // an error: the disk is full or read-only, and the volume works without a marker
+	if writeOnce(marker, token) == nil {
+		return token
+	}
+	if found, isMarked := sandbox.ReadNote(marker); isMarked { // another agent shares the disk, and was faster
+		return found
+	}
+
+	// The marker is incomplete, or its file system has no hard links.
+	_ = writeDurably(marker, token) // an error: the disk is full or read-only, and the volume works without a marker
 	return token
+}
+
+// writeOnce is like writeDurably, but fails if the file exists. Unlike O_EXCL, a link shows no other writer an incomplete line.
+func writeOnce(name, line string) error {
+	draft := name + "." + rand.Text()
+	defer os.Remove(draft)
+
+	if err := writeDurably(draft, line); err != nil {
+		return err
+	}
+	if err := os.Link(draft, name); err != nil {
+		return err
+	}
+	return sandbox.SyncDir(filepath.Dir(name))
 }
 
 // writeDurably writes a line for sandbox.ReadNote. That takes the incomplete line of a crash for a missing one.

@@ -268,6 +268,20 @@ func TestRolloutWaitsForAMemberThatHasJustRestarted(t *testing.T) {
 	}
 }
 
+func TestRolloutByARestartBeginsAtOnceUnlessClustered(t *testing.T) {
+	for _, cfg := range []replicas.Config{web(3), checked(3)} {
+		cfg.MinReady = 2 * time.Minute
+		p := start(offertest.New(t, site(v2, "a1 b1 c1")...), cfg)
+		p.c.Advance(3 * time.Minute)
+
+		p.cfg.Version = "v2"
+		p.restart()
+		p.c.Advance(10 * time.Second)
+		require.Equal(t, "v2", p.replica(0).Version, cfg.Name)
+		require.Equal(t, "v1", p.replica(1).Version, cfg.Name)
+	}
+}
+
 func TestFixReachesMembersThatFlap(t *testing.T) {
 	flapping := offertest.WithTasks(func(task *offertest.Task) {
 		task.Running()

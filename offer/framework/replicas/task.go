@@ -37,6 +37,7 @@ type task struct {
 	hasPassed   bool       // its health check, at any time
 	caughtUp    offer.Time // until then, its health may be outdated
 	firstReady  offer.Time // as far as this start of the program knows; 0: never
+	wasFound    bool       // ready at this start of the program, so it may be much older than firstReady
 }
 
 // phase is what the master has last said of a live task.
@@ -60,6 +61,7 @@ func phaseOf(state msg.TaskState) phase {
 }
 
 func (t *task) update(status msg.TaskStatus, now offer.Time) {
+	isFirstNews := t.phase == restored
 	next := phaseOf(status.State)
 	unhealthy := t.Unhealthy
 	if status.Healthy != nil {
@@ -85,6 +87,7 @@ func (t *task) update(status msg.TaskStatus, now offer.Time) {
 
 	if t.firstReady == 0 && t.isReady() {
 		t.firstReady = now
+		t.wasFound = isFirstNews
 	}
 }
 
@@ -107,9 +110,14 @@ func (s *Scheduler) mayBeElecting(t *task) bool {
 }
 
 // hasJustStarted reports whether t, which may be nil, first became ready less than MinReady ago. Later changes of its health do not count,
-// because tasks that flap would keep their fix from arriving.
+// because tasks that flap would keep their fix from arriving. Only a clustered service assumes the worst of an unknown age.
 func (s *Scheduler) hasJustStarted(t *task) bool {
-	return t != nil && t.firstReady != 0 && !s.clock.reached(t.firstReady.Add(s.cfg.MinReady))
+	if t == nil || t.firstReady == 0 {
+		return false
+	}
+
+	mayBeNew := !t.wasFound || s.cfg.Clustered
+	return mayBeNew && !s.clock.reached(t.firstReady.Add(s.cfg.MinReady))
 }
 
 // isUpToDate reports whether a rollout may rely on the phase and the health of t.

@@ -1,12 +1,14 @@
 package queue_test
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/role"
 )
@@ -105,4 +107,55 @@ func TestADebtDoesNotHurryTheNextWideJob(t *testing.T) {
 
 	const fair = 15. / 4
 	require.Less(t, float64(ofAnn)/steps, 1.15*fair)
+}
+
+// Among a thousand roles, a run costs no more than among a hundred.
+func TestTheDebtForARunIsBoundedInACrowd(t *testing.T) {
+	const indebted = "such a job of its role has recently kept other roles waiting"
+
+	f := newFloor(t, queue.Config{}, "cpus:8")
+	f.add(1, "ann", 8, time.Minute)
+	f.settle()
+	for i := range 1000 {
+		f.add(1, role.Name(fmt.Sprint("role", i)), 1, 100*time.Hour)
+	}
+	f.pass(time.Minute)
+
+	next := f.add(1, "ann", 8, time.Minute)
+	f.pass(98 * time.Minute)
+	require.Contains(t, f.Explain(next), indebted)
+
+	f.pass(2 * time.Minute)
+	require.NotContains(t, f.Explain(next), indebted)
+}
+
+// With one slot, every job is wide. The time for each must not grow with the number of roles.
+func BenchmarkOneSlotForManyRoles(b *testing.B) {
+	for _, roles := range []int{100, 5000} {
+		b.Run(fmt.Sprint(roles), func(b *testing.B) {
+			q, err := queue.New(queue.Config{})
+			require.NoError(b, err)
+
+			var now offer.Time
+			slot := scalars(1, 0, 0)
+			require.NoError(b, q.AddAgent(now, offer.AgentSpec{ID: "gate", Total: slot}))
+
+			submit := func(id queue.JobID) {
+				require.NoError(b, q.Submit(now, queue.Job{ID: id, Role: role.Name(id), Needs: slot}))
+			}
+			for i := range roles {
+				submit(queue.JobID(fmt.Sprint("role", i)))
+			}
+
+			var out queue.Batch
+			for b.Loop() {
+				q.Poll(now, &out)
+				id := out.Start[0].Job
+
+				now = now.Add(time.Second)
+				require.NoError(b, q.Finish(now, id))
+				submit(id)
+			}
+		})
+	}
 }

@@ -18,6 +18,7 @@ const serviceRestTime = 20 * time.Second
 type restarts struct {
 	rests    []rest              // the oldest first; some have ended early
 	regained resource.Quantities // the room of such rests that it was offered, and has not launched on yet
+	moved    resource.Quantities // what it has launched on other room, and has ended no rest yet
 }
 
 // restService begins the rest of a service that has ended.
@@ -66,7 +67,7 @@ func (r *restarts) expire(now time.Duration) {
 const mostPassed = 16
 
 // endReplaced ends the oldest rests of services that c has launched on other room. Otherwise a service that moves at each crash would idle
-// much more than it has held.
+// much more than it has held. Launches add up, so that this also holds for services of different sizes.
 func (k *Keeper) endReplaced(c *client, launched resource.Resources) {
 	r := &c.restarts
 	if len(r.rests) == 0 {
@@ -74,13 +75,13 @@ func (k *Keeper) endReplaced(c *client, launched resource.Resources) {
 	}
 
 	sum := launched.Quantities()
-	moved := sum.Sub(r.regained)
+	r.moved = r.moved.Add(sum.Sub(r.regained))
 	r.regained = r.regained.Sub(sum)
 
 	var passed []rest
 	seen := 0
-	for ; seen < len(r.rests) && len(passed) < mostPassed && !moved.IsEmpty(); seen++ {
-		if x := r.rests[seen]; k.outlastsLaunch(x, &moved) {
+	for ; seen < len(r.rests) && len(passed) < mostPassed && !r.moved.IsEmpty(); seen++ {
+		if x := r.rests[seen]; k.outlastsLaunch(x, &r.moved) {
 			passed = append(passed, x)
 		}
 	}

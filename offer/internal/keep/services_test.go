@@ -49,3 +49,33 @@ func crashAndMove(b *testing.B, a *offer.Allocator, services []offer.Service) {
 		check(err)
 	}
 }
+
+// Otherwise the rests of short services of different sizes would pile up, and idle many times what these hold.
+func TestSmallLaunchesAddUpToEndARest(t *testing.T) {
+	small, large := parse("cpus:1;mem:128"), parse("cpus:2;mem:256")
+	s := newSite(t, v2())
+	s.addUser("web", small, nil)
+
+	used := []offer.Use{{Framework: "web", Role: "web", Resources: large}}
+	s.ok(s.AddAgent(0, offer.AgentSpec{ID: agentID(0), Total: large, Used: used, Inactive: true}))
+
+	services := []offer.Service{{Agent: agentID(0), Holds: large.Quantities()}}
+	s.ok(s.SetHint(0, "web", "web", &offer.Hint{Unit: small.Quantities(), Count: 2, Services: services}))
+
+	now := offer.Time(time.Second)
+	s.ok(s.Release(now, offer.Allocation{Framework: "web", Role: "web", Agent: agentID(0)}, large))
+
+	for i := 1; i <= 2; i++ {
+		require.True(t, s.keeper.AwaitsService(0))
+		s.ok(s.AddAgent(now, offer.AgentSpec{ID: agentID(i), Total: small}))
+
+		var out offer.Batch
+		now = now.Add(time.Second)
+		s.Poll(now, &out)
+		require.Len(t, out.Offers, 1)
+
+		_, err := s.Answer(now, offer.Reply{Used: small}, out.Offers[0].ID)
+		s.ok(err)
+	}
+	require.False(t, s.keeper.AwaitsService(0))
+}

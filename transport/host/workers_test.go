@@ -219,7 +219,7 @@ func TestStandingFollowsTheFunctionsOfWorkers(t *testing.T) {
 		f.master.Close()
 		f.startMaster()
 		time.Sleep(time.Minute)
-		require.Equal(t, msg.Standing{Functions: resize}, f.standing(), "awaited")
+		require.Equal(t, msg.Standing{Functions: resize, AwaitedAgents: 1}, f.standing(), "awaited")
 
 		time.Sleep(10 * time.Minute)
 		require.Equal(t, msg.Standing{Functions: resize}, f.standing(), "unreachable")

@@ -118,7 +118,7 @@ func TestLaunchWithoutARouteIsDropped(t *testing.T) {
 		s := runBehindProxy(t, "http://a")
 		s.routeLost.Store(true)
 		task := msg.TaskInfo{ID: "t", Name: "t", Agent: "agent", Command: &msg.CommandInfo{Value: "true"}}
-		require.NoError(t, s.driver.Accept([]msg.OfferID{"o"}, []msg.Operation{msg.Launch(task)}, msg.Filters{}))
+		require.NoError(t, framework.Answer(s.driver, framework.Reply{Tasks: []msg.TaskInfo{task}}, msg.Offer{ID: "o"}))
 
 		time.Sleep(35 * time.Second)
 		require.False(t, s.connected.Load())

@@ -134,7 +134,7 @@ var scenes = map[offer.Gate]scene{
 	offer.GateLimit:    {then: func(s *stage) { s.must(s.SetQuota(s.now, s.quota("r", "", "cpus:0"), true)) }},
 	offer.GateTurn: {config: useV1, then: func(s *stage) {
 		s.join("second", "r")
-		s.decline(0)
+		s.decline(offer.NoRefusal)
 	}},
 	offer.GateHeld:   {before: func(s *stage) { s.must(s.Recover(s.now, 5, s.quota("r", "", whole))) }},
 	offer.GatePaused: {then: func(s *stage) { s.Pause(s.now) }},
@@ -143,7 +143,7 @@ var scenes = map[offer.Gate]scene{
 			c.Rules = offer.StrictDRF()
 			c.Rules.Interval = 0
 		},
-		then: func(s *stage) { s.decline(0) },
+		then: func(s *stage) { s.decline(offer.NoRefusal) },
 	},
 	offer.GatePolicy: {config: func(c *offer.Config) {
 		c.Policy = offer.Ranking{Allow: func(role.Name, offer.Agent) bool { return false }}
@@ -220,5 +220,7 @@ func (s *stage) decline(refuse time.Duration) {
 	s.out.Reset()
 	s.pass(time.Second)
 	require.Len(s.t, s.out.Offers, 1)
-	s.must(s.Decline(s.now, offer.Filter{Refuse: refuse}, s.out.Offers[0].ID))
+
+	_, err := s.Answer(s.now, offer.Reply{RefuseFor: refuse}, s.out.Offers[0].ID)
+	s.must(err)
 }

@@ -15,7 +15,7 @@ func (c *checker) recountAgent(a *agent, books offer.AgentReport) {
 
 // checkCounters compares the counters for metrics with the books.
 func (c *checker) checkCounters() error {
-	is, want := &c.counters, &c.recount
+	is, want := c.counters, &c.recount
 	for _, f := range c.frameworkList {
 		for _, t := range f.Value.unreachable.all {
 			want.tasks[t.State]++
@@ -24,7 +24,7 @@ func (c *checker) checkCounters() error {
 	differ := func(a, b *amounts) bool { return a.all != b.all || a.revocable != b.revocable }
 	if is.agents != want.agents || is.tasks != want.tasks || differ(&is.total, &want.total) || differ(&is.used, &want.used) ||
 		differ(&is.offered, &want.offered) {
-		return corrupt("metrics: counted %+v, recomputed %+v", *is, *want)
+		return corrupt("metrics: counted %+v, recomputed %+v", is, *want)
 	}
 	return nil
 }

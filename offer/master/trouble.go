@@ -33,10 +33,10 @@ func (v *viewer) trouble(row *AgentRow) string {
 	if row.Trouble == "" {
 		return ""
 	}
-	t := v.m.agents[row.Info.ID].trouble
-	if f := v.m.frameworks[t.framework]; f != nil { // a filter may have left it out
+	t := v.books.agents[row.Info.ID].trouble
+	if f := v.books.frameworks[t.framework]; f != nil { // a filter may have left it out
 		v.users[t.framework] = f.info.User
-	} else if c, ok := v.m.completed.get(t.framework); ok {
+	} else if c, ok := v.books.completed.get(t.framework); ok {
 		v.users[t.framework] = c.report.Info.User
 	}
 	if !v.seesPart(t.framework, t.user, msg.GetTasks{}) || !v.sees(Request{Action: AccessSandbox, Framework: t.framework, User: t.user}) {

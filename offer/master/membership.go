@@ -9,8 +9,38 @@ import (
 	"github.com/proffer-go/proffer/offer/registry"
 )
 
+// membershipManager deactivates, drains and removes agents. The registry stores each change first. It keeps the lists of unreachable and gone
+// agents in the books, and owns their garbage collection.
+type membershipManager struct {
+	*bookkeeper
+	alarms     *alarms
+	registrar  *registrar
+	calls      *callQueue
+	tasks      *taskManager
+	leftovers  *leftoverManager
+	operations *operationManager
+
+	gc              alarm  // forgets old unreachable and gone agents
+	timeoutIsRaised bool   // the program has stated a long ReregisterTimeout
+	losses          uint64 // for metrics
+}
+
+// move moves an agent id from one list to another, after the registry has stored this. Until then, other changes of the agent are
+// refused with ErrBusy (docs/failures.md §5).
+func (m *membershipManager) move(id offer.AgentID, ops []registry.Op, then func()) {
+	m.moving[id] = true
+	m.registrar.durably(ops, func() {
+		delete(m.moving, id)
+		then()
+		if a := m.agents[id]; a != nil { // changes that had to wait
+			m.noteMaybeDrained(a)
+			m.shutIfDown(a)
+		}
+	})
+}
+
 // unregisterAgent removes an agent that stops cleanly.
-func (m *Machine) unregisterAgent(a *agent, b msg.UnregisterAgent) error {
+func (m *membershipManager) unregisterAgent(a *agent, b msg.UnregisterAgent) error {
 	if b.Agent != a.info.ID {
 		return fmt.Errorf("%w: agent %s says goodbye as %q", ErrInvalid, a.info.ID, b.Agent)
 	}
@@ -20,17 +50,17 @@ func (m *Machine) unregisterAgent(a *agent, b msg.UnregisterAgent) error {
 // disconnectAgent handles the end of an agent's link (docs/failures.md §5). Its resources are no longer offered. Tasks of
 // frameworks without checkpoints are lost at once, because they would not survive a restart of the agent. If this master's
 // own pause has ended the link, they stay: the agent's next report tells whether they still run.
-func (m *Machine) disconnectAgent(a *agent) {
+func (m *membershipManager) disconnectAgent(a *agent) {
 	patience := m.patience(a)
 	a.excuseTasks()
 
 	a.link, a.health = nil, msg.AgentHealth{}
 	m.noteFault(m.alloc.SetAgentActive(m.now, a.info.ID, false))
-	m.ringAfter(&a.reregister, patience)
+	m.alarms.ringAfter(&a.reregister, patience)
 	m.agentChanged(a)
 	m.inviteCopies(a)
 	for _, p := range a.pending {
-		m.answerWaiting(p, "its connection ended first, so it may have stored the change or not; read the agent's resources when it is back")
+		m.calls.answerWaiting(p, "its connection ended first, so it may have stored the change or not; read the agent's resources when it is back")
 	}
 	if m.now < m.pause.linksUntil {
 		a.noCrash = true
@@ -39,26 +69,26 @@ func (m *Machine) disconnectAgent(a *agent) {
 	for _, t := range a.sortedTasks() {
 		if f := m.frameworks[t.Framework]; !f.info.Checkpoint {
 			row, held := t.leftoverRow(t.State), t.holds()
-			m.tellUnheardEnd(t)
-			m.loseTask(t, msg.TaskLost, msg.ReasonAgentDisconnected, "the link to its agent broke, and it is not checkpointed")
+			m.tasks.tellUnheardEnd(t)
+			m.tasks.loseTask(t, msg.TaskLost, msg.ReasonAgentDisconnected, "the link to its agent broke, and it is not checkpointed")
 			if held { // only the link may have failed
-				m.addLeftover(a, f.info, row)
+				m.leftovers.addLeftover(a, f.info, row)
 			}
 		}
 	}
 	for _, e := range a.sortedExecutors() {
 		if f := m.frameworks[e.Info.Framework]; !f.info.Checkpoint {
-			m.dropExecutor(a, e)
-			m.addLeftover(a, f.info, e.leftoverRow())
+			m.tasks.dropExecutor(a, e)
+			m.leftovers.addLeftover(a, f.info, e.leftoverRow())
 		}
 	}
 }
 
 // markUnreachable makes a registered agent unreachable (docs/failures.md §5). The registry stores this first. If another change of
 // the agent is pending, the alarm rings again later.
-func (m *Machine) markUnreachable(a *agent, found *alarm, why string) {
+func (m *membershipManager) markUnreachable(a *agent, found *alarm, why string) {
 	if m.moving[a.info.ID] {
-		m.ringAfter(found, m.cfg.PingTimeout)
+		m.alarms.ringAfter(found, m.cfg.PingTimeout)
 		return
 	}
 	m.alarms.stop(&a.ping)
@@ -69,16 +99,16 @@ func (m *Machine) markUnreachable(a *agent, found *alarm, why string) {
 	m.move(lost.id, m.unreachableOps(lost), func() {
 		for _, t := range a.sortedTasks() {
 			lost.tasks = append(lost.tasks, t.agentKey())
-			m.parkTask(t, lost.since)
+			m.tasks.parkTask(t, lost.since)
 		}
-		m.dropOperations(a, msg.OperationUnreachable, "its agent is out of contact")
+		m.operations.dropOperations(a, msg.OperationUnreachable, "its agent is out of contact")
 		m.dropAgent(a, "unreachable: "+why)
 		m.addUnreachable(lost)
 	})
 }
 
 // removeAgent removes an agent permanently.
-func (m *Machine) removeAgent(a *agent, why string) error {
+func (m *membershipManager) removeAgent(a *agent, why string) error {
 	if err := m.busy(a.info.ID); err != nil {
 		return err
 	}
@@ -87,35 +117,23 @@ func (m *Machine) removeAgent(a *agent, why string) error {
 	return nil
 }
 
-// lossStatus returns the status of a task that was lost with a registered agent.
-func (m *Machine) lossStatus(t *task, s msg.TaskState, why msg.Reason, text string) msg.TaskStatus {
-	status := m.masterStatus(t, s, why, text)
-
-	a := m.agents[t.Agent]
-	explained := a.noCrash || a.drain != nil || t.excused
-	if explained {
-		return m.withNoCrash(t, status)
-	}
-	return status
-}
-
 // endAgent ends the tasks of a removed agent: they are lost.
-func (m *Machine) endAgent(a *agent, why string) {
+func (m *membershipManager) endAgent(a *agent, why string) {
 	a.excuseTasks()
 	for _, t := range a.sortedTasks() {
-		m.loseTask(t, msg.TaskLost, msg.ReasonAgentRemoved, why)
+		m.tasks.loseTask(t, msg.TaskLost, msg.ReasonAgentRemoved, why)
 	}
-	m.dropOperations(a, msg.OperationGoneByOperator, why)
+	m.operations.dropOperations(a, msg.OperationGoneByOperator, why)
 	m.dropAgent(a, why)
-	m.forgetDeferred()
+	m.tasks.forgetDeferred()
 }
 
 // dropAgent removes an agent without tasks from the books, closes its link and tells every framework.
-func (m *Machine) dropAgent(a *agent, why string) {
+func (m *membershipManager) dropAgent(a *agent, why string) {
 	for _, e := range a.sortedExecutors() {
-		m.dropExecutor(a, e)
+		m.tasks.dropExecutor(a, e)
 	}
-	m.dropLeftovers(a)
+	m.leftovers.dropLeftovers(a)
 	m.noteFault(m.alloc.RemoveAgent(m.now, a.info.ID))
 	m.alloc.GiveUp(m.now, 1) // the hold after a failover does not wait for it any more
 	m.alarms.stop(&a.ping)
@@ -124,24 +142,24 @@ func (m *Machine) dropAgent(a *agent, why string) {
 	delete(m.agents, a.info.ID)
 	delete(m.nodes, a.node)
 	m.losses++
-	m.emit(AgentRemoved{Agent: a.info.ID, Why: why})
+	m.out.emit(AgentRemoved{Agent: a.info.ID, Why: why})
 	m.failAgent(a.info.ID)
 	if a.link != nil {
-		m.hangUp(a.link)
+		m.out.hangUp(a.link)
 		a.link = nil
 	}
 	m.inviteCopies(a)
 }
 
 // failAgent tells every framework that an agent was lost.
-func (m *Machine) failAgent(id offer.AgentID) {
+func (m *membershipManager) failAgent(id offer.AgentID) {
 	for _, f := range m.sortedFrameworks() {
-		m.toFramework(f, msg.Failure{Agent: id})
+		m.out.toFramework(f, msg.Failure{Agent: id})
 	}
 }
 
 // markGone marks an agent gone, even if it is not registered (docs/failures.md §5). Repeating this changes nothing.
-func (m *Machine) markGone(id offer.AgentID) (waits bool, err error) {
+func (m *membershipManager) markGone(id offer.AgentID) (waits bool, err error) {
 	if err := m.busy(id); err != nil {
 		return false, err
 	}
@@ -152,13 +170,13 @@ func (m *Machine) markGone(id offer.AgentID) (waits bool, err error) {
 		return false, fmt.Errorf("%w: %q", ErrNoAgent, id)
 	}
 	ops, then := m.goneChange(id)
-	m.move(id, ops, m.inTurn(then))
+	m.move(id, ops, m.calls.inTurn(then))
 	return true, nil
 }
 
 // goneChange returns the change that marks an agent gone: the operations for the registry, and a function to call when they are
 // durable.
-func (m *Machine) goneChange(id offer.AgentID) (ops []registry.Op, then func()) {
+func (m *membershipManager) goneChange(id offer.AgentID) (ops []registry.Op, then func()) {
 	end := func() { m.endUnreachableAgent(id) }
 	switch m.whereIs(id) {
 	case agentRegistered:
@@ -189,25 +207,48 @@ func goneReason(f *framework) msg.Reason {
 }
 
 // endGoneAgent removes a registered agent that was marked gone.
-func (m *Machine) endGoneAgent(a *agent) {
+func (m *membershipManager) endGoneAgent(a *agent) {
 	for _, t := range a.sortedTasks() {
 		f := m.frameworks[t.Framework]
-		m.loseTask(t, msg.TaskGoneByOperator.For(f.info.Capabilities), goneReason(f), goneText)
+		m.tasks.loseTask(t, msg.TaskGoneByOperator.For(f.info.Capabilities), goneReason(f), goneText)
 	}
-	m.dropOperations(a, msg.OperationGoneByOperator, goneText)
-	m.toAgent(a, msg.ShutdownAgent{Message: goneText})
+	m.operations.dropOperations(a, msg.OperationGoneByOperator, goneText)
+	m.out.toAgent(a, msg.ShutdownAgent{Message: goneText})
 	m.dropAgent(a, goneText)
 }
 
 // endUnreachableAgent removes an unreachable agent that was marked gone, with its parked tasks.
-func (m *Machine) endUnreachableAgent(id offer.AgentID) {
+func (m *membershipManager) endUnreachableAgent(id offer.AgentID) {
 	parked := slices.SortedFunc(slices.Values(m.absentAgent(id).tasks), taskKey.compare)
 	m.unreachable.remove(id)
-	m.endParked(id, parked, func(f *framework, t *task) {
+	m.tasks.endParked(id, parked, func(f *framework, t *task) {
 		row := t.edit()
 		row.State = msg.TaskGoneByOperator.For(f.info.Capabilities)
 		row.Forwarded = m.masterStatus(t, t.State, goneReason(f), goneText)
-		m.toFramework(f, msg.Update{Status: t.Forwarded})
+		m.out.toFramework(f, msg.Update{Status: t.Forwarded})
 	})
 	m.failAgent(id)
+}
+
+// cutOff closes a link. If it belongs to a registered agent, that agent is disconnected.
+func (m *membershipManager) cutOff(l *link) {
+	a := l.agent
+	m.out.hangUp(l)
+	if a != nil {
+		m.disconnectAgent(a)
+	}
+}
+
+// shutIfDown removes an agent whose machine is down. Its resources are not offered while the registry stores the removal. If
+// another change of the agent is pending, the removal follows after it.
+func (m *membershipManager) shutIfDown(a *agent) {
+	if !m.schedule.isDown(a.info) {
+		return
+	}
+	m.setActive(a)
+	if m.moving[a.info.ID] {
+		return
+	}
+	m.out.toAgent(a, msg.ShutdownAgent{Message: downText})
+	m.noteFault(m.removeAgent(a, downText))
 }

@@ -13,6 +13,9 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
+// reportValidator checks the report of a returning agent against the books. It owns nothing: the parts of a long report stay with their link.
+type reportValidator struct{ *books }
+
 // agentReport is a checked ReregisterAgent message, in the form of the books.
 type agentReport struct {
 	info         msg.AgentInfo
@@ -51,12 +54,12 @@ func (r *agentReport) uses() []offer.Use {
 
 // gather joins the parts of a long report (msg.ReregisterAgent.Parts) in b. whole is false while parts are missing. If one part is
 // refused, all later ones are refused too: with half a report, the agent would seem to have lost the other half.
-func (m *Machine) gather(l *link, b *msg.ReregisterAgent) (whole bool, err error) {
+func (rv reportValidator) gather(l *link, b *msg.ReregisterAgent) (whole bool, err error) {
 	if !b.More && l.report == nil && l.refused == nil {
 		return true, nil
 	}
 	if l.refused == nil {
-		l.refused = m.join(l, b)
+		l.refused = rv.join(l, b)
 	}
 	if l.refused != nil || b.More {
 		err = l.refused
@@ -78,11 +81,11 @@ func (l *link) skipReport(b msg.ReregisterAgent, why error) {
 }
 
 // join adds a part to the report of a link. If there is an error, the report is dropped.
-func (m *Machine) join(l *link, b *msg.ReregisterAgent) error {
+func (rv reportValidator) join(l *link, b *msg.ReregisterAgent) error {
 	r := l.report
 	l.report = nil
 	if r == nil || r.Info.ID != b.Info.ID {
-		if err := m.allow(Request{Action: RegisterAgent, Principal: l.principal, Agent: b.Info.ID}); err != nil {
+		if err := rv.allow(Request{Action: RegisterAgent, Principal: l.principal, Agent: b.Info.ID}); err != nil {
 			return err
 		}
 		r = &msg.ReregisterAgent{Info: b.Info}
@@ -96,7 +99,7 @@ func (m *Machine) join(l *link, b *msg.ReregisterAgent) error {
 	for _, t := range b.LeftTasks {
 		r.LeftTasks = append(r.LeftTasks, t.Brief())
 	}
-	bounds := &m.cfg.Bounds
+	bounds := &rv.cfg.Bounds
 	for _, part := range []struct {
 		what       string
 		has, bound int
@@ -117,84 +120,84 @@ func (m *Machine) join(l *link, b *msg.ReregisterAgent) error {
 }
 
 // readReport checks a report. It changes nothing.
-func (m *Machine) readReport(b msg.ReregisterAgent) (*agentReport, error) {
-	r, err := m.readHolders(b)
+func (rv reportValidator) readReport(b msg.ReregisterAgent) (*agentReport, error) {
+	r, err := rv.readHolders(b)
 	if err != nil {
 		return nil, err
 	}
-	if err := m.readOperations(r, b.Operations); err != nil {
+	if err := rv.readOperations(r, b.Operations); err != nil {
 		return nil, err
 	}
-	if err := m.readLeftovers(r, b); err != nil {
+	if err := rv.readLeftovers(r, b); err != nil {
 		return nil, err
 	}
-	return r, m.boundRecovered(r)
+	return r, rv.boundRecovered(r)
 }
 
 // readHolders checks the frameworks, executors and tasks of a report.
-func (m *Machine) readHolders(b msg.ReregisterAgent) (*agentReport, error) {
+func (rv reportValidator) readHolders(b msg.ReregisterAgent) (*agentReport, error) {
 	r := &agentReport{info: b.Info, total: b.Total, listed: map[offer.FrameworkID]msg.FrameworkInfo{},
 		ops: map[msg.UUID]msg.OperationReport{}, capabilities: b.Capabilities, health: cutHealth(b.Health),
 		executors: map[executorKey]*executor{}, tasks: map[taskKey]*task{}, completed: map[offer.FrameworkID]bool{}}
-	if len(b.Tasks) > m.cfg.Bounds.AgentTasks || len(b.Executors) > m.cfg.Bounds.AgentTasks {
+	if len(b.Tasks) > rv.cfg.Bounds.AgentTasks || len(b.Executors) > rv.cfg.Bounds.AgentTasks {
 		return nil, fmt.Errorf("%w: %d tasks and %d executors; raise Bounds.AgentTasks", ErrTooLarge, len(b.Tasks), len(b.Executors))
 	}
 	for _, info := range b.Frameworks {
-		if err := m.readFramework(r, info); err != nil {
+		if err := rv.readFramework(r, info); err != nil {
 			return nil, err
 		}
 	}
 	for _, e := range b.Executors {
-		if err := m.readExecutor(r, e); err != nil {
+		if err := rv.readExecutor(r, e); err != nil {
 			return nil, err
 		}
 	}
 	for _, t := range b.Tasks {
-		if err := m.readTask(r, t); err != nil {
+		if err := rv.readTask(r, t); err != nil {
 			return nil, err
 		}
 	}
 	return r, nil
 }
 
-func (m *Machine) readFramework(r *agentReport, info msg.FrameworkInfo) error {
+func (rv reportValidator) readFramework(r *agentReport, info msg.FrameworkInfo) error {
 	if err := msg.ValidateID("framework", string(info.ID)); err != nil {
 		return fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
-	if err := usertext.AllowStored(m.validator.validFramework(info, nil)); err != nil { // it may have subscribed under older rules
+	if err := usertext.AllowStored(rv.validator.validFramework(info, nil)); err != nil { // it may have subscribed under older rules
 		return err
 	}
 	if _, twice := r.listed[info.ID]; twice {
 		return fmt.Errorf("%w: framework %s is listed twice", ErrInvalid, info.ID)
 	}
 	r.listed[info.ID] = info
-	if m.completed.has(info.ID) || m.hasOtherOwner(info) {
+	if rv.completed.has(info.ID) || rv.hasOtherOwner(info) {
 		r.completed[info.ID] = true
 	}
 	return nil
 }
 
 // checkListed returns an error if the framework of a task or executor is unknown: it must be in the report or in the books.
-func (m *Machine) checkListed(r *agentReport, id offer.FrameworkID) error {
-	if m.completed.has(id) {
+func (rv reportValidator) checkListed(r *agentReport, id offer.FrameworkID) error {
+	if rv.completed.has(id) {
 		r.completed[id] = true
 		return nil
 	}
-	if _, listed := r.listed[id]; !listed && m.frameworks[id] == nil {
+	if _, listed := r.listed[id]; !listed && rv.frameworks[id] == nil {
 		return fmt.Errorf("%w: %q is not listed", ErrNoFramework, id)
 	}
 	return nil
 }
 
-func (m *Machine) readExecutor(r *agentReport, e msg.ExecutorReport) error {
+func (rv reportValidator) readExecutor(r *agentReport, e msg.ExecutorReport) error {
 	key := executorKey{e.Info.Framework, e.Info.ID}
 	if err := msg.ValidateID("executor", string(e.Info.ID)); err != nil {
 		return fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
-	if err := m.validator.boundExecutor(e.Info); err != nil {
+	if err := rv.validator.boundExecutor(e.Info); err != nil {
 		return err
 	}
-	if err := m.readUse(r, e.Info.Framework, e.Role, e.Info.Resources); err != nil {
+	if err := rv.readUse(r, e.Info.Framework, e.Role, e.Info.Resources); err != nil {
 		return fmt.Errorf("executor %q: %w", e.Info.ID, err)
 	}
 	if r.executors[key] != nil {
@@ -210,12 +213,12 @@ func (m *Machine) readExecutor(r *agentReport, e msg.ExecutorReport) error {
 	return nil
 }
 
-func (m *Machine) readTask(r *agentReport, t msg.TaskReport) error {
+func (rv reportValidator) readTask(r *agentReport, t msg.TaskReport) error {
 	key := taskKey{t.Framework, t.Info.ID}
 	if err := msg.ValidateID("task", string(t.Info.ID)); err != nil {
 		return fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
-	if err := m.readUse(r, t.Framework, t.Role, t.Info.Resources); err != nil {
+	if err := rv.readUse(r, t.Framework, t.Role, t.Info.Resources); err != nil {
 		return fmt.Errorf("task %q: %w", t.Info.ID, err)
 	}
 	if !agentMaySay(t.State) || !agentMaySay(t.Forwarded.State) {
@@ -226,25 +229,25 @@ func (m *Machine) readTask(r *agentReport, t msg.TaskReport) error {
 	}
 
 	labels := taskmeta.WithoutHeaders(t.Info.Labels)
-	row := TaskReport{Framework: t.Framework, Agent: r.info.ID, ID: t.Info.ID, Name: msg.CutText(t.Info.Name, m.cfg.Bounds.Text), Role: t.Role,
+	row := TaskReport{Framework: t.Framework, Agent: r.info.ID, ID: t.Info.ID, Name: msg.CutText(t.Info.Name, rv.cfg.Bounds.Text), Role: t.Role,
 		Executor: t.Executor, Resources: t.Info.Resources.Unallocate(),
-		Labels: msg.CutLabels(labels, m.cfg.Bounds.Labels, m.cfg.Bounds.LabelBytes), State: t.State, Launched: m.now}
-	if t.Age > 0 && t.Age < m.now.Sub(0) {
-		row.Launched = m.now.Add(-t.Age)
+		Labels: msg.CutLabels(labels, rv.cfg.Bounds.Labels, rv.cfg.Bounds.LabelBytes), State: t.State, Launched: rv.now}
+	if t.Age > 0 && t.Age < rv.now.Sub(0) {
+		row.Launched = rv.now.Add(-t.Age)
 	}
-	if m.validator.validContainer(subject{what: "a task"}, t.Info.Container, t.Info.Discovery) == nil && m.validator.validHealthCheck(t.Info.HealthCheck) == nil {
+	if rv.validator.validContainer(subject{what: "a task"}, t.Info.Container, t.Info.Discovery) == nil && rv.validator.validHealthCheck(t.Info.HealthCheck) == nil {
 		row.Details = detailsOf(t.Info)
 	}
 	info, own := r.listed[t.Framework], t.Info.Executor
-	if f := m.frameworks[t.Framework]; f != nil && info.ID == "" {
+	if f := rv.frameworks[t.Framework]; f != nil && info.ID == "" {
 		info = f.info
 	}
 	if e := r.executors[executorKey{t.Framework, t.Executor}]; e != nil {
 		own = &e.Info
 	}
-	row.User, row.Command = msg.CutText(userOf(t.Info, own, info), m.cfg.Bounds.Text), commandLine(t.Info)
+	row.User, row.Command = msg.CutText(userOf(t.Info, own, info), rv.cfg.Bounds.Text), commandLine(t.Info)
 	if !t.Forwarded.UUID.IsZero() {
-		row.Forwarded = m.validator.cutStatus(t.Forwarded)
+		row.Forwarded = rv.validator.cutStatus(t.Forwarded)
 		row.Forwarded.Task, row.Forwarded.Agent, row.Forwarded.Data = t.Info.ID, r.info.ID, nil
 	}
 	if t.Info.Command != nil && t.Info.Executor == nil {
@@ -260,14 +263,14 @@ func (m *Machine) readTask(r *agentReport, t msg.TaskReport) error {
 }
 
 // readUse checks the framework, role and resources of a task or executor. Its resources may be allocated to this role only.
-func (m *Machine) readUse(r *agentReport, f offer.FrameworkID, held role.Name, used resources) error {
-	if err := m.checkListed(r, f); err != nil {
+func (rv reportValidator) readUse(r *agentReport, f offer.FrameworkID, held role.Name, used resources) error {
+	if err := rv.checkListed(r, f); err != nil {
 		return err
 	}
-	if err := m.cfg.Bounds.Names.Check(held); err != nil {
+	if err := rv.cfg.Bounds.Names.Check(held); err != nil {
 		return fmt.Errorf("%w: role: %w", ErrInvalid, err)
 	}
-	if err := m.validator.boundResources(subject{what: "a task or executor"}, used); err != nil {
+	if err := rv.validator.boundResources(subject{what: "a task or executor"}, used); err != nil {
 		return err
 	}
 	for e := range used.All() {
@@ -279,12 +282,12 @@ func (m *Machine) readUse(r *agentReport, f offer.FrameworkID, held role.Name, u
 }
 
 // readOperations checks the operations of an agent's report.
-func (m *Machine) readOperations(r *agentReport, list []msg.OperationReport) error {
-	if len(list) > m.cfg.Bounds.PendingOperations {
+func (rv reportValidator) readOperations(r *agentReport, list []msg.OperationReport) error {
+	if len(list) > rv.cfg.Bounds.PendingOperations {
 		return fmt.Errorf("%w: %d operations; raise Bounds.PendingOperations", ErrTooLarge, len(list))
 	}
 	for _, o := range list {
-		if err := m.readOperation(r, o); err != nil {
+		if err := rv.readOperation(r, o); err != nil {
 			return err
 		}
 	}
@@ -292,7 +295,7 @@ func (m *Machine) readOperations(r *agentReport, list []msg.OperationReport) err
 }
 
 // readOperation checks one operation of an agent's report.
-func (m *Machine) readOperation(r *agentReport, o msg.OperationReport) error {
+func (rv reportValidator) readOperation(r *agentReport, o msg.OperationReport) error {
 	if err := errors.Join(msg.ValidateID("operation", string(o.Status.Operation)), msg.ValidateID("framework", string(o.Framework))); err != nil {
 		return fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
@@ -307,22 +310,22 @@ func (m *Machine) readOperation(r *agentReport, o msg.OperationReport) error {
 	if _, twice := r.ops[o.UUID]; twice || o.UUID.IsZero() {
 		return fmt.Errorf("%w: operation %q has no name, or one that is listed twice", ErrInvalid, o.Status.Operation)
 	}
-	o.Status.Message = msg.CutText(o.Status.Message, m.cfg.Bounds.Text)
+	o.Status.Message = msg.CutText(o.Status.Message, rv.cfg.Bounds.Text)
 	r.ops[o.UUID] = o
 	return nil
 }
 
 // unknownFrameworks lists the frameworks of a report that are not in the books.
-func (m *Machine) unknownFrameworks(r *agentReport) []offer.FrameworkID {
+func (rv reportValidator) unknownFrameworks(r *agentReport) []offer.FrameworkID {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.listed)), func(id offer.FrameworkID) bool {
-		return m.frameworks[id] != nil || r.completed[id]
+		return rv.frameworks[id] != nil || r.completed[id]
 	})
 }
 
 // boundRecovered returns an error if the new frameworks of a report exceed a bound.
-func (m *Machine) boundRecovered(r *agentReport) error {
-	unknown := m.unknownFrameworks(r)
-	if n := len(m.frameworks) + len(unknown); n > m.cfg.Bounds.Frameworks && len(unknown) > 0 {
+func (rv reportValidator) boundRecovered(r *agentReport) error {
+	unknown := rv.unknownFrameworks(r)
+	if n := len(rv.frameworks) + len(unknown); n > rv.cfg.Bounds.Frameworks && len(unknown) > 0 {
 		return fmt.Errorf("%w: it would make %d frameworks; raise Bounds.Frameworks", ErrFull, n)
 	}
 	var roles []role.Name
@@ -330,12 +333,12 @@ func (m *Machine) boundRecovered(r *agentReport) error {
 		roles = append(roles, r.listed[id].Roles...)
 	}
 	slices.Sort(roles)
-	return m.boundRoles(nil, slices.Compact(roles))
+	return rv.boundRoles(nil, slices.Compact(roles))
 }
 
 // roomForReport returns an error if a registered agent would have too many tasks or operations: those of its report, and the ones
 // in the books that the report does not list. The agent is asked about the latter.
-func (m *Machine) roomForReport(a *agent, r *agentReport) error {
+func (rv reportValidator) roomForReport(a *agent, r *agentReport) error {
 	tasks, ops := len(r.tasks), len(r.ops)
 	for _, t := range a.sortedTasks() {
 		if r.tasks[t.agentKey()] == nil && !t.State.Terminal() {
@@ -348,9 +351,9 @@ func (m *Machine) roomForReport(a *agent, r *agentReport) error {
 		}
 	}
 	switch {
-	case tasks > m.cfg.Bounds.AgentTasks:
+	case tasks > rv.cfg.Bounds.AgentTasks:
 		return fmt.Errorf("%w: agent %s would have %d tasks; raise Bounds.AgentTasks", ErrFull, a.info.ID, tasks)
-	case ops > m.cfg.Bounds.PendingOperations:
+	case ops > rv.cfg.Bounds.PendingOperations:
 		return fmt.Errorf("%w: agent %s would have %d operations; raise Bounds.PendingOperations", ErrFull, a.info.ID, ops)
 	}
 	return nil
@@ -364,5 +367,25 @@ func (a *agent) keepsNames(r *agentReport) error {
 			return fmt.Errorf("%w: operation %q has the name of one without an id that is under way", ErrInvalid, o.Status.Operation)
 		}
 	}
+	return nil
+}
+
+// readLeftovers checks the leftovers in an agent's report, and adds them to r.
+func (rv reportValidator) readLeftovers(r *agentReport, b msg.ReregisterAgent) error {
+	if !rv.cfg.AwaitProcesses || len(b.LeftTasks)+len(b.LeftExecutors) == 0 {
+		return nil
+	}
+	left, err := rv.readHolders(msg.ReregisterAgent{Info: b.Info, Frameworks: b.LeftFrameworks, Executors: b.LeftExecutors,
+		Tasks: b.LeftTasks})
+	if err != nil {
+		return fmt.Errorf("leftovers: %w", err)
+	}
+	for _, t := range left.sortedTasks() {
+		left.addLeftover(t.leftoverRow(msg.TaskKilling))
+	}
+	for _, e := range left.sortedExecutors() {
+		left.addLeftover(e.leftoverRow())
+	}
+	r.leftovers = append(r.leftovers, left.leftovers...)
 	return nil
 }

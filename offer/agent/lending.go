@@ -11,25 +11,29 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// A master that lends gives borrowed resources to regular tasks as if they were free (docs/lending.md). This file holds such launches
-// back until they fit, and preempt.go makes the room. Neither needs the master for that.
+// lendingManager holds launches back until they fit, and preempts borrowers for them (preempt.go). It owns the waiting launches and the
+// deadlines of the preemptions.
+//
+// A master that lends gives borrowed resources to regular tasks as if they were free (docs/lending.md). The agent makes the room without it.
+type lendingManager struct {
+	*bookkeeper
+	leftovers *leftoverManager
+	executors *executorManager
+	launches  *launchManager
+
+	on       bool             // the latest master lends
+	grace    time.Duration    // the longest grace period of a borrower; it stays when lending is turned off
+	waiting  []*waitingLaunch // in order of arrival
+	chooseAt offer.Time       // when the next victims are chosen; 0: none are needed
+	stopsEnd offer.Time       // the latest stopBy of the victims that are still here; 0: there are none
+	alarm    *alarm           // only causes a step
+}
 
 // roomPatience is how long a launch still waits when all stopped borrowers should be gone.
 const roomPatience = 30 * time.Second
 
 // assumedLend is the grace period for former borrowers, if no master has lent since the agent's start.
 const assumedLend = 30 * time.Second
-
-// lending has the launches that wait, and the state of the stops.
-type lending struct {
-	on       bool             // the latest master lends
-	grace    time.Duration    // the longest grace period of a borrower; it stays when lending is turned off
-	waiting  []*waitingLaunch // in order of arrival
-	chooseAt offer.Time       // when the next victims are chosen; 0: none are needed
-	stopsEnd offer.Time       // the latest stopBy of the victims that are still here; 0: there are none
-	fault    string           // not "" from a launch that has waited in vain, until all victims have ended; the agent is sick then
-	alarm    *timer           // only causes a step
-}
 
 // waitingLaunch is a launch that must not begin yet.
 type waitingLaunch struct {
@@ -57,14 +61,14 @@ func (e *executor) firstWaits() bool { return len(e.queue) > 0 && e.queue[0].wai
 func (t *task) isGangMember() bool { return taskmeta.GangOf(t.info.Labels).Members > 0 }
 
 // setLend takes Rules.Lend from a master that has admitted the agent.
-func (m *Machine) setLend(grace time.Duration) {
-	m.lending.on = grace > 0
-	m.lending.grace = cmp.Or(grace, m.lending.grace, assumedLend)
+func (m *lendingManager) setLend(grace time.Duration) {
+	m.on = grace > 0
+	m.grace = cmp.Or(grace, m.grace, assumedLend)
 	if m.mustClearReservations() {
 		m.planChoice()
 	}
 
-	for _, w := range m.lending.waiting {
+	for _, w := range m.waiting {
 		if w.state == waitsForGang {
 			w.state = waitsForMaster
 		}
@@ -72,54 +76,53 @@ func (m *Machine) setLend(grace time.Duration) {
 }
 
 // holdBack is called for each new launch. If it need not wait, reviewLending lets it begin in the same step.
-func (m *Machine) holdBack(l *launch) {
-	if !m.lending.on && !m.mustClearReservations() {
+func (m *lendingManager) holdBack(l *launch) {
+	if !m.on && !m.mustClearReservations() {
 		return
 	}
 
 	needs := exclusive(l.resources).Add(needsOf(l.tasks))
 	if slices.ContainsFunc(l.tasks, (*task).isGangMember) || !needs.IsEmpty() && m.hasBorrowers() {
-		l.wait = &waitingLaunch{launch: l, needs: needs, deadline: m.now.Add(roomPatience), gangBy: m.now.Add(m.lending.grace).Add(2 * roomPatience)}
-		m.lending.waiting = append(m.lending.waiting, l.wait)
+		l.wait = &waitingLaunch{launch: l, needs: needs, deadline: m.now.Add(roomPatience), gangBy: m.now.Add(m.grace).Add(2 * roomPatience)}
+		m.waiting = append(m.waiting, l.wait)
 	}
 }
 
 // reviewLending is the part of each step that stops borrowers, and ends waits.
-func (m *Machine) reviewLending() {
-	l := &m.lending
-	isQuiet := len(l.waiting) == 0 && l.stopsEnd == 0 && l.chooseAt == 0
+func (m *lendingManager) reviewLending() {
+	isQuiet := len(m.waiting) == 0 && m.stopsEnd == 0 && m.chooseAt == 0
 	if isQuiet || m.gone {
 		return
 	}
-	m.timers.stop(l.alarm)
-	if l.chooseAt != 0 && l.chooseAt <= m.now {
-		l.chooseAt = 0
+	m.alarms.stop(m.alarm)
+	if m.chooseAt != 0 && m.chooseAt <= m.now {
+		m.chooseAt = 0
 		m.chooseVictims()
 	}
 	m.enforceStops()
-	if l.stopsEnd == 0 {
+	if m.stopsEnd == 0 {
 		m.setLendingFault("")
 	}
 	for m.grantRoom() || m.endWaits() { // a launch that fails leaves room for others
 	}
-	l.waiting = slices.DeleteFunc(l.waiting, (*waitingLaunch).isOver)
-	for _, w := range l.waiting {
+	m.waiting = slices.DeleteFunc(m.waiting, (*waitingLaunch).isOver)
+	for _, w := range m.waiting {
 		m.reviewBy(w.deadline)
 	}
 	m.planChoice()
 }
 
 // postpone keeps a pause of the agent from ending a wait. The awaited input may be the next one.
-func (l *lending) postpone(pause time.Duration) {
-	for _, w := range l.waiting {
+func (m *lendingManager) postpone(pause time.Duration) {
+	for _, w := range m.waiting {
 		w.deadline = w.deadline.Add(max(pause, 0))
 	}
 }
 
 // reviewBy makes sure that there is a step at this time or earlier.
-func (m *Machine) reviewBy(at offer.Time) {
-	if t := m.lending.alarm; !m.gone && at > m.now && (!t.on() || at < t.at) {
-		m.timers.set(t, at)
+func (m *lendingManager) reviewBy(at offer.Time) {
+	if t := m.alarm; !m.gone && at > m.now && (!t.isSet() || at < t.at) {
+		m.alarms.set(t, at)
 	}
 }
 
@@ -128,8 +131,8 @@ func (w *waitingLaunch) isOver() bool {
 }
 
 // wantingRoom lists the launches of one class that wait only for room.
-func (m *Machine) wantingRoom(regular bool) (list []*waitingLaunch) {
-	for _, w := range m.lending.waiting {
+func (m *lendingManager) wantingRoom(regular bool) (list []*waitingLaunch) {
+	for _, w := range m.waiting {
 		if !w.isOver() && w.state == waitsForRoom && w.after <= m.opsDone && w.exec.framework.info.Preemptible() != regular {
 			list = append(list, w)
 		}
@@ -139,7 +142,7 @@ func (m *Machine) wantingRoom(regular bool) (list []*waitingLaunch) {
 
 // grantRoom gives room to the launches that fit now, and reports whether there were any. Regular ones come first. None takes what an
 // earlier one waits for.
-func (m *Machine) grantRoom() (any bool) {
+func (m *lendingManager) grantRoom() (any bool) {
 	regular, borrowers := m.wantingRoom(true), m.wantingRoom(false)
 	if len(regular)+len(borrowers) == 0 {
 		return false
@@ -148,7 +151,7 @@ func (m *Machine) grantRoom() (any bool) {
 	borrowed := x.borrowed()
 	idle, isFirst := x.room.SubSaturating(borrowed), true
 	for _, w := range regular {
-		_, doomed := m.missing(w.launch)
+		_, doomed := m.launches.missing(w.launch)
 		switch left := x.room.SubSaturating(w.needs); {
 		case doomed:
 			m.endWait(w) // begin says why
@@ -159,7 +162,7 @@ func (m *Machine) grantRoom() (any bool) {
 			x.room, any = left, true
 			m.gotRoom(w)
 		default:
-			isFirst, w.deadline = false, max(w.deadline, m.lending.stopsEnd.Add(roomPatience))
+			isFirst, w.deadline = false, max(w.deadline, m.stopsEnd.Add(roomPatience))
 		}
 		idle = idle.SubSaturating(w.needs)
 	}
@@ -178,7 +181,7 @@ func (w *waitingLaunch) followsSetup() bool {
 }
 
 // gotRoom lets w begin, or wait for its gang.
-func (m *Machine) gotRoom(w *waitingLaunch) {
+func (m *lendingManager) gotRoom(w *waitingLaunch) {
 	if !slices.ContainsFunc(w.tasks, (*task).isGangMember) {
 		m.endWait(w)
 		return
@@ -186,14 +189,14 @@ func (m *Machine) gotRoom(w *waitingLaunch) {
 	w.state, w.deadline = waitsForMaster, w.gangBy
 }
 
-func (m *Machine) endWait(w *waitingLaunch) {
+func (m *lendingManager) endWait(w *waitingLaunch) {
 	w.wait = nil
-	m.advance(w.exec)
+	m.launches.advance(w.exec)
 }
 
 // endWaits handles deadlines, and tells the master of gang members that are ready. It reports whether a wait has ended.
-func (m *Machine) endWaits() (any bool) {
-	for _, w := range m.lending.waiting {
+func (m *lendingManager) endWaits() (any bool) {
+	for _, w := range m.waiting {
 		switch late := w.deadline <= m.now; {
 		case w.isOver():
 		case w.after > m.opsDone: // its wait for room has not begun
@@ -204,7 +207,7 @@ func (m *Machine) endWaits() (any bool) {
 		case late:
 			m.endWait(w)
 			any = true
-		case w.state == waitsForMaster && m.master.registered && m.lending.on && w.isNext():
+		case w.state == waitsForMaster && m.master.registered && m.on && w.isNext():
 			w.state = waitsForGang
 			for _, t := range w.tasks {
 				m.toMaster(msg.MemberReady{Framework: t.framework.info.ID, Task: t.info.ID})
@@ -222,24 +225,17 @@ func (w *waitingLaunch) isNext() bool {
 }
 
 // giveUp ends a launch as not started, so that its framework can try another agent.
-func (m *Machine) giveUp(w *waitingLaunch) {
+func (m *lendingManager) giveUp(w *waitingLaunch) {
 	if w.exec.framework.info.Preemptible() {
-		m.fail(w.launch, msg.TaskKilled, msg.ReasonContainerPreempted, preemptedText)
+		m.launches.fail(w.launch, msg.TaskKilled, msg.ReasonContainerPreempted, preemptedText)
 	} else {
-		if end := m.lending.stopsEnd; end != 0 && end.Add(roomPatience) <= m.now { // no survivor, so the master would offer its room again
+		if end := m.stopsEnd; end != 0 && end.Add(roomPatience) <= m.now { // no survivor, so the master would offer its room again
 			m.setLendingFault("a preempted executor was stopped, but has not ended")
 		}
-		m.fail(w.launch, msg.TaskDropped, msg.ReasonContainerLaunchFailed,
+		m.launches.fail(w.launch, msg.TaskDropped, msg.ReasonContainerLaunchFailed,
 			"processes of a preempted task do not end, and still hold its resources; launch it on another agent")
 	}
-	m.advance(w.exec)
-}
-
-func (m *Machine) setLendingFault(why string) {
-	if m.lending.fault != why {
-		m.lending.fault = why
-		m.tellHealth()
-	}
+	m.launches.advance(w.exec)
 }
 
 // endWithExecutor returns the state of a live task whose executor has ended. One that was held back, or queued behind such a task, has not
@@ -252,7 +248,7 @@ func (t *task) endWithExecutor() msg.TaskState {
 }
 
 // startMember ends the wait for a gang. It may be repeated, or come too late.
-func (m *Machine) startMember(b msg.StartMember) {
+func (m *lendingManager) startMember(b msg.StartMember) {
 	f := m.frameworks[b.Framework]
 	if f == nil || f.tasks[b.Task] == nil {
 		return

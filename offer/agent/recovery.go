@@ -7,20 +7,35 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
+// recoveryManager rebuilds the state of the former run from its checkpoint. It owns the progress of that work.
+type recoveryManager struct {
+	*bookkeeper
+	gpus         *gpuManager
+	tasks        *taskManager
+	executors    *executorManager
+	lending      *lendingManager
+	operations   *operationManager
+	intake       *intakeManager
+	registration *registrationManager
+
+	restored bool // the checkpoint was read
+	ensuring int  // volume directories that are being checked
+}
+
 // restore starts the agent from the checkpoint of its former run (docs/failures.md §6). If this is impossible, the agent ends at
 // once and leaves the checkpoint unchanged.
-func (m *Machine) restore(in msg.Restored) error {
-	if !m.recovering || m.journal.restored {
+func (m *recoveryManager) restore(in msg.Restored) error {
+	if !m.recovering || m.restored {
 		return fault(ErrInput, "a checkpoint is read once, first of all, and only with Config.Checkpoint")
 	}
-	m.journal.restored = true
+	m.restored = true
 	if in.Err != nil {
-		m.halt(fmt.Errorf("%w: reading it: %w", ErrCheckpoint, in.Err))
+		m.journal.halt(fmt.Errorf("%w: reading it: %w", ErrCheckpoint, in.Err))
 		return nil
 	}
 	c, err := readCheckpoint(in.Entries)
 	if err != nil {
-		m.halt(fmt.Errorf("%w: %w; nothing was changed: repair its store, or put an intact copy in its place", ErrCheckpoint, err))
+		m.journal.halt(fmt.Errorf("%w: %w; nothing was changed: repair its store, or put an intact copy in its place", ErrCheckpoint, err))
 		return nil
 	}
 
@@ -33,19 +48,19 @@ func (m *Machine) restore(in msg.Restored) error {
 
 	total, err := m.compatible(m.cfg.withoutLostCards(c))
 	if err != nil {
-		m.halt(err)
+		m.journal.halt(err)
 		return nil
 	}
 
 	if loss != "" {
-		m.event(Event{Kind: EventTasksAbandoned, Text: loss})
+		m.out.emit(Event{Kind: EventTasksAbandoned, Text: loss})
 	}
 	if anew {
 		m.forgetFormer(in.Entries)
 	}
 	m.total = total
 	if anew && former != nil {
-		m.keepTotal() // without the operation that made it, which belonged to the former agent
+		m.operations.keepTotal() // without the operation that made it, which belonged to the former agent
 	}
 	m.rebuild(c)
 	return nil
@@ -53,20 +68,20 @@ func (m *Machine) restore(in msg.Restored) error {
 
 // forgetFormer removes the records of a former agent that ended permanently. Reservations and volumes belong to the machine and
 // stay.
-func (m *Machine) forgetFormer(entries []msg.Entry) {
+func (m *recoveryManager) forgetFormer(entries []msg.Entry) {
 	for _, e := range entries {
 		if e.Key != keyTotal {
-			m.unrecord(e.Key)
+			m.journal.unrecord(e.Key)
 		}
 	}
 }
 
 // rebuild restores the state of the former run, and asks the host for its executors.
-func (m *Machine) rebuild(c checkpoint) {
+func (m *recoveryManager) rebuild(c checkpoint) {
 	if c.agent != nil {
 		m.id = c.agent.ID
 		m.stopUntold = c.hasStopped()
-		m.master.deadline = m.now.Add(reregisterTimeout)
+		m.registration.hurry()
 		m.rewriteAgent(c)
 	}
 	for _, k := range c.frameworks {
@@ -78,7 +93,7 @@ func (m *Machine) rebuild(c checkpoint) {
 	for _, k := range c.executors {
 		used[k.Container] = k.Used
 		if f := m.frameworks[k.Info.Framework]; f != nil && !c.rebooted {
-			adopt.Containers = append(adopt.Containers, m.restoreExecutor(f, k).container)
+			adopt.Containers = append(adopt.Containers, m.executors.restoreExecutor(f, k).container)
 		} else {
 			ended = append(ended, k)
 		}
@@ -91,84 +106,60 @@ func (m *Machine) rebuild(c checkpoint) {
 	}
 	for _, key := range sortedKeys(c.updates) { // of tasks whose removal was interrupted
 		for _, u := range c.updates[key] {
-			m.unrecord(updateKey(u.Framework, u.Status.Task, u.N))
+			m.journal.unrecord(updateKey(u.Framework, u.Status.Task, u.N))
 		}
 	}
 	for _, k := range c.frameworks {
 		m.frameworks[k.Info.ID].restoreTenants()
 	}
-	m.restoreGPUs()
-	m.restoreOutcomes(c)
+	m.gpus.restoreGPUs()
+	m.operations.restoreOutcomes(c)
 	m.remount()
 	m.settleTasks(c.rebooted, delivered)
 	for _, k := range ended { // only now: if the write is interrupted, the next start must still see who got a task
-		m.unrecord(executorKey(k.Info.Framework, k.Info.ID))
+		m.journal.unrecord(executorKey(k.Info.Framework, k.Info.ID))
 	}
 	if m.drain = c.drain; m.drain != nil {
-		m.killAll()
+		m.intake.killAll()
 	}
 	m.ensureVolumes(c.saved)
-	m.out.Adopt = adopt
+	m.out.adopt(adopt)
 }
 
 // rewriteAgent records the agent's changed description.
-func (m *Machine) rewriteAgent(c checkpoint) {
+func (m *recoveryManager) rewriteAgent(c checkpoint) {
 	now, err := written(m.keptAgent())
 	if err == nil && string(now) != string(c.values[keyAgent]) {
-		m.recordValue(keyAgent, now)
+		m.journal.recordValue(keyAgent, now)
 	}
 }
 
-// restoreExecutor restores a run that may still be alive. It gets time to return.
-func (m *Machine) restoreExecutor(f *framework, k msg.KeptExecutor) *executor {
-	e := m.bookExecutor(f, k.Role, k.Info, k.Command, k.Container)
-	e.asked, e.setup.begun = true, true
-	e.ever, e.recorded, e.restored, e.awaited = k.Used, true, true, true
-	e.devices = k.Devices
-	e.resized = true // the former run may have ended before it reported it
-	m.awaited++
-	m.timers.set(e.patience, m.now.Add(m.cfg.Timeouts.ExecutorReregistration))
-	return e
-}
-
 // restoreTask restores a task with its updates. It is unknown which of the unacknowledged ones were sent before, so all are sent.
-func (m *Machine) restoreTask(k msg.KeptTask, updates []msg.KeptUpdate) {
+func (m *recoveryManager) restoreTask(k msg.KeptTask, updates []msg.KeptUpdate) {
 	f := m.frameworks[k.Framework]
 	if f == nil {
-		m.removeTaskRecords(&task{framework: &framework{info: msg.FrameworkInfo{ID: k.Framework}}, info: k.Info, recorded: true})
+		m.journal.removeTaskRecords(&task{framework: &framework{info: msg.FrameworkInfo{ID: k.Framework}}, info: k.Info, recorded: true})
 		return
 	}
 	t := &task{framework: f, executor: k.Executor, role: k.Role, info: k.Info, recorded: true}
 	if e := f.executors[k.Executor]; e != nil && e.container == k.Container {
 		t.exec = e
 	}
-	m.bookTask(t)
-	s := &t.stream
-	for i, u := range updates {
-		if i == 0 {
-			s.first = u.N
-		}
-		s.count, t.state = u.N, u.Status.State
-		if u.Acked {
-			s.recent, s.forwarded = append(s.recent, u.Status.UUID), u.Status
-			continue
-		}
-		s.pending = append(s.pending, u.Status)
-		m.updates++
-	}
+	m.tasks.bookTask(t)
+	m.tasks.restoreUpdates(t, updates)
 	if t.exec != nil && !t.state.Terminal() {
 		t.devices = k.Devices
-		m.join(t.exec, t)
+		m.tasks.join(t.exec, t)
 	}
-	if t.exec != nil && s.count > 0 {
+	if t.exec != nil && t.stream.count > 0 {
 		t.exec.ever = true
 	}
-	m.restorePreemption(t, k.Preempted)
-	m.trimRecent(t)
+	m.lending.restorePreemption(t, k.Preempted)
+	m.tasks.trimRecent(t)
 }
 
 // settleTasks ends the tasks whose executor was not started or has ended, and removes empty frameworks.
-func (m *Machine) settleTasks(rebooted bool, delivered map[string]bool) {
+func (m *recoveryManager) settleTasks(rebooted bool, delivered map[string]bool) {
 	staging, running := "the agent was restarted before it was delivered", "its executor ended while the agent was away"
 	if rebooted {
 		staging, running = "its machine was rebooted before it was delivered", "its machine was rebooted"
@@ -178,23 +169,23 @@ func (m *Machine) settleTasks(rebooted bool, delivered map[string]bool) {
 		for _, id := range sortedKeys(f.tasks) {
 			switch t := f.tasks[id]; {
 			case t.state.Terminal() && len(t.stream.pending) == 0:
-				m.forget(t)
+				m.tasks.forget(t)
 			case t.state.Terminal() || t.exec != nil:
 			case t.state == msg.TaskStaging && delivered[taskKey(fid, id)]:
-				m.report(t, msg.TaskFailed, msg.ReasonAgentRestarted, running+", and it may have started")
+				m.tasks.report(t, msg.TaskFailed, msg.ReasonAgentRestarted, running+", and it may have started")
 			case t.state == msg.TaskStaging:
-				m.report(t, msg.TaskDropped, msg.ReasonAgentRestarted, staging)
+				m.tasks.report(t, msg.TaskDropped, msg.ReasonAgentRestarted, staging)
 			default:
-				m.report(t, msg.TaskFailed, msg.ReasonExecutorTerminated, running)
+				m.tasks.report(t, msg.TaskFailed, msg.ReasonExecutorTerminated, running)
 			}
 		}
-		m.sweep(f)
+		m.tasks.sweep(f)
 	}
 }
 
 // remount restores the links of volumes in sandboxes: those of executors, then of delivered tasks, then of tasks that may have
 // begun.
-func (m *Machine) remount() {
+func (m *recoveryManager) remount() {
 	for _, e := range m.allExecutors() {
 		m.remountAll(e, e.info.Resources)
 		for _, ran := range []bool{true, false} {
@@ -207,7 +198,7 @@ func (m *Machine) remount() {
 	}
 }
 
-func (m *Machine) remountAll(e *executor, r resource.Resources) (paths []string) {
+func (m *recoveryManager) remountAll(e *executor, r resource.Resources) (paths []string) {
 	for v := range r.PersistentVolumes().All() {
 		at, err := inSandbox(e.directory, v)
 		if err != nil {
@@ -230,8 +221,8 @@ func (m *Machine) remountAll(e *executor, r resource.Resources) (paths []string)
 }
 
 // ensureVolumes lets the host check the directories of all volumes, and correct their modes. It recreates none: see Volume.Restored.
-func (m *Machine) ensureVolumes(saved resource.Resources) {
-	todo, err := m.volumeWork(VolumeCreate, saved)
+func (m *recoveryManager) ensureVolumes(saved resource.Resources) {
+	todo, err := m.operations.volumeWork(VolumeCreate, saved)
 	if err != nil {
 		return // volumes on this disk cannot be used either
 	}
@@ -242,13 +233,8 @@ func (m *Machine) ensureVolumes(saved resource.Resources) {
 	}
 }
 
-// back notes that an executor of the former run has returned, or will not return.
-func (m *Machine) back(e *executor) {
-	if e.awaited {
-		e.awaited = false
-		m.awaited--
-	}
-}
+// volumeChecked takes an answer for ensureVolumes. If the check failed, linking the volume will report the error.
+func (m *recoveryManager) volumeChecked() { m.ensuring-- }
 
 // adoptedCommand reports whether e is the executor of a command that the host has found running, and has not returned yet. It has no
 // deadline, because the host reports its end.
@@ -260,27 +246,4 @@ func (e *executor) adoptedCommand() bool {
 func (e *executor) mustKill() bool {
 	t := e.live[msg.TaskID(e.id)]
 	return t != nil && t.kill != nil
-}
-
-// tooLate gives up an executor that did not return in time (docs/frameworks.md §4).
-func (m *Machine) tooLate(e *executor) {
-	e.verdict, e.reason = msg.TaskGone, msg.ReasonExecutorReregistrationTimeout
-	e.text = fmt.Sprintf("its executor did not come back within %v of the agent's restart", m.cfg.Timeouts.ExecutorReregistration)
-	m.event(e.event(EventExecutorStopping, "did not come back in time"))
-}
-
-// recoverIfBack ends the recovery when no executor and no volume is pending. Then the agent looks for its master.
-func (m *Machine) recoverIfBack() {
-	if !m.recovering || !m.journal.restored || m.awaited > 0 || m.ensuring > 0 || m.gone {
-		return
-	}
-	m.recovering = false
-	if m.id != "" {
-		text := fmt.Sprintf("%d executors, %d tasks", len(m.containers), m.tasks)
-		if m.anyCardMayBeBusy() {
-			text += "; new tasks wait for gpus until the gpu tasks of the older release have ended, because their cards are unknown"
-		}
-		m.event(Event{Kind: EventRecovered, Text: text})
-	}
-	m.dial()
 }

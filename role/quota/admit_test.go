@@ -3,11 +3,14 @@ package quota_test
 import (
 	"fmt"
 	"math"
+	"runtime"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/drf"
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
@@ -108,4 +111,61 @@ func TestAdmitWithoutGuaranteesLooksOnlyAtThePath(t *testing.T) {
 	}))
 	require.Equal(t, []role.Name{"team-7/web", "team-7"}, asked)
 	require.Zero(t, testing.AllocsPerRun(10, func() { _ = tree.Admit("team-7/web/ci", need, need, nil) }))
+}
+
+// Admit needs one account in memory for each role that it may visit, so its allocations show the visits without a clock.
+func TestAdmitDoesNotVisitRolesWithOnlyALimit(t *testing.T) {
+	need, free := quantities(t, "cpus:1"), quantities(t, "cpus:99")
+	allocatedBytes := func(tenants int) uint64 {
+		tree := tenantQuotas(t, tenants, "", "cpus:4")
+
+		least := uint64(math.MaxUint64) // of several calls, because the runtime also allocates
+		for range 5 {
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			err := tree.Admit("tenant-5", need, free, nil)
+			runtime.ReadMemStats(&after)
+
+			require.NoError(t, err)
+			least = min(least, after.TotalAlloc-before.TotalAlloc)
+		}
+		return least
+	}
+
+	require.Less(t, allocatedBytes(2_000), allocatedBytes(10)+1_000)
+}
+
+// There are enough roles for several chunks. Each old tree is checked at the end, because later updates must not change it.
+func TestAdmitFollowsGuaranteesThatComeAndGo(t *testing.T) {
+	type version struct {
+		tree       quota.Tree
+		guaranteed int
+	}
+
+	random := long.Rand(t)
+	guarantees := make([]int, 300)
+	var latest version
+	var versions []version
+	for range long.Or(t, 2_000, 400) {
+		i, guarantee := random.IntN(len(guarantees)), random.IntN(3)
+		limit := []string{"", "cpus:9"}[random.IntN(2)]
+		update := config(t, fmt.Sprint("team-", i), fmt.Sprint("cpus:", guarantee), limit)
+
+		tree, err := latest.tree.Update([]quota.Config{update}, quota.Facts{Force: true})
+		require.NoError(t, err)
+
+		latest = version{tree, latest.guaranteed - guarantees[i] + guarantee}
+		guarantees[i] = guarantee
+		versions = append(versions, latest)
+	}
+
+	fits, tooMuch := quantities(t, "cpus:1"), quantities(t, "cpus:1.001")
+	for _, v := range versions {
+		free := quantities(t, fmt.Sprint("cpus:", v.guaranteed+1))
+		require.NoError(t, v.tree.Admit("other", fits, free, nil))
+		if v.guaranteed > 0 {
+			require.ErrorIs(t, v.tree.Admit("other", tooMuch, free, nil), quota.ErrHeadroom)
+		}
+	}
+	require.Equal(t, forced(t, slices.Collect(latest.tree.All())...), latest.tree)
 }

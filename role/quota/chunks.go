@@ -1,6 +1,7 @@
 package quota
 
 import (
+	"iter"
 	"slices"
 	"strings"
 
@@ -25,6 +26,27 @@ func begins(n role.Name) bool {
 		h = (h ^ uint32(n[i])) * 16777619
 	}
 	return (h^h>>15)&63 == 0
+}
+
+// len returns the number of entries.
+func (cs chunks) len() (n int) {
+	for _, piece := range cs {
+		n += len(piece)
+	}
+	return n
+}
+
+// all yields the quota of each entry, sorted by role.
+func (cs chunks) all() iter.Seq[Config] {
+	return func(yield func(Config) bool) {
+		for _, piece := range cs {
+			for i := range piece {
+				if !yield(piece[i].c) {
+					return
+				}
+			}
+		}
+	}
 }
 
 func (cs chunks) find(n role.Name) (entry, bool) {
@@ -79,6 +101,17 @@ func (cs chunks) changes(list []Config) []change {
 		out = append(out, x)
 	}
 	return out
+}
+
+// withoutLimits returns a copy of changes that sets only their guarantees.
+func withoutLimits(changes []change) []change {
+	changes = slices.Clone(changes)
+	for i, x := range changes {
+		if x.config != nil {
+			changes[i].config = &Config{Role: x.role, Guarantees: x.config.Guarantees}
+		}
+	}
+	return changes
 }
 
 // with applies changes. fits is true if every changed role is guaranteed at least as much as its children together.

@@ -1,0 +1,40 @@
+package quota_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/drf"
+	"github.com/proffer-go/proffer/role/quota"
+)
+
+// tenantQuotas returns one guarantee for the role "system", and equal quota for some tenants.
+func tenantQuotas(t require.TestingT, tenants int, guarantee, limit string) quota.Tree {
+	list := []quota.Config{config(t, "system", "cpus:2", "")}
+	for i := range tenants {
+		list = append(list, config(t, fmt.Sprint("tenant-", i), guarantee, limit))
+	}
+	return forced(t, list...)
+}
+
+func BenchmarkAdmit(b *testing.B) {
+	need, free := quantities(b, "cpus:1"), quantities(b, "cpus:1000000")
+	shares := drf.NewShares(free)
+
+	for _, each := range []struct{ has, guarantee, limit string }{{"limit", "", "cpus:4"}, {"guarantee", "cpus:2", ""}} {
+		for _, tenants := range []int{10, 1_000, 100_000} {
+			b.Run(fmt.Sprintf("%s/%d", each.has, tenants), func(b *testing.B) {
+				tree := tenantQuotas(b, tenants, each.guarantee, each.limit)
+
+				b.ReportAllocs()
+				for b.Loop() {
+					if err := tree.Admit("tenant-5", need, free, shares.Held); err != nil {
+						b.Fatal(err)
+					}
+				}
+			})
+		}
+	}
+}

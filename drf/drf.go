@@ -1,6 +1,6 @@
 // Package drf decides who is served next when several teams compete for several kinds of resources. Begin with [NewShares]: [Shares]
 // records what each role holds, and [Shares.Compare] puts the roles in their fair order. [docs/own-scheduler.md] has a whole scheduler that
-// adds quota and machines.
+// adds quota and machines. With one resource and no hierarchy, a map of each team's usage is simpler.
 //
 // The order is that of weighted, hierarchical Dominant Resource Fairness (DRF). A role's dominant share is the largest fraction that it
 // holds of any one resource: with 3 of 9 CPUs and 12 of 18 GB, that is 2/3. The role with the lowest dominant share, divided by its weight,

@@ -66,6 +66,9 @@ func WithLateWeightLost() Option { return func(c *config) { c.lateLost = true } 
 // Suppose "eng/web" holds all CPUs, and "eng/ml" waits for GPUs. By default "eng" then has a share of 1, so other teams get every GPU. With
 // this option, a parent's share is computed after scaling each child's holdings down to the lowest share among the children that can still
 // use resources: those that are active and not blocked ([Sorter.SetBlocked]).
+//
+// It favours a parent with many sub-roles, because the parent's share is 0 while any such child holds nothing. On 20 slots, a parent with
+// 50 busy sub-roles gets 19 instead of 10, beside a parent with one. So do not use it if tenants can create their own sub-roles.
 func WithRescaling() Option { return func(c *config) { c.rescale = true } }
 
 // WithFlat turns off the hierarchy: a slash in a path is an ordinary character, and all clients are siblings. Use it if the paths are

@@ -1,6 +1,7 @@
 package drf_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -222,6 +223,28 @@ func TestH1RescalingServesTheLeaf(t *testing.T) {
 	w.wantShare("n2/g", 1, 2)
 	w.release("n1", 0, 0, 1)
 	require.Equal(t, "n1", w.first(), "at .4 against .5 it is n1's turn again")
+}
+
+// docs/roles.md §3: the figures in the comment of WithRescaling.
+func TestRescalingFavoursAParentWithManySubRoles(t *testing.T) {
+	slotsOfMany := func(opts ...drf.Option) (slots int) {
+		w := newWorld(t, units(20), opts...).add("one/0")
+		for i := range 50 {
+			w.add(fmt.Sprint("many/", i))
+		}
+
+		for range 20 {
+			next := w.first()
+			w.grant(next, 1)
+			if next != "one/0" {
+				slots++
+			}
+		}
+		return slots
+	}
+
+	require.Equal(t, 10, slotsOfMany())
+	require.Equal(t, 19, slotsOfMany(drf.WithRescaling()))
 }
 
 func starving(t testing.TB, opts ...drf.Option) *world {

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/host"
@@ -153,6 +154,10 @@ func (p *Player) hit(l *lasting) bool {
 		return p.planMaintenance(l)
 	case Unkillable:
 		return p.c.machines[l.A] != nil
+	case drain:
+		return p.drainAgent(l.Fault)
+	case smallOffers, extraResources, reservedAgents, foreignVolumes:
+		return true
 	case Clock:
 		return p.leap(l.Fault)
 	case Depose, Isolate, Blind:
@@ -161,6 +166,20 @@ func (p *Player) hit(l *lasting) bool {
 		return p.c.Checkpoint(l.A) != nil
 	}
 	return uses[l.Kind].nodes == 0 || l.Kind == Snip || len(l.pairs) > 0
+}
+
+// drainAgent does what an operator does before maintenance. Its tasks get at most f.For to end. It returns false if the agent does not run.
+func (p *Player) drainAgent(f Fault) bool {
+	agent := p.c.Agent(f.A)
+	if agent == nil || agent.ID() == "" {
+		return false
+	}
+
+	id := agent.ID()
+	p.c.Submit(msg.DrainAgent{Agent: id, MaxGrace: max(f.For, time.Nanosecond)}, func(error) {
+		p.c.After(f.For, func() { p.reactivate(id) }) // also after an error, because the master may have stored the drain
+	})
+	return true
 }
 
 // countForSnip counts the messages that a Snip waits for. The links break in the next round, before anything arrives.

@@ -260,6 +260,27 @@ func TestKillExecutor(t *testing.T) {
 	require.Equal(t, map[inproc.Kind]int{inproc.KillExecutor: 1}, p.Injected())
 }
 
+// A drain kills the agent's tasks, and ends by itself. The other faults of offertest are only reported.
+func TestFaultsOfOffertest(t *testing.T) {
+	lines := []string{
+		"0s extra-resources web", "0s reserved-agents web", "0s foreign-volumes web",
+		"1s small-offers mem:100 for 1s", "3s full-cluster for 1s", "5s drain agent-1 for 10s", "5s drain agent-9 for 10s",
+	}
+	schedule, err := inproc.ParseSchedule(strings.Join(lines, "\n"))
+	require.NoError(t, err)
+	require.Equal(t, strings.Join(lines, "\n")+"\n", schedule.String())
+
+	c, s, p, _ := played(t, lines...)
+	c.Advance(10 * time.Second)
+	require.True(t, c.Master().Snapshot().Agents[0].Deactivated)
+	require.Contains(t, s.heard(), "task-1 TASK_KILLED")
+	require.Len(t, p.Injected(), 6)
+	require.Equal(t, 1, p.Injected()["drain"])
+
+	c.Advance(10 * time.Second)
+	require.False(t, c.Master().Snapshot().Agents[0].Deactivated)
+}
+
 // A registry that fails ends the master. A slow one only delays it.
 //
 // docs/failures.md §7

@@ -22,6 +22,8 @@ type conduct struct {
 	usedIDs map[msg.TaskID]bool
 	refused launchRefusals
 
+	executors map[startedExecutor]bool
+
 	removed   offer.FrameworkID // the latest id that the scheduler knows to be void: it got an error, or it tore the framework down
 	abandoned offer.FrameworkID // an id with tasks that a later subscription left out without such a reason
 
@@ -34,6 +36,7 @@ type conduct struct {
 	offers         map[msg.OfferID]offer.Time // when each unanswered offer arrived
 	unacknowledged map[msg.UUID]debt
 	mustReconcile  bool
+	known          knownOffers
 
 	pauses  int    // the active pauses of the scheduler's process
 	stopped bool   // the scheduler or the master has ended the session
@@ -100,7 +103,7 @@ func (r *trial) conductOf(name string) *conduct {
 		return r.conducts[i]
 	}
 	k := &conduct{r: r, name: name, usedIDs: map[msg.TaskID]bool{}, tasks: map[msg.TaskID]*belief{}, lostAgents: map[offer.AgentID]bool{},
-		offers: map[msg.OfferID]offer.Time{}, unacknowledged: map[msg.UUID]debt{}}
+		offers: map[msg.OfferID]offer.Time{}, unacknowledged: map[msg.UUID]debt{}, known: knownOffers{}, executors: map[startedExecutor]bool{}}
 	k.minute, k.rest = k.newTally(), k.newTally()
 	r.conducts = append(r.conducts, k)
 	return k
@@ -148,6 +151,7 @@ func (k *conduct) subscribed(id offer.FrameworkID) {
 func (k *conduct) disconnect() {
 	k.judgeOffers()
 	clear(k.offers)
+	clear(k.known)
 	clear(k.unacknowledged)
 }
 
@@ -159,6 +163,7 @@ func (k *conduct) pause(begins bool) {
 		return
 	}
 	k.pauses--
+	k.known.restartGrace(k.now())
 	for id := range k.offers {
 		k.offers[id] = k.now()
 	}
@@ -167,6 +172,7 @@ func (k *conduct) pause(begins bool) {
 func (k *conduct) answered(ids []msg.OfferID) {
 	for _, id := range ids {
 		delete(k.offers, id)
+		k.known.answer(id)
 	}
 }
 
@@ -185,6 +191,8 @@ func (k *conduct) killed(id msg.TaskID) {
 	if b := k.tasks[id]; b.killed == 0 {
 		b.killed = k.now()
 		k.rest.waste++
+		k.r.kills++
+		k.r.lastKill = k.r.elapsed()
 		k.noteMoment(killSent, time.Millisecond)
 	}
 }

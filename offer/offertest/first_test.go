@@ -64,7 +64,7 @@ func TestSupervisor(t *testing.T) {
 			}
 			return nil
 		}
-	})
+	}, offertest.WithSharedRole()) // others may reserve resources in its role
 }
 
 func TestAgentDies(t *testing.T) {

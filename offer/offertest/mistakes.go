@@ -41,9 +41,24 @@ const (
 	// NoRest means that the scheduler does not converge. Ten minutes after the last fault it still keeps killing tasks, launches tasks that
 	// are rejected, or makes a call every second although no task changes. Answers to offers do not count.
 	NoRest Mistake = "NoRest"
+	// MisusedOffer means that the scheduler launches a task although it could know that the master must refuse it. The offer lacks the
+	// resources, was answered before, or was rescinded more than 15 seconds ago; or the offers are of different agents. It also covers the
+	// release of another framework's reservation or volume; see [WithSharedRole].
+	MisusedOffer Mistake = "MisusedOffer"
 )
 
-var mistakes = []Mistake{UnansweredOffer, ReusedTaskID, UnknownTask, NoReconciliation, ForgottenKill, UnacknowledgedUpdate, CallFlood, NoRest}
+var mistakes = []Mistake{
+	UnansweredOffer, ReusedTaskID, UnknownTask, NoReconciliation, ForgottenKill, UnacknowledgedUpdate, CallFlood, NoRest, MisusedOffer,
+}
+
+func (c config) tolerates(m Mistake) bool { return slices.Contains(c.allowed, m) }
+
+// judges reports whether a mistake fails the run. In an unforeseen run a correct scheduler may never get what it waits for, so only its
+// answers count.
+func (r *trial) judges(m Mistake) bool {
+	isAboutAnswers := m == MisusedOffer || m == UnansweredOffer
+	return !r.cfg.tolerates(m) && (isAboutAnswers || !r.unforeseen)
+}
 
 // The limits of the checks.
 const (
@@ -63,7 +78,7 @@ const reconcileAdvice = "updates can get lost, so name your tasks in Reconcile a
 
 // fail ends the run because of a mistake, unless the test accepts it.
 func (k *conduct) fail(m Mistake, format string, args ...any) {
-	if k.r.failure == nil && !slices.Contains(k.r.cfg.allowed, m) {
+	if k.r.failure == nil && k.r.judges(m) {
 		k.r.fail(failureKind{mistake: m}, k.sentence(format, args...))
 	}
 }
@@ -74,7 +89,7 @@ func (k *conduct) failBusy(m Mistake, what, advice string) {
 	cause := k.refusedLaunches()
 	if cause == "" {
 		k.fail(m, "%s%s", what, advice)
-	} else if !slices.Contains(k.r.cfg.allowed, m) {
+	} else if k.r.judges(m) {
 		k.r.fail(failureKind{mistake: m}, fmt.Sprintf("%s Then the scheduler %s.", cause, what))
 	}
 }

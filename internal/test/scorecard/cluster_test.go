@@ -2,6 +2,8 @@ package scorecard
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
@@ -36,7 +38,7 @@ func startCluster(r *run, cfg queue.Config) (scheduler, error) {
 			continue
 		}
 
-		f := &ownFramework{run: r, tenant: t}
+		f := &ownFramework{run: r, tenant: t, services: map[msg.TaskID]offer.AgentID{}}
 		info := msg.FrameworkInfo{Name: t.name, Roles: []role.Name{t.role()}}
 		if t.framework == stateful {
 			info.Principal = t.name
@@ -138,6 +140,8 @@ type ownFramework struct {
 	driver  framework.Driver
 	waiting []*job
 	volumes []framework.Volume // of each task
+
+	services map[msg.TaskID]offer.AgentID // its running tasks, if they are services
 }
 
 func (f *ownFramework) submit(j *job) {
@@ -155,6 +159,15 @@ func (f *ownFramework) hint() {
 
 	s := f.tenant.streams[0]
 	hint := &offer.Hint{Unit: resources(s.cpus, s.gib).Quantities(), Count: len(f.waiting)}
+
+	holds := map[offer.AgentID]resource.Quantities{}
+	for _, agent := range f.services { // any order: they only add
+		holds[agent] = holds[agent].Add(hint.Unit)
+	}
+	for _, agent := range slices.Sorted(maps.Keys(holds)) {
+		hint.Services = append(hint.Services, offer.Service{Agent: agent, Holds: holds[agent]})
+	}
+
 	f.run.check(f.driver.SetHint(f.tenant.role(), hint))
 }
 
@@ -168,6 +181,10 @@ func (f *ownFramework) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
 		plan := framework.Plan(d, o)
 		for len(f.waiting) > 0 && plan.Launch(f.nextTask(), f.volumes...) {
+			if j := f.waiting[0]; j.tally.isService {
+				f.services[msg.TaskID(j.ID)] = o.Agent
+			}
+
 			f.waiting = f.waiting[1:]
 			for i := range f.volumes {
 				f.volumes[i].MiB = 0 // so no other agent gets one
@@ -187,7 +204,13 @@ func (f *ownFramework) nextTask() msg.TaskInfo {
 }
 
 func (f *ownFramework) StatusUpdate(_ framework.Driver, u msg.TaskStatus) {
-	if u.State != msg.TaskRunning {
-		f.run.taskEnded(queue.JobID(u.Task), u)
+	if u.State == msg.TaskRunning {
+		return
+	}
+
+	f.run.taskEnded(queue.JobID(u.Task), u)
+	if _, isService := f.services[u.Task]; isService {
+		delete(f.services, u.Task)
+		f.hint()
 	}
 }

@@ -48,6 +48,15 @@ var families = []family{
 	{name: "crashes", onCluster: 5, change: crashingService},
 	{name: "volumes", onCluster: 2, change: crashingDatabase},
 	{name: "old-server", onCluster: 2, change: besideOwnServer},
+	{name: "service-beside-gang", onCluster: 3, change: serviceBesideGang},
+	{name: "gang-beside-runners", onCluster: 1, change: gangBesideRunners},
+	{name: "newcomer-beside-runners", onCluster: 1, change: newcomerBesideRunners},
+	{name: "replica-beside-wide", onCluster: 1, change: replicaBesideWideJobs},
+	{name: "reserved-gang", onCluster: 3, change: gangNeedsReservation},
+	{name: "wide-beside-light", onQueue: 3, change: wideBesideLight},
+	{name: "wide-beside-steady", onQueue: 1, change: wideBesideSteady},
+	{name: "victim-beside-tenant", onCluster: 1, change: victimBesideServer(viaBatch)},
+	{name: "victim-beside-framework", onCluster: 1, change: victimBesideServer(hinted)},
 }
 
 // An entry is one line of the scorecard: a workload on an engine.

@@ -157,6 +157,12 @@ func (w *workload) resourcesOf(agent int) resource.Resources {
 	}
 
 	total := resources(cpus, gibPerCPU*cpus)
+	for _, t := range w.tenants {
+		if agent >= w.agents-t.reservedAgents {
+			total = resource.MustParse(fmt.Sprintf("cpus(%s):%d;mem:%d", t.role(), cpus, 1024*gibPerCPU*cpus))
+		}
+	}
+
 	if w.has(stateful) {
 		total = total.Add(resource.MustParse("disk:1000"))
 	}

@@ -106,3 +106,102 @@ func besideOwnServer(w *workload, d dice) {
 
 	w.add(1, stream{callers: 1, cpus: w.cpus, begins: age + 10*minute, takes: minute})
 }
+
+// serviceBesideGang has a service that crashes while its agent is kept for a gang. The gang waits for a long job on each agent, and
+// would fit beside the service.
+func serviceBesideGang(w *workload, d dice) {
+	w.empty(d.pick(2, 3), 8, 3*hour)
+	w.racks = w.agents
+	w.hasEstimates = true
+
+	web := w.add(1, stream{callers: 1, cpus: 1, takes: d.seconds(5*minute, 10*minute), pause: 1, isService: true})
+	web.framework = hinted
+	w.add(1, stream{callers: 1, cpus: w.cpus - 1, members: w.agents, begins: minute, takes: minute, isOnce: true})
+
+	for rack := range w.racks {
+		analytics := w.add(1, stream{callers: 1, cpus: 2, begins: 10, takes: 90 * minute, isOnce: true})
+		analytics.rack = rack + 1
+	}
+}
+
+// addRunners adds declared services that exit every few minutes and restart, like the runners of a build system.
+func addRunners(w *workload, count int) {
+	runners := w.add(1, stream{callers: count, cpus: 1, begins: 2, takes: 3 * minute, pause: 1, isService: true})
+	runners.framework = hinted
+}
+
+// gangBesideRunners has a gang for its fair half of an agent. Once one member fits, its kept room must not go back to the runners.
+func gangBesideRunners(w *workload, _ dice) {
+	w.empty(1, 12, 40*minute)
+	addRunners(w, w.cpus)
+	w.add(1, stream{callers: 1, cpus: 2, members: 3, begins: 9 * minute, takes: minute, isOnce: true})
+}
+
+// newcomerBesideRunners has a job that would fit in the place of a long one. It must get the room of the runners, which is free sooner.
+func newcomerBesideRunners(w *workload, _ dice) {
+	w.empty(1, 8, 40*minute)
+	w.add(1, stream{callers: 1, cpus: 2, takes: 3 * hour})
+	addRunners(w, w.cpus-2)
+	w.add(1, stream{callers: 1, cpus: 2, begins: 9 * minute, takes: minute, isOnce: true})
+}
+
+// replicaBesideWideJobs has a replica that is tied to one agent, and ends now and then, as in a rollout. A richer tenant's jobs for a
+// whole agent must not displace it.
+func replicaBesideWideJobs(w *workload, _ dice) {
+	w.empty(3, 8, hour)
+	w.racks = w.agents
+
+	replica := w.add(1, stream{callers: 1, cpus: 1, takes: 10 * minute, pause: 1, isService: true})
+	replica.rack = 1
+
+	wide := w.add(1, stream{callers: 10, cpus: w.cpus, begins: 10, takes: 2 * hour})
+	wide.framework = hinted
+}
+
+// gangNeedsReservation has a gang on an idle cluster. Its role's limit allows it only if it uses the role's reserved agents.
+func gangNeedsReservation(w *workload, d dice) {
+	members := d.pick(2, 3, 4)
+	w.empty(members+d.pick(4, 8), 8, 20*minute)
+
+	t := w.add(1, stream{callers: 1, cpus: w.cpus, members: members, takes: minute})
+	t.limit = members * w.cpus
+	t.reservedAgents = members - 1
+}
+
+// wideBesideLight repeats a job for the whole machine. The other tenants need so little that the machine would idle without it.
+func wideBesideLight(w *workload, d dice) {
+	w.empty(1, 16, 20*hour)
+	w.add(1, stream{callers: 2, cpus: w.cpus, takes: d.seconds(20 * minute)})
+	w.add(1, stream{callers: 2, cpus: 1, takes: 2 * minute})
+
+	for range d.pick(1, 1, 3) {
+		w.add(1, stream{callers: 1, cpus: 1, takes: 2 * minute, pause: 6 * minute})
+	}
+}
+
+// wideBesideSteady has a rival that always wants a little less than half of the machine. That is no light load, so the wide job must pay.
+func wideBesideSteady(w *workload, _ dice) {
+	w.empty(1, 16, 8*hour)
+	w.add(1, stream{callers: 1, cpus: w.cpus, takes: 20 * minute})
+	w.add(1, stream{callers: 7, cpus: 1, takes: minute})
+}
+
+// victimBesideServer has an urgent job for all of an agent but a server of another tenant. It needs one preemption, and must then wait
+// for the jobs of two rivals. Its victim must not restart meanwhile.
+func victimBesideServer(kind frameworkKind) func(*workload, dice) {
+	return func(w *workload, _ dice) {
+		w.empty(1, 4, hour)
+		w.reclaim = queue.ForPriority
+		w.countsWaste = true
+
+		t := w.add(1, stream{callers: 1, cpus: 1, takes: forever})
+		t.add(stream{callers: 1, priority: 9, cpus: w.cpus - 1, begins: 7 * minute, takes: minute, isOnce: true})
+
+		server := w.add(1, stream{callers: 1, cpus: 1, takes: forever})
+		server.framework = kind
+
+		for range 2 {
+			w.add(1, stream{callers: w.cpus, cpus: 1, takes: 3 * minute})
+		}
+	}
+}

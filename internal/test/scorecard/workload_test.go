@@ -36,6 +36,7 @@ type tenant struct {
 	team             string // the parent of its role, with weight 1; "": none
 	weight           int
 	guarantee, limit int // CPUs; 0: none
+	reservedAgents   int // the CPUs of so many of the last agents are reserved for it; only one tenant may have any
 	rack             int // its jobs run only there, counted from 1; 0: anywhere
 	framework        frameworkKind
 	streams          []stream

@@ -3,6 +3,7 @@ package queue_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -107,6 +108,24 @@ func TestADebtDoesNotHurryTheNextWideJob(t *testing.T) {
 
 	const fair = 15. / 4
 	require.Less(t, float64(ofAnn)/steps, 1.15*fair)
+}
+
+// Ann has a backlog of jobs for the whole machine. Her debt counts only if Bob uses a quarter of it meanwhile.
+func TestAWideJobIsNotDeferredOnAnIdleMachine(t *testing.T) {
+	for bobsJobs := 1; bobsJobs <= 7; bobsJobs++ {
+		f := newFloor(t, queue.Config{}, "cpus:16")
+		cpus := f.serve(rand.New(rand.NewPCG(1, 87)), 10*time.Hour, slices.Concat(
+			slices.Repeat([]caller{{role: "ann", cpus: 16, runs: 20 * time.Minute}}, 2),
+			slices.Repeat([]caller{{role: "bob", cpus: 1, runs: 2 * time.Minute}}, bobsJobs),
+		))
+
+		if bobsJobs < 4 {
+			require.Greater(t, cpus["ann"]+cpus["bob"], 11., "%d jobs", bobsJobs)
+			require.Positive(t, cpus["bob"], "%d jobs", bobsJobs)
+		} else {
+			require.Greater(t, cpus["bob"], .4*float64(bobsJobs), "%d jobs", bobsJobs)
+		}
+	}
 }
 
 // Among a thousand roles, a run costs no more than among a hundred.

@@ -111,6 +111,39 @@ func TestVictimsDoNotRestartOnTheNominatedWorker(t *testing.T) {
 	}
 }
 
+// The urgent job needs only the part of the worker that a server leaves. That server may be a job of the same scheduler.
+func TestAVictimDoesNotRestartBesideAnotherTenantsServer(t *testing.T) {
+	for _, hasOwnFramework := range []bool{false, true} {
+		t.Run(fmt.Sprint("own framework: ", hasOwnFramework), func(t *testing.T) {
+			c := newContest(t, 1, offertest.WithAgents(1, "cpus:4;mem:1024"))
+			jobs := c.scheduler(forPriority, "ann", "bob", "cy", "web")
+			servers := jobs
+			if hasOwnFramework {
+				servers = c.scheduler(queue.Config{}, "web")
+			}
+
+			n := &nomination{contest: c, jobs: jobs}
+			n.low = []*order{c.submit(jobs, "ann", endless)}
+			c.submit(servers, "web", endless)
+			c.Advance(time.Second)
+
+			for _, rival := range []role.Name{"bob", "cy"} {
+				c.backlog(jobs, rival, 4, func(o *order) { o.runs *= 18 })
+			}
+			c.Advance(7 * time.Minute)
+
+			n.urgent = c.submit(jobs, "ann", func(o *order) {
+				o.Priority = 5
+				o.add("cpus:2")
+			})
+			n.requireStart()
+
+			c.Advance(5 * time.Minute)
+			require.Len(t, n.low[0].starts, 2, "it is preempted once, and runs again")
+		})
+	}
+}
+
 func TestANominationOutlastsAFailover(t *testing.T) {
 	n := newNomination(t, 1, 2*time.Minute, offertest.WithStandbys(1))
 	n.awaitStops()

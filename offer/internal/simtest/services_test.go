@@ -2,12 +2,16 @@ package simtest_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/role"
 )
 
 func (l *lab) replicas(count int) *kind {
@@ -106,5 +110,97 @@ func TestSpreadingCostsAServiceNoShare(t *testing.T) {
 
 	for seed := range uint64(100) {
 		assert.GreaterOrEqual(t, play(seed, true), play(seed, false)*3/4, "seed %d", seed)
+	}
+}
+
+// restartAfter lets a service of m be started again, some time after each end.
+func (l *lab) restartAfter(backoff time.Duration, m *member, service *kind, lasts func() time.Duration) {
+	service.lasts = func() time.Duration {
+		d := lasts()
+		l.after(d+backoff, func() {
+			service.left++
+			l.hint(m)
+		})
+		return d
+	}
+}
+
+// downUntil returns for how long a single replica has not run.
+func (k *kind) downUntil(now offer.Time) time.Duration {
+	return now.Sub(k.starts[0]) - k.busy - time.Duration(k.running)*now.Sub(k.changed)
+}
+
+// A gang waits for a long task on each agent, and would fit beside the replicas. These crash every few minutes.
+func TestServicesRestartWhereAGangWaitsForOtherTasks(t *testing.T) {
+	play := func(seed uint64, crashes bool) (gangStarts []offer.Time) {
+		const cpus = 8
+		pick := rand.New(rand.NewPCG(seed, 3)).IntN
+		agents, backoff := 1+pick(3), time.Duration(1+pick(15))*time.Second
+
+		l := rankedLab(t, offer.Config{Seed: seed}, 0)
+		for range agents {
+			l.agent("cpus:8;mem:32768")
+		}
+
+		l.join("", "earlier", l.jobs(1, 1, 2*time.Hour)) // so an hour is no unusual age for a task
+		l.run(3 * time.Hour)
+
+		gang := l.jobs(1, cpus-1, time.Minute)
+		if agents > 1 {
+			gang.members = agents
+		}
+
+		var replicas []*kind
+		for i, id := range l.a.Agents() {
+			blocker := l.jobs(1, 2+pick(4), 0)
+			blocker.hosts = []offer.AgentID{id}
+			blocker.lasts = func() time.Duration { return time.Hour }
+			l.join("", role.Name(fmt.Sprint("analytics", i)), blocker)
+
+			replica := l.replicas(1)
+			replica.hosts = blocker.hosts
+			replicas = append(replicas, replica)
+			web := l.join("", role.Name(fmt.Sprint("web", i)), replica)
+			if crashes {
+				l.restartAfter(backoff, web, replica, l.between(2*time.Minute, 10*time.Minute))
+			}
+		}
+		l.run(time.Second)
+
+		l.ok(l.a.SetWeights(l.now, []role.Weight{{Role: "physics", Weight: 100}})) // so it need not wait for a turn
+		l.join("", "physics", gang)
+		l.run(65 * time.Minute)
+
+		for _, replica := range replicas {
+			require.Less(t, replica.downUntil(l.now), time.Duration(len(replica.starts))*(backoff+time.Second), "seed %d", seed)
+		}
+		return gang.starts
+	}
+
+	for seed := range uint64(long.Or(t, 30, 3)) {
+		undisturbed, starts := play(seed, false), play(seed, true)
+		require.Len(t, starts, 1, "seed %d", seed)
+		require.Equal(t, undisturbed, starts, "seed %d", seed)
+	}
+}
+
+// Runners are declared as services, but exit every few minutes. A newcomer gets their room, also if it could wait for a long task instead.
+func TestServicesThatKeepEndingDoNotStarveANewcomer(t *testing.T) {
+	for seed := range uint64(long.Or(t, 30, 6)) {
+		l := rankedLab(t, offer.Config{Seed: seed}, 0)
+		l.agent("cpus:8;mem:32768")
+
+		longTasks := int(seed % 2)
+		l.join("", "analytics", l.jobs(longTasks, 2, day))
+		l.run(time.Second)
+
+		runners := l.replicas(8 - 2*longTasks)
+		l.restartAfter(time.Second, l.join("", "runners", runners), runners, l.between(time.Minute, 4*time.Minute))
+		l.run(10 * time.Minute)
+
+		newcomer := l.jobs(1, 2, time.Minute)
+		l.join("", "ann", newcomer)
+		l.run(5 * time.Minute)
+		require.Len(t, newcomer.starts, 1, "seed %d", seed)
 	}
 }

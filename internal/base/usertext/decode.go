@@ -1,4 +1,5 @@
-// Package usertext reads text from users and other programs. It decodes the encodings of common editors, and finds invisible characters.
+// Package usertext reads text from users and other programs. It decodes the encodings of common editors, and finds invisible characters
+// and typos.
 package usertext
 
 import (

@@ -108,3 +108,10 @@ func TestAnyBytes(t *testing.T) {
 		require.Equal(t, string(text), string(again))
 	})
 }
+
+func TestEdits(t *testing.T) {
+	for typed, want := range map[string]int{"limits": 0, "limts": 1, "limmits": 1, "linits": 1, "limist": 1, "lmiit": 2, "": 6} {
+		require.Equal(t, want, usertext.Edits(typed, "limits"), typed)
+		require.Equal(t, want, usertext.Edits("limits", typed), typed)
+	}
+}

@@ -1,0 +1,44 @@
+package quota_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/role/quota"
+)
+
+// An ignored key would remove the role's quota.
+func TestMisspeltKeyGetsASuggestion(t *testing.T) {
+	for key, advice := range map[string]string{
+		"limts":      `did you mean "limits"?`,
+		"LIMIST":     `did you mean "limits"?`,
+		"limits ":    `did you mean "limits"?`,
+		"guarentees": `did you mean "guarantees"?`,
+		"garantie":   `did you mean "guarantees"?`,
+		"cpus":       `put it inside "guarantees" or "limits"`,
+		"mem":        `put it inside "guarantees" or "limits"`,
+	} {
+		item := fmt.Sprintf(`{"role":"eng",%q:"cpus:4"}`, key)
+		list := []byte("[" + item + "]")
+
+		_, updateErr := quota.ParseUpdate(list)
+		for _, err := range []error{updateErr, json.Unmarshal([]byte(item), new(quota.Config)), json.Unmarshal(list, new(quota.Tree))} {
+			require.ErrorIs(t, err, quota.ErrMalformed, key)
+			require.ErrorContains(t, err, fmt.Sprintf("unknown field %q (%s)", key, advice))
+		}
+	}
+}
+
+func TestOtherKeysAreIgnored(t *testing.T) {
+	const item = `{"role":"eng","comment":"ask ops","units":"cores","owner":{"limts":7},"Limits":{"cpus":4}}`
+
+	var got quota.Config
+	require.NoError(t, json.Unmarshal([]byte(item), &got))
+
+	want, err := quota.Parse("eng", "", "cpus:4")
+	require.NoError(t, err)
+	require.True(t, want.Equal(got), got)
+}

@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -48,4 +50,36 @@ func TestNoRemovalEntersAMountPoint(t *testing.T) {
 	require.NoError(t, os.Symlink("tree-of-another-task", "link"))
 	require.NoError(t, dirs.RemoveAll("link"))
 	require.FileExists(t, rows)
+}
+
+func TestMountTableIsReadOnceASecond(t *testing.T) {
+	if !isolate.WithOwnMounts(t) {
+		return
+	}
+
+	t.Chdir(t.TempDir())
+	data := t.TempDir()
+	rows := filepath.Join(data, "rows")
+	require.NoError(t, os.WriteFile(rows, nil, 0o600))
+
+	synctest.Test(t, func(t *testing.T) {
+		var table dirs.MountTable
+		isRefused := func(path string) bool {
+			_, found := errors.AsType[*dirs.MountError](table.RemoveAll(path))
+			return found
+		}
+
+		unmount := isolate.BindMount(t, data, "first/data")
+		require.True(t, isRefused("first"))
+
+		unmount()
+		isolate.BindMount(t, data, "second/data")
+		time.Sleep(900 * time.Millisecond)
+		require.True(t, isRefused("first"), "the table is cached")
+
+		time.Sleep(100 * time.Millisecond)
+		require.True(t, isRefused("second"))
+		require.FileExists(t, rows)
+		require.NoError(t, table.RemoveAll("first"))
+	})
 }

@@ -120,6 +120,12 @@ func (o *observer) restore() {
 		}
 	}
 
+	// A backup from before the first start is like a deleted state. If all volumes are destroyed too, nothing shows that a cluster has
+	// existed, and it has no data to lose.
+	if !bytes.Contains(o.saved, []byte(`"started":true`)) {
+		o.founders = nil
+	}
+
 	after := o.Status()
 	for _, r := range after.Replicas {
 		isCurrent := func(old replicas.Replica) bool { return old.Volume == r.Volume }

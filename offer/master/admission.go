@@ -24,6 +24,7 @@ type admissionManager struct {
 	membership    *membershipManager
 	detector      *failureDetector
 	maintenance   *maintenanceManager
+	standings     *standings
 	deliverHeld   func(*link) // Machine.deliverHeld
 
 	arriving                       map[msg.Node]bool // addresses with a pending commit that registers an agent there

@@ -69,7 +69,6 @@ func (m *membershipManager) disconnectAgent(a *agent) {
 	for _, t := range a.sortedTasks() {
 		if f := m.frameworks[t.Framework]; !f.info.Checkpoint {
 			row, held := t.leftoverRow(t.State), t.holds()
-			m.tasks.tellUnheardEnd(t)
 			m.tasks.loseTask(t, msg.TaskLost, msg.ReasonAgentDisconnected, "the link to its agent broke, and it is not checkpointed")
 			if held { // only the link may have failed
 				m.leftovers.addLeftover(a, f.info, row)
@@ -219,13 +218,20 @@ func (m *membershipManager) endGoneAgent(a *agent) {
 
 // endUnreachableAgent removes an unreachable agent that was marked gone, with its parked tasks.
 func (m *membershipManager) endUnreachableAgent(id offer.AgentID) {
-	parked := slices.SortedFunc(slices.Values(m.absentAgent(id).tasks), taskKey.compare)
+	was := m.absentAgent(id)
+	parked := slices.SortedFunc(slices.Values(was.tasks), taskKey.compare)
 	m.unreachable.remove(id)
 	m.tasks.endParked(id, parked, func(f *framework, t *task) {
-		row := t.edit()
-		row.State = msg.TaskGoneByOperator.For(f.info.Capabilities)
-		row.Forwarded = m.masterStatus(t, t.State, goneReason(f), goneText)
-		m.out.toFramework(f, msg.Update{Status: t.Forwarded})
+		status := m.masterStatus(t, msg.TaskGoneByOperator.For(f.info.Capabilities), goneReason(f), goneText)
+		status.UnreachableTime = was.since
+
+		if t.wasLiveWhenLost() {
+			row := t.edit()
+			row.State, row.Forwarded = status.State, status
+		}
+		if t.wasLiveWhenLost() || t.isEndUnheard() {
+			m.out.toFramework(f, msg.Update{Status: status})
+		}
 	})
 	m.failAgent(id)
 }

@@ -40,6 +40,18 @@ func (s *Scheduler) mustGrow(r *replica) bool {
 	return !v.Reserved.Contains(unit) && (v.isGrowing() || !v.lacks(unit).IsEmpty())
 }
 
+// keepsVersionToGrow reports whether r stays with its old version until its reservation has grown. That makes no sense if the old
+// version does not fit either, as after an adoption: r would ask for offers of a size that it may never get.
+func (s *Scheduler) keepsVersionToGrow(r *replica) bool {
+	if !s.mustGrow(r) {
+		return false
+	}
+
+	old, isKnown := s.templates[r.Version]
+	cannotStart := isKnown && r.Task == nil && !r.Volume.lacks(old.unit).IsEmpty()
+	return !cannotStart
+}
+
 // mayShrink reports whether the reservation of r may have a spare part that no task will need.
 func (s *Scheduler) mayShrink(r *replica) bool {
 	v := r.Volume

@@ -212,3 +212,20 @@ func TestRepairWaitsForGrowth(t *testing.T) {
 	p.resize("v3", "cpus:2;mem:2000")
 	p.awaitReady(t, 5*time.Second)
 }
+
+// A replica that is scaled down takes a version without growing. If that size never fits, the next version must not wait behind it.
+func TestReplicaLeavesAVersionThatItCannotStart(t *testing.T) {
+	c := offertest.New(t, site(v2, "a1 b1 c1 d1")...)
+	p := start(c, database(2))
+	p.awaitReady(t, time.Minute)
+	addBacklog(c, v2)
+
+	p.scale(1)
+	p.resize("huge", "cpus:64;mem:1024")
+	c.Advance(time.Minute)
+	p.scale(2)
+	c.Advance(time.Minute)
+
+	p.resize("larger", "cpus:3;mem:1024")
+	p.await(t, 15*time.Minute, func() bool { return p.running("larger") == 2 })
+}

@@ -10,10 +10,10 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// The team prod comes first, but never gets a spot machine. The agent with the fewest free cpus is offered first.
-func ExampleRanking() {
+// prodFirstOffSpot serves the team prod first, but never on a spot machine. It offers the agent with the fewest free cpus first.
+func prodFirstOffSpot() offer.Policy {
 	tiers := map[role.Name]int{"prod": 1}
-	policy := offer.Ranking{
+	return offer.Ranking{
 		Cost:     func(g offer.Agent) float64 { return g.Free().Quantity("cpus").Float() },
 		Priority: func(_ offer.FrameworkID, r role.Name) int { return tiers[r.Top()] },
 		Allow: func(r role.Name, g offer.Agent) bool {
@@ -21,12 +21,16 @@ func ExampleRanking() {
 			return !spot || r.Top() != "prod"
 		},
 	}
+}
+
+// A policy of three functions decides who gets the owned machine, and who gets the rented one.
+func ExampleRanking() {
 	check := func(err error) {
 		if err != nil {
 			log.Fatal(err)
 		}
 	}
-	a, err := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2), Policy: policy})
+	a, err := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2), Policy: prodFirstOffSpot()})
 	check(err)
 	spot, err := resource.ParseAttributes("spot:yes")
 	check(err)

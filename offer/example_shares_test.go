@@ -9,14 +9,17 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Asset fairness in five lines: the share is the sum of the fractions, not the largest one.
+// sumOfShares is asset fairness: the share is the sum of the fractions, not the largest one.
+func sumOfShares(held, total resource.Quantities) (sum float64) {
+	for name, q := range held.All() {
+		sum += float64(q) / float64(total.Get(name))
+	}
+	return sum
+}
+
+// Asset fairness in five lines. The role holds half of the cpus and a quarter of the memory.
 func ExampleConfig_share() {
-	a, _ := offer.New(offer.Config{Share: func(held, total resource.Quantities) (sum float64) {
-		for name, q := range held.All() {
-			sum += float64(q) / float64(total.Get(name))
-		}
-		return sum
-	}})
+	a, _ := offer.New(offer.Config{Share: sumOfShares})
 	_ = a.AddAgent(0, offer.AgentSpec{ID: "a1", Total: resource.MustParse("cpus:4;mem:4096"), Used: []offer.Use{
 		{Framework: "web", Role: "site", Resources: resource.MustParse("cpus:2;mem:1024")},
 	}})

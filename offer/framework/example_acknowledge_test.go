@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -14,22 +15,35 @@ import (
 	"github.com/proffer-go/proffer/transport/inproc"
 )
 
-// billing keeps accounts of its tasks. It gets the final status of a task again until the account is written.
+// billing runs a report until one has finished, and keeps accounts of it. It gets a status again until the account is written.
 type billing struct {
 	framework.NopScheduler
-	launched bool
+	report   msg.TaskID // empty while no report runs
+	launches int
+	finished bool
 	locked   bool // the accounts cannot be written now
 }
 
-// Reregistered asks for the states of its tasks, because updates can get lost with a connection.
-func (*billing) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcile() }
+func (b *billing) Registered(d framework.Driver, _ offer.FrameworkID, _ msg.MasterInfo) {
+	b.reconcile(d.(framework.HostDriver))
+}
+
+// reconcile asks for the report every minute. Only an agent repeats its updates: a launch, or the master's TASK_LOST, can get lost.
+func (b *billing) reconcile(d framework.HostDriver) {
+	if b.report != "" {
+		d.Reconcile(msg.TaskRef{Task: b.report})
+	}
+	d.After(time.Minute, func() { b.reconcile(d) })
+}
 
 func (b *billing) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
 		p := framework.Plan(d, o)
-		p.RefuseFor = time.Hour
-		if !b.launched {
-			b.launched = p.Launch(msg.TaskInfo{ID: "report", Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "reports"}})
+		p.RefuseFor = time.Minute
+		id := msg.TaskID(fmt.Sprint("report-", b.launches+1))
+		task := msg.TaskInfo{ID: id, Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "reports"}}
+		if !b.finished && b.report == "" && p.Launch(task) {
+			b.report, b.launches = id, b.launches+1
 		}
 		p.Answer()
 	}
@@ -40,7 +54,13 @@ func (b *billing) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
 		fmt.Println(s.Task, s.State, "- not written down")
 		return
 	}
+
 	fmt.Println(s.Task, s.State)
+	b.finished = b.finished || s.State == msg.TaskFinished
+	if s.Task == b.report && s.State.Terminal() {
+		b.report = ""
+	}
+
 	if err := d.Acknowledge(s); err != nil && !errors.Is(err, framework.ErrNoUUID) { // a status without uuid needs no acknowledgement
 		fmt.Println(err)
 	}
@@ -69,7 +89,7 @@ func ExampleDriver_acknowledge() {
 	b.locked = false
 	c.Advance(time.Hour)
 	// Output:
-	// report TASK_FINISHED - not written down
-	// report TASK_FINISHED - not written down
-	// report TASK_FINISHED
+	// report-1 TASK_FINISHED - not written down
+	// report-1 TASK_FINISHED - not written down
+	// report-1 TASK_FINISHED
 }

@@ -14,51 +14,61 @@ import (
 	"github.com/proffer-go/proffer/transport/inproc"
 )
 
-// steady keeps one task running. It does not store its state, so a new instance has to ask for running tasks.
+// record is what a scheduler stores for its next instance.
+type record struct {
+	id   offer.FrameworkID
+	task msg.TaskID // empty while there is no task
+}
+
+// steady keeps one task running. It stores the task's id before the launch. Otherwise its next instance would start a second task,
+// because offers can arrive before the answers to Reconcile.
 type steady struct {
 	framework.NopScheduler
-	id   offer.FrameworkID
-	task msg.TaskID // "": none runs
+	stored *record
+	state  msg.TaskState // the latest of its task
 }
 
 func (s *steady) Registered(d framework.Driver, id offer.FrameworkID, _ msg.MasterInfo) {
-	s.id = id
+	s.stored.id = id
 	s.reconcile(d.(framework.HostDriver))
 }
 
-// reconcile asks for all tasks and for its own, now and then. Updates can get lost, and a new master does not know all
-// tasks at once.
+// reconcile repeats its questions, because updates can get lost, and a new master does not know all tasks at once.
 func (s *steady) reconcile(d framework.HostDriver) {
-	d.Reconcile()
-	if s.task != "" {
-		d.Reconcile(msg.TaskRef{Task: s.task})
+	if s.stored.task != "" {
+		d.Reconcile(msg.TaskRef{Task: s.stored.task}) // only this reveals that the task has vanished
 	}
-	d.After(5*time.Minute, func() { s.reconcile(d) })
+	d.Reconcile() // finds lost tasks that have come back
+	d.After(time.Minute, func() { s.reconcile(d) })
 }
 
 func (s *steady) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
 		p := framework.Plan(d, o)
-		p.RefuseFor = time.Hour
+		p.RefuseFor = time.Minute
 		id := "job-" + msg.TaskID(o.ID) // no earlier instance has used this id
-		if s.task == "" && p.Launch(msg.TaskInfo{ID: id, Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "jobs"}}) {
-			s.task = id
+		task := msg.TaskInfo{ID: id, Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "jobs"}}
+		if s.stored.task == "" && p.Launch(task) {
+			s.stored.task = id
 		}
 		p.Answer()
 	}
 }
 
 func (s *steady) StatusUpdate(d framework.Driver, t msg.TaskStatus) {
-	fmt.Println("job", t.State, t.Source)
-	switch {
-	case t.State.Terminal() && t.Task == s.task:
-		s.task = ""
-		d.Revive()
-	case t.State.Terminal() || t.Task == s.task:
-	case s.task == "":
-		s.task = t.Task // of an earlier instance
-	default:
-		d.Kill(t.Task, t.Agent, msg.KillPolicy{}) // one too many
+	if t.Task != s.stored.task {
+		if t.State == msg.TaskRunning {
+			d.Kill(t.Task, t.Agent, msg.KillPolicy{}) // a lost task has come back
+		}
+		return
+	}
+
+	if t.State != s.state {
+		s.state = t.State
+		fmt.Println("job", t.State, t.Source)
+	}
+	if t.State.Terminal() {
+		s.stored.task = ""
 	}
 }
 
@@ -70,8 +80,8 @@ func (jobs) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 }
 
 // A scheduler stops for an upgrade. With Stop(true), its framework and tasks continue for the failover timeout. In this
-// time, the next version takes over with the framework's id, and learns of the running tasks by Reconcile. Stop(false)
-// ends everything.
+// time, the next version takes over with the framework's id, and learns the state of the task by Reconcile.
+// Stop(false) ends everything.
 func ExampleDriver_stop() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
@@ -79,15 +89,15 @@ func ExampleDriver_stop() {
 	c.AddAgent("agent-1", msg.AgentInfo{Resources: resource.MustParse("cpus:4;mem:1024")},
 		host.Executors{"jobs": func(host.StartInfo) framework.Executor { return jobs{} }})
 	info := msg.FrameworkInfo{Name: "steady", Roles: []role.Name{"batch"}, FailoverTimeout: time.Hour}
-	first := &steady{}
-	d := c.AddScheduler(info, first)
+	stored := &record{}
+	d := c.AddScheduler(info, &steady{stored: stored})
 	c.Advance(10 * time.Second)
 	d.Stop(true)
 	c.Advance(10 * time.Minute)
 	fmt.Println("the next version")
 
-	info.ID = first.id
-	d = c.AddScheduler(info, &steady{})
+	info.ID = stored.id
+	d = c.AddScheduler(info, &steady{stored: stored})
 	c.Advance(10 * time.Second)
 	fmt.Println("tasks:", len(c.Master().Tasks()))
 	d.Stop(false)

@@ -15,13 +15,11 @@ import (
 )
 
 // controller starts one task, and prints its events.
+// It ignores failures, unlike the supervisor of https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md.
 type controller struct {
 	framework.NopScheduler
 	agent offer.AgentID // where the task runs
 }
-
-// Reregistered asks for the states of its tasks, because updates can get lost with a connection.
-func (*controller) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcile() }
 
 func (s *controller) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {

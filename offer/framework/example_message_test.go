@@ -30,6 +30,7 @@ func (echo) FrameworkMessage(d framework.ExecutorDriver, data []byte) {
 }
 
 // pinger is a scheduler. It starts one task, waits for an answer of its executor, and then kills the task.
+// It ignores failures, unlike the supervisor of https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md.
 type pinger struct {
 	framework.NopScheduler
 	executor msg.ExecutorRef // empty until the launch
@@ -46,9 +47,6 @@ func (s *pinger) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 		p.Answer()
 	}
 }
-
-// Reregistered asks for the states of its tasks, because updates can get lost with a connection.
-func (*pinger) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcile() }
 
 func (s *pinger) StatusUpdate(d framework.Driver, u msg.TaskStatus) {
 	fmt.Println(u.Task, u.State)

@@ -1,9 +1,11 @@
 package framework_test
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -12,26 +14,46 @@ import (
 	"github.com/proffer-go/proffer/transport/inproc"
 )
 
-// ledger reserves disk with an operation that has an id. It writes the result down before it acknowledges it.
+// ledger reserves disk with an operation that has an id, and retries if that fails. It writes a result down before it acknowledges it.
 type ledger struct {
 	framework.NopScheduler
-	asked    bool
-	diskFull bool
+	pending  msg.OperationRef // empty while no operation is on its way
+	attempts int
+	home     string // the machine of the first attempt; elsewhere a retry could make a second reservation
+	reserved bool
+	diskFull bool // results cannot be written down now
+}
+
+func (l *ledger) Registered(d framework.Driver, _ offer.FrameworkID, _ msg.MasterInfo) {
+	l.reconcile(d.(framework.HostDriver))
+}
+
+// reconcile asks for the operation every minute, because it can get lost on its way to the agent.
+func (l *ledger) reconcile(d framework.HostDriver) {
+	if l.pending.Operation != "" {
+		d.ReconcileOperations(l.pending)
+	}
+	d.After(time.Minute, func() { l.reconcile(d) })
 }
 
 func (l *ledger) ResourceOffers(d framework.Driver, offers []msg.Offer) {
-	if l.asked {
-		framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, offers...)
-		return
-	}
-	for _, o := range offers[1:] { // it needs only one
-		framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, o)
-	}
-	l.asked = true
 	principal := d.(framework.HostDriver).Framework().Principal
-	op := msg.Reserve(resource.MustParse("disk(db):100", resource.DynamicBy(principal)))
-	op.ID = "keep-disk"
-	framework.Answer(d, framework.Reply{Operations: []msg.Operation{op}}, offers[0])
+	disk := resource.MustParse("disk(db):100", resource.DynamicBy(principal))
+	for _, o := range offers {
+		reply := framework.Reply{RefuseFor: time.Minute}
+		switch offered := o.Resources.Unallocate(); {
+		case l.reserved || l.pending.Agent == o.Agent || l.home != "" && l.home != o.Hostname:
+		case offered.Contains(disk): // the agent has returned with a new id, and the result was lost
+			l.reserved, l.pending = true, msg.OperationRef{}
+		case offered.Contains(resource.MustParse("disk:100")):
+			l.attempts++
+			op := msg.Reserve(disk)
+			op.ID = msg.OperationID(fmt.Sprint("keep-disk-", l.attempts))
+			l.pending, l.home = msg.OperationRef{Operation: op.ID, Agent: o.Agent}, o.Hostname
+			reply.Operations = []msg.Operation{op}
+		}
+		framework.Answer(d, reply, o)
+	}
 }
 
 func (l *ledger) OperationUpdate(d framework.Driver, s msg.OperationStatus) {
@@ -39,7 +61,13 @@ func (l *ledger) OperationUpdate(d framework.Driver, s msg.OperationStatus) {
 	if l.diskFull {
 		return // not written down, so not acknowledged
 	}
-	if err := d.AcknowledgeOperation(s); err != nil {
+
+	l.reserved = l.reserved || s.State == msg.OperationFinished
+	if s.Operation == l.pending.Operation && (s.State.Terminal() || s.State == msg.OperationUnknown) {
+		l.pending = msg.OperationRef{}
+	}
+
+	if err := d.AcknowledgeOperation(s); err != nil && !errors.Is(err, framework.ErrNoUUID) { // the master's own statuses have no uuid
 		fmt.Println(err)
 	}
 }
@@ -61,8 +89,8 @@ func ExampleDriver_acknowledgeOperation() {
 	l.diskFull = false
 	c.Advance(time.Hour)
 	// Output:
-	// told: keep-disk OPERATION_FINISHED
-	// told: keep-disk OPERATION_FINISHED
+	// told: keep-disk-1 OPERATION_FINISHED
+	// told: keep-disk-1 OPERATION_FINISHED
 	// the disk has room again
-	// told: keep-disk OPERATION_FINISHED
+	// told: keep-disk-1 OPERATION_FINISHED
 }

@@ -35,10 +35,19 @@ func (s *database) hint(d framework.Driver) {
 	d.SetHint("db", &offer.Hint{Shapes: []offer.Shape{shape}})
 }
 
-func (s *database) Registered(d framework.Driver, _ offer.FrameworkID, _ msg.MasterInfo) { s.hint(d) }
+func (s *database) Registered(d framework.Driver, _ offer.FrameworkID, _ msg.MasterInfo) {
+	s.hint(d)
+	s.reconcile(d.(framework.HostDriver))
+}
 
-// Reregistered asks for the states of its tasks, because updates can get lost with a connection.
-func (*database) Reregistered(d framework.Driver, _ msg.MasterInfo) { d.Reconcile() }
+// reconcile asks every minute, because launches and updates can get lost.
+func (s *database) reconcile(d framework.HostDriver) {
+	if s.server != "" {
+		d.Reconcile(msg.TaskRef{Task: s.server}) // only this reveals that the server has vanished
+	}
+	d.Reconcile() // finds lost servers that have come back
+	d.After(time.Minute, func() { s.reconcile(d) })
+}
 
 func (s *database) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
@@ -66,17 +75,24 @@ func (s *database) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 func (s *database) StatusUpdate(d framework.Driver, t msg.TaskStatus) {
 	fmt.Println(t.Task, t.State)
 	s.hasData = s.hasData || t.State == msg.TaskRunning
-	if t.Task == s.server && t.State.Terminal() {
+	switch {
+	case t.Task == s.server && t.State.Terminal():
 		s.server = ""
 		s.hint(d)
+	case t.Task != s.server && t.State == msg.TaskRunning:
+		d.Kill(t.Task, t.Agent, msg.KillPolicy{}) // a lost server has come back, and holds the volume
 	}
 }
 
-// server is an executor whose tasks run until the end.
+// server is an executor whose tasks run until they are killed.
 type server struct{ framework.NopExecutor }
 
 func (server) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 	d.SendStatus(msg.TaskStatus{Task: t.ID, State: msg.TaskRunning})
+}
+
+func (server) KillTask(d framework.ExecutorDriver, id msg.TaskID, _ msg.KillPolicy) {
+	d.SendStatus(msg.TaskStatus{Task: id, State: msg.TaskKilled})
 }
 
 // One answer reserves cpus, a port and disk, makes a volume of the disk, and starts a task with them.

@@ -2,6 +2,7 @@ package framework_test
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
@@ -15,11 +16,27 @@ import (
 
 // notes has the data that a scheduler writes down before it acts. Its next instance uses them to ask for the results.
 type notes struct {
-	framework    offer.FrameworkID
-	reservations []msg.OperationRef
+	framework offer.FrameworkID
+	pending   []msg.OperationRef // the operations without a result
+	attempts  int
+	finished  []offer.AgentID
 }
 
-// careful writes each operation down before it sends it.
+// add writes down a new operation, and returns its id.
+func (n *notes) add(agent offer.AgentID) msg.OperationID {
+	n.attempts++
+	id := msg.OperationID(fmt.Sprint("disk-", n.attempts))
+	n.pending = append(n.pending, msg.OperationRef{Operation: id, Agent: agent})
+	return id
+}
+
+// covers reports whether an agent has a pending or finished operation.
+func (n *notes) covers(agent offer.AgentID) bool {
+	isPending := slices.ContainsFunc(n.pending, func(r msg.OperationRef) bool { return r.Agent == agent })
+	return isPending || slices.Contains(n.finished, agent)
+}
+
+// careful reserves disk on every machine. It writes each operation down before it sends it.
 type careful struct {
 	framework.NopScheduler
 	notes *notes
@@ -27,34 +44,50 @@ type careful struct {
 
 func (s careful) Registered(d framework.Driver, id offer.FrameworkID, _ msg.MasterInfo) {
 	s.notes.framework = id
-	if len(s.notes.reservations) > 0 { // from an earlier instance
-		d.ReconcileOperations(s.notes.reservations...)
+	s.reconcile(d.(framework.HostDriver))
+}
+
+// reconcile asks every minute for the pending operations, also those of an earlier instance.
+func (s careful) reconcile(d framework.HostDriver) {
+	if len(s.notes.pending) > 0 {
+		d.ReconcileOperations(slices.Clone(s.notes.pending)...)
 	}
+	d.After(time.Minute, func() { s.reconcile(d) })
 }
 
 func (s careful) ResourceOffers(d framework.Driver, offers []msg.Offer) {
-	if len(s.notes.reservations) > 0 {
-		framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, offers...)
-		return
-	}
-	for _, o := range offers[1:] { // it needs only one
-		framework.Answer(d, framework.Reply{RefuseFor: time.Hour}, o)
-	}
-	o := offers[0]
 	principal := d.(framework.HostDriver).Framework().Principal
-	op := msg.Reserve(resource.MustParse("disk(db):100", resource.DynamicBy(principal)))
-	op.ID = "first"
-	s.notes.reservations = []msg.OperationRef{{Operation: "first", Agent: o.Agent}, {Operation: "second", Agent: o.Agent}}
-	framework.Answer(d, framework.Reply{Operations: []msg.Operation{op}}, o) // the scheduler dies before it sends the second
+	disk := resource.MustParse("disk(db):100", resource.DynamicBy(principal))
+	for _, o := range offers {
+		reply := framework.Reply{RefuseFor: time.Minute}
+		offered := o.Resources.Unallocate()
+		hasDisk := s.notes.covers(o.Agent) || offered.Contains(disk) // an agent can return with a new id
+		if !hasDisk && offered.Contains(resource.MustParse("disk:100")) {
+			op := msg.Reserve(disk)
+			op.ID = s.notes.add(o.Agent)
+			reply.Operations = []msg.Operation{op}
+		}
+		framework.Answer(d, reply, o)
+	}
 }
 
 func (s careful) OperationUpdate(_ framework.Driver, x msg.OperationStatus) {
 	fmt.Println(x.Operation, x.State, "to be acknowledged:", !x.UUID.IsZero())
+	i := slices.IndexFunc(s.notes.pending, func(r msg.OperationRef) bool { return r.Operation == x.Operation })
+	isOver := x.State.Terminal() || x.State == msg.OperationUnknown
+	if i < 0 || !isOver { // a result can come twice
+		return
+	}
+
+	if x.State == msg.OperationFinished {
+		s.notes.finished = append(s.notes.finished, s.notes.pending[i].Agent)
+	}
+	s.notes.pending = slices.Delete(s.notes.pending, i, i+1)
 }
 
 // A scheduler dies between two operations. It had written down both. The next instance asks for them. It learns that
-// the first one is done, and that the master does not know the second. It also gets the status of the first one that
-// was never acknowledged.
+// the first one is done, and that the master does not know the second, so it sends a third. It also gets the status of
+// the first one that was never acknowledged.
 func ExampleDriver_reconcileOperations() {
 	c := inproc.NewClusterOn(inproc.Config{Seed: 1, Latency: 10 * time.Millisecond})
 	defer c.Close()
@@ -65,18 +98,21 @@ func ExampleDriver_reconcileOperations() {
 		Capabilities: msg.Capabilities{ReservationRefinement: true}}
 	s := careful{notes: &notes{}}
 	c.AddSchedulerAs("db-1", info, s)
-	for len(s.notes.reservations) == 0 {
+	for len(s.notes.pending) == 0 {
 		c.Advance(time.Millisecond)
 	}
 	c.Advance(15 * time.Millisecond) // the agent has the operation, but its result is still on the way
 	c.Kill("db-1")
-	c.Advance(time.Second)
+	c.AddAgent("agent-2", msg.AgentInfo{Resources: resource.MustParse("cpus:2;disk:500")}, nil)
+	c.Advance(5 * time.Second)
+	s.notes.add(c.Master().Agents()[1].Info.ID) // as if it had died before sending the second one
 
 	info.ID = s.notes.framework
 	c.AddSchedulerAs("db-2", info, s)
-	c.Advance(time.Minute)
+	c.Advance(2 * time.Minute)
 	// Output:
-	// first OPERATION_FINISHED to be acknowledged: true
-	// first OPERATION_FINISHED to be acknowledged: false
-	// second OPERATION_UNKNOWN to be acknowledged: false
+	// disk-1 OPERATION_FINISHED to be acknowledged: true
+	// disk-1 OPERATION_FINISHED to be acknowledged: false
+	// disk-2 OPERATION_UNKNOWN to be acknowledged: false
+	// disk-3 OPERATION_FINISHED to be acknowledged: true
 }

@@ -14,6 +14,7 @@ import (
 )
 
 // optional is a Scheduler with the optional interfaces.
+// It ignores failures, unlike the supervisor of https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md.
 type optional struct {
 	framework.NopScheduler
 	heard []string

@@ -25,24 +25,15 @@ func patient() msg.FrameworkInfo {
 	return aware
 }
 
-// waiter is a supervisor that kills only tasks that run. With exact states, the supervisor would kill unknown tasks again and again.
-type waiter struct{ supervisor }
-
-func (w *waiter) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
-	if s.Task == w.server || s.State == msg.TaskRunning {
-		w.supervisor.StatusUpdate(d, s)
-	}
-}
-
 // The default search finds harm that heals, and shrinks it to one fault. The same scheduler passes if only the end counts.
 // docs/frameworks.md
 func TestHarmThatHealsIsFound(t *testing.T) {
 	long.Only(t, "searches and shrinks several failures")
 	twoWriters := func(c *offertest.Cluster) { c.Scheduler(info, &supervisor{}) }
 	forgetful := func(c *offertest.Cluster) {
-		k := &waiter{}
+		k := &supervisor{}
 		c.Scheduler(patient(), k)
-		c.AllowRestart("web", func() framework.Scheduler { k = &waiter{supervisor{launches: k.launches}}; return k })
+		c.AllowRestart("web", func() framework.Scheduler { k = &supervisor{launches: k.launches}; return k })
 	}
 	for _, x := range []struct {
 		add, always func(*offertest.Cluster)
@@ -71,7 +62,7 @@ func firstLine(report string) string {
 // docs/frameworks.md
 func TestAlwaysBlamesNoCorrectScheduler(t *testing.T) {
 	offertest.CheckScheduler(t, func(c *offertest.Cluster) func() error {
-		c.Scheduler(patient(), &waiter{})
+		c.Scheduler(patient(), &supervisor{})
 		oneWriter(c)
 		noKills(c)
 		return nil
@@ -83,7 +74,7 @@ func TestAlwaysBlamesNoCorrectScheduler(t *testing.T) {
 func TestAlwaysOnlyWatches(t *testing.T) {
 	events := func(always func(*offertest.Cluster)) (last []string) {
 		offertest.CheckScheduler(t, func(c *offertest.Cluster) func() error {
-			c.Scheduler(patient(), &waiter{})
+			c.Scheduler(patient(), &supervisor{})
 			always(c)
 			return func() error { last = c.Events(); return nil }
 		}, offertest.WithRuns(1), offertest.WithSeed(3))
@@ -162,6 +153,14 @@ type spoiler struct {
 
 func (s *spoiler) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	s.supervisor.ResourceOffers(spoilingDriver{d, s, offers}, offers)
+}
+
+// StatusUpdate retries without a backoff.
+func (s *spoiler) StatusUpdate(d framework.Driver, u msg.TaskStatus) {
+	if u.Task == s.server && u.State.Terminal() {
+		s.server = ""
+		report(d.Revive())
+	}
 }
 
 type spoilingDriver struct {

@@ -38,7 +38,8 @@ func (*headline) Errorf(format string, args ...any) {
 	fmt.Println(line)
 }
 
-// This Cost should spread the load. But it counts free cpus, so it prefers a large, busy machine to a small, idle one.
+// This Cost should spread the load. It has a deliberate bug: it counts free cpus, so it prefers a large, busy machine to a
+// small, idle one.
 func ExampleDecision_Alternatives() {
 	t := &headline{} // in your own test, the *testing.T
 	policy := offer.Ranking{Cost: func(g offer.Agent) float64 { return -g.Free().Quantity("cpus").Float() }}

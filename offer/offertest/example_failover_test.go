@@ -12,7 +12,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// durable is the scheduler under test. It launches one task, and saves it for its next instance.
+// durable is the scheduler under test. It runs a job until it has finished, and saves its progress for its next instance.
 type durable struct {
 	framework.NopScheduler
 	disk *saved
@@ -21,20 +21,23 @@ type durable struct {
 // saved has the data that survive the scheduler.
 type saved struct {
 	id       offer.FrameworkID
-	launched bool
+	job      msg.TaskID // empty while no job runs
+	launches int
 	state    msg.TaskState
 }
 
 func (s durable) Registered(d framework.Driver, id offer.FrameworkID, _ msg.MasterInfo) {
 	fmt.Println("registered, as before:", id == s.disk.id)
 	s.disk.id = id
-	reconcile(d.(framework.HostDriver))
+	s.reconcile(d.(framework.HostDriver))
 }
 
-// reconcile asks for the states of all tasks now and then, because updates can get lost.
-func reconcile(d framework.HostDriver) {
-	d.Reconcile()
-	d.After(5*time.Minute, func() { reconcile(d) })
+// reconcile asks for the job every minute, because its launch and its updates can get lost.
+func (s durable) reconcile(d framework.HostDriver) {
+	if s.disk.job != "" {
+		d.Reconcile(msg.TaskRef{Task: s.disk.job})
+	}
+	d.After(time.Minute, func() { s.reconcile(d) })
 }
 
 func (s durable) Reregistered(framework.Driver, msg.MasterInfo) { fmt.Println("reregistered") }
@@ -44,18 +47,26 @@ func (s durable) Disconnected(framework.Driver) { fmt.Println("disconnected") }
 func (s durable) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	for _, o := range offers {
 		p := framework.Plan(d, o)
-		p.RefuseFor = time.Hour
-		if !s.disk.launched {
-			s.disk.launched = p.Launch(msg.TaskInfo{ID: "job", Resources: resource.MustParse("cpus:1"), Command: &msg.CommandInfo{Value: "work"}})
+		p.RefuseFor = time.Minute
+		id := msg.TaskID(fmt.Sprint("job-", s.disk.launches+1))
+		job := msg.TaskInfo{ID: id, Resources: resource.MustParse("cpus:1"), Command: &msg.CommandInfo{Value: "work"}}
+		if s.disk.job == "" && s.disk.state != msg.TaskFinished && p.Launch(job) {
+			s.disk.job, s.disk.state = id, msg.TaskStaging
+			s.disk.launches++
 		}
 		p.Answer()
 	}
 }
 
 func (s durable) StatusUpdate(_ framework.Driver, x msg.TaskStatus) {
-	if x.State != s.disk.state {
-		s.disk.state = x.State
-		fmt.Println(x.Task, x.State)
+	if x.Task != s.disk.job || x.State == s.disk.state {
+		return
+	}
+
+	fmt.Println(x.Task, x.State)
+	s.disk.state = x.State
+	if x.State.Terminal() {
+		s.disk.job = ""
 	}
 }
 
@@ -75,10 +86,10 @@ func ExampleCluster_KillLeader() {
 	c.Advance(time.Minute)
 	c.StartMaster()
 	c.Advance(2 * time.Minute)
-	c.CheckTask("job", msg.TaskRunning)
+	c.CheckTask("job-1", msg.TaskRunning)
 
 	c.KillScheduler("batch")
-	c.Finish("job")
+	c.Finish("job-1")
 	c.Advance(time.Minute)
 	info.ID = disk.id
 	c.Scheduler(info, durable{disk: disk})
@@ -87,9 +98,9 @@ func ExampleCluster_KillLeader() {
 	c.CheckBooks()
 	// Output:
 	// registered, as before: false
-	// job TASK_RUNNING
+	// job-1 TASK_RUNNING
 	// disconnected
 	// reregistered
 	// registered, as before: true
-	// job TASK_FINISHED
+	// job-1 TASK_FINISHED
 }

@@ -28,6 +28,10 @@ type ceei struct {
 
 func (p *ceei) Plan(c *offer.Cycle) {
 	for g := range c.Agents() {
+		c.FillGuarantees(g)
+	}
+
+	for g := range c.Agents() {
 		clients, total := slices.Collect(c.Clients(g)), g.Total().Quantities()
 		held := map[offer.FrameworkID][2]float64{}
 		for _, cl := range clients {
@@ -41,7 +45,15 @@ func (p *ceei) Plan(c *offer.Cycle) {
 		slices.SortStableFunc(clients, func(a, b offer.Client) int { // the user who has spent least buys next
 			return cmp.Compare(p.cost(held[a.Framework()]), p.cost(held[b.Framework()]))
 		})
+		var last []offer.Client // they have just declined this agent
 		for _, cl := range clients {
+			if c.View(g, cl).HadTurn {
+				last = append(last, cl)
+			} else {
+				c.Grant(g, cl, offer.Want{Whole: true})
+			}
+		}
+		for _, cl := range last {
 			c.Grant(g, cl, offer.Want{Whole: true})
 		}
 	}

@@ -13,6 +13,7 @@ import (
 )
 
 // nightly starts a backup. A goroutine kills it after an hour.
+// It ignores failures, unlike the supervisor of https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md.
 type nightly struct {
 	framework.NopScheduler
 	started bool

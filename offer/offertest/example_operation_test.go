@@ -12,6 +12,7 @@ import (
 )
 
 // reserver is the scheduler under test. It reserves disk for its role, with an operation that has an id.
+// It ignores failures, unlike the supervisor of https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md.
 type reserver struct {
 	framework.NopScheduler
 	asked bool

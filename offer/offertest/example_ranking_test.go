@@ -8,7 +8,8 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// This policy should keep prod off spot machines, but it forgets the sub-roles. In your own test, t is the *testing.T.
+// This policy should keep prod off spot machines. It has a deliberate bug: it forgets the sub-roles. In your own test, t is the
+// *testing.T.
 func ExampleCheckPolicyOn() {
 	t := &printing{}
 	policy := offer.Ranking{Allow: func(r role.Name, g offer.Agent) bool {

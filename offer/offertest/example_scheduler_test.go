@@ -2,6 +2,8 @@ package offertest_test
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/proffer-go/proffer/offer/framework"
@@ -29,9 +31,11 @@ func (p *pair) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 			p.on[o.Hostname] = id
 		}
 		plan.Answer()
-		d.Reconcile(msg.TaskRef{Task: p.on[o.Hostname]}) // updates can get lost
 	}
-	d.Reconcile()
+	for _, id := range slices.Sorted(maps.Values(p.on)) {
+		d.Reconcile(msg.TaskRef{Task: id}) // updates can get lost, so ask for the servers
+	}
+	d.Reconcile() // and for all other tasks
 }
 
 func (p *pair) StatusUpdate(d framework.Driver, s msg.TaskStatus) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -16,7 +17,8 @@ import (
 // supervisor keeps one web server running.
 type supervisor struct {
 	framework.NopScheduler
-	server   msg.TaskID // empty while there is no server
+	server   msg.TaskID    // empty while there is no server
+	agent    offer.AgentID // without it, Reconcile calls an unreachable server unknown
 	launches int
 }
 
@@ -27,26 +29,37 @@ func (s *supervisor) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 		p.RefuseFor = time.Minute // few offers, so that Reconcile below runs only once a minute
 		id := msg.TaskID(fmt.Sprint("server-", s.launches+1))
 		if s.server == "" && p.Launch(msg.TaskInfo{ID: id, Resources: needs, Command: &msg.CommandInfo{Value: "httpd -f", Shell: true}}) {
-			s.server, s.launches = id, s.launches+1
+			s.server, s.agent, s.launches = id, o.Agent, s.launches+1
 		}
 		report(p.Answer()) // declines the rest
 	}
 	if s.server != "" {
-		report(d.Reconcile(msg.TaskRef{Task: s.server})) // updates can get lost, so ask for the server
+		report(d.Reconcile(msg.TaskRef{Task: s.server, Agent: s.agent})) // updates can get lost, so ask for the server
 	}
 	report(d.Reconcile()) // and for all other tasks
 }
 
 func (s *supervisor) StatusUpdate(d framework.Driver, u msg.TaskStatus) {
-	if u.Task == s.server && u.State.Terminal() {
-		s.server = ""
-		report(d.Revive()) // asks for offers now
-	} else if u.Task != s.server && !u.State.Terminal() {
+	if u.State == msg.TaskFailed || u.State == msg.TaskError {
+		log.Print(u.Task, " failed: ", u.Message)
+	}
+
+	gone := u.State.Terminal() || u.State == msg.TaskUnknown
+	switch {
+	case u.Task == s.server && gone:
+		backoff := time.Second << min(s.launches-1, 5) // 1 s, 2 s, … 32 s
+		d.(framework.HostDriver).After(backoff, func() {
+			if s.server == u.Task { // an update can come twice
+				s.server = ""
+				report(d.Revive()) // asks for offers now
+			}
+		})
+	case u.Task != s.server && !gone && u.State != msg.TaskUnreachable:
 		report(d.Kill(u.Task, u.Agent, msg.KillPolicy{})) // a lost server has come back
 	}
 }
 
-// A call of the driver fails only if it is invalid, or if the driver has stopped.
+// The driver only queues a call, so nil does not mean that it has succeeded.
 func report(err error) {
 	if err != nil {
 		log.Print(err)
@@ -65,12 +78,4 @@ func TestSupervisor(t *testing.T) {
 			return nil
 		}
 	}, offertest.WithSharedRole()) // others may reserve resources in its role
-}
-
-func TestAgentDies(t *testing.T) {
-	c := offertest.New(t, offertest.WithAgents(2, "cpus:4;mem:1024"))
-	c.Scheduler(info, &supervisor{})
-	c.KillAgent(c.Task("server-1").Agent)
-	c.Advance(2 * time.Minute) // takes no time
-	c.CheckTask("server-2", msg.TaskRunning)
 }

@@ -13,6 +13,7 @@ import (
 )
 
 // once launches one web server.
+// It ignores failures, unlike the supervisor of https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md.
 type once struct {
 	framework.NopScheduler
 	launched bool

@@ -21,7 +21,7 @@ type sloppy struct {
 }
 
 type sloppyDriver struct {
-	framework.Driver
+	framework.HostDriver
 	s *sloppy
 }
 
@@ -29,7 +29,7 @@ func (d sloppyDriver) Reconcile(tasks ...msg.TaskRef) error {
 	if b := d.s.bug; b == "reconciles once" || b == "names no task" && len(tasks) > 0 || b == "asks only for its server" && len(tasks) == 0 {
 		return nil
 	}
-	return d.Driver.Reconcile(tasks...)
+	return d.HostDriver.Reconcile(tasks...)
 }
 
 func (d sloppyDriver) Kill(id msg.TaskID, agent offer.AgentID, p msg.KillPolicy) error {
@@ -37,7 +37,7 @@ func (d sloppyDriver) Kill(id msg.TaskID, agent offer.AgentID, p msg.KillPolicy)
 		return nil
 	}
 	d.s.killed[id] = true
-	return d.Driver.Kill(id, agent, p)
+	return d.HostDriver.Kill(id, agent, p)
 }
 
 func (s *sloppy) Reregistered(d framework.Driver, _ msg.MasterInfo) {
@@ -47,11 +47,11 @@ func (s *sloppy) Reregistered(d framework.Driver, _ msg.MasterInfo) {
 }
 
 func (s *sloppy) ResourceOffers(d framework.Driver, offers []msg.Offer) {
-	s.supervisor.ResourceOffers(sloppyDriver{d, s}, offers)
+	s.supervisor.ResourceOffers(sloppyDriver{d.(framework.HostDriver), s}, offers)
 }
 
 func (s *sloppy) StatusUpdate(d framework.Driver, u msg.TaskStatus) {
-	s.supervisor.StatusUpdate(sloppyDriver{d, s}, u)
+	s.supervisor.StatusUpdate(sloppyDriver{d.(framework.HostDriver), s}, u)
 }
 
 // Bugs are also found if they only show when a fault hits one message.

@@ -8,10 +8,10 @@ import (
 	"github.com/proffer-go/proffer/transport/inproc"
 )
 
-// The scheduler of the example makes none of the common mistakes, whatever fails.
+// The scheduler of the example declines every offer, whatever fails.
 func TestExampleSchedulerUnderFaults(t *testing.T) {
 	exampletest.Check(t, func(c *offertest.Cluster) func() error {
 		c.Scheduler(exampletest.Info, watcher{c: inproc.NewCluster(1)})
-		return nil
-	})
+		return exampletest.HoldsNothing(c)
+	}, exampletest.FewRuns(t))
 }

@@ -32,9 +32,9 @@ type Client struct {
 
 	secret   string
 	in       io.Reader
-	terminal *os.File                   // in, if the command gets a terminal
-	used     atomic.Bool                // a command has started, so a part of the input may be gone
-	former   atomic.Pointer[term.State] // of the terminal; nil: it is not in raw mode
+	terminal *os.File    // in, if the command gets a terminal
+	used     atomic.Bool // a command has started, so a part of the input may be gone
+	raw      rawMode
 }
 
 // NewClient returns a client whose command reads in through a pipe.
@@ -55,7 +55,7 @@ func (c *Client) HasTerminal() bool { return c.terminal != nil }
 
 // Message prepares lines for the user's terminal. In raw mode, it does not return to the first column by itself.
 func (c *Client) Message(lines []byte) []byte {
-	if c.former.Load() == nil {
+	if !c.raw.isActive() {
 		return lines
 	}
 	return bytes.ReplaceAll(lines, []byte("\n"), []byte("\r\n"))
@@ -88,11 +88,9 @@ func (c *Client) Run(ctx context.Context, a Agent, t Task, over <-chan struct{},
 	c.used.Store(true)
 	if c.HasTerminal() {
 		defer beforeCrash(c.Restore)()
-		former, err := term.MakeRaw(int(c.terminal.Fd()))
-		if err != nil {
+		if err := c.raw.begin(c.terminal); err != nil {
 			return fmt.Errorf("your terminal: %w", err)
 		}
-		c.former.Store(former)
 		defer c.Restore()
 		go c.sendSizes(ctx, conn)
 	}
@@ -172,14 +170,10 @@ func (c *Client) size() size {
 	return size{uint16(rows), uint16(columns)}
 }
 
-// Restore ends the raw mode of the user's terminal. Call it if the program ends before Run has returned. c may be nil.
+// Restore ends the raw mode of the user's terminal, or prevents it. Call it if the program ends before Run has returned. c may be nil.
 func (c *Client) Restore() {
-	if c == nil {
-		return
-	}
-	if former := c.former.Load(); former != nil {
-		_ = term.Restore(int(c.terminal.Fd()), former) // an error: the terminal is gone
-		c.former.Store(nil)                            // only now, so that no other call returns too early
+	if c != nil {
+		c.raw.end()
 	}
 }
 

@@ -10,7 +10,8 @@ import (
 // A rollout must tell an election from a broken service. During one election all members fail their checks, and stopping a second one
 // could lose the quorum. But if a bad version makes them elect again and again, only a fix for several members at once can help.
 //
-// So a task has an outage from a failed check while no majority is ready, until its checks have passed for a while.
+// So a task has an outage from a failed check while no majority is ready, until its checks have passed for a while, or a majority has
+// been ready for as long.
 
 const (
 	electionTime = 20 * time.Second // that a failing health check may only mean an election
@@ -27,6 +28,11 @@ type outage struct {
 // noteOutages begins and ends the outages of tasks. Members that miss their checks in turn have none, because the service still serves.
 func (s *Scheduler) noteOutages() {
 	lacksQuorum := s.cfg.Clustered && !s.hasReadyMajority()
+	if lacksQuorum {
+		s.quorumSince = 0
+	} else {
+		s.quorumSince = cmp.Or(s.quorumSince, s.clock.now)
+	}
 
 	for _, r := range s.wanted() {
 		switch t := r.Task; {
@@ -35,12 +41,19 @@ func (s *Scheduler) noteOutages() {
 			t.outage = outage{isUnknown: s.cfg.Clustered}
 		case t.failsHealthCheck() && lacksQuorum:
 			t.outage = outage{began: cmp.Or(t.outage.began, t.since)}
+		case t.outage.began != 0 && s.hasLastingQuorum():
+			t.outage = outage{}
 		case t.failsHealthCheck():
 			t.outage.isUnknown = false
 		case t.isReady() && !s.isRecovering(t):
 			t.outage = outage{}
 		}
 	}
+}
+
+// hasLastingQuorum reports whether the elections are over, even if some members keep missing checks.
+func (s *Scheduler) hasLastingQuorum() bool {
+	return s.quorumSince != 0 && s.clock.reached(s.quorumSince.Add(recoveryTime))
 }
 
 func (s *Scheduler) hasReadyMajority() bool {

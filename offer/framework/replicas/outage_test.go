@@ -82,6 +82,26 @@ func TestBadVersionSparesMembersThatMissChecksInTurn(t *testing.T) {
 	}
 }
 
+// The members never pass their checks for long, but a majority has served ever since one brief election.
+func TestOldElectionIsNoOutage(t *testing.T) {
+	for _, count := range []int{3, 5} {
+		var p *program
+		hasLeader := true
+		p = startJudged(t, count, func(task *offertest.Task) bool {
+			return p == nil || hasLeader && task.Info.Command.Value == "v1" && p.second()%5 != indexOf(task.Info)
+		})
+
+		hasLeader = false
+		p.c.Advance(3 * time.Second)
+		hasLeader = true
+		p.c.Advance(3 * time.Minute)
+
+		p.deploy("bad")
+		p.c.Advance(3 * time.Minute)
+		require.Equal(t, count-1, p.running("v1"))
+	}
+}
+
 // A long outage has just ended when a bad version arrives. The election after the first stop must not count as a part of that outage.
 func TestElectionAfterAnOutageStopsNoSecondMember(t *testing.T) {
 	hasLeader := true

@@ -121,21 +121,27 @@ func TestFirstStartIgnoresVolumesOfOtherRoles(t *testing.T) {
 
 // The closed agent is never offered, so only the timeout ends the search.
 func TestSearchTimesOutBesideAnAgentThatKeepsRestarting(t *testing.T) {
-	c := offertest.New(t, site(v2, agentNames(4))...)
-	shaky := startOtherService(t, database(1), c)
+	const downtime = 5 * time.Second
 
-	c.AddAgent("closed", agentSize)
-	c.Advance(5 * time.Second)
-	require.NoError(t, c.Operate(msg.DeactivateAgent{Agent: agentID(c, "closed")}))
+	for uptime, limit := range map[time.Duration]time.Duration{20 * time.Second: 2 * time.Minute, 3 * time.Second: 5 * time.Minute} {
+		t.Run(fmt.Sprint("up for ", uptime), func(t *testing.T) {
+			c := offertest.New(t, site(v2, agentNames(4))...)
+			shaky := startOtherService(t, database(1), c)
 
-	var restart func()
-	restart = func() {
-		c.KillAgent(shaky)
-		c.After(5*time.Second, func() { c.RestartAgent(shaky) })
-		c.After(25*time.Second, restart)
+			c.AddAgent("closed", agentSize)
+			c.Advance(5 * time.Second)
+			require.NoError(t, c.Operate(msg.DeactivateAgent{Agent: agentID(c, "closed")}))
+
+			var restart func()
+			restart = func() {
+				c.KillAgent(shaky)
+				c.After(downtime, func() { c.RestartAgent(shaky) })
+				c.After(downtime+uptime, restart)
+			}
+			restart()
+
+			p := start(c, quorum(3))
+			p.await(t, limit, func() bool { return len(p.starts) > 0 })
+		})
 	}
-	restart()
-
-	p := start(c, quorum(3))
-	p.await(t, 2*time.Minute, func() bool { return len(p.starts) > 0 })
 }

@@ -118,21 +118,39 @@ func TestAdmitDoesNotVisitRolesWithOnlyALimit(t *testing.T) {
 	need, free := quantities(t, "cpus:1"), quantities(t, "cpus:99")
 	allocatedBytes := func(tenants int) uint64 {
 		tree := tenantQuotas(t, tenants, "", "cpus:4")
-
-		least := uint64(math.MaxUint64) // of several calls, because the runtime also allocates
-		for range 5 {
-			var before, after runtime.MemStats
-			runtime.ReadMemStats(&before)
-			err := tree.Admit("tenant-5", need, free, nil)
-			runtime.ReadMemStats(&after)
-
-			require.NoError(t, err)
-			least = min(least, after.TotalAlloc-before.TotalAlloc)
-		}
-		return least
+		return bytesOf(t, func() error { return tree.Admit("tenant-5", need, free, nil) })
 	}
 
 	require.Less(t, allocatedBytes(2_000), allocatedBytes(10)+1_000)
+}
+
+// The speed of Admit must not cost a second copy of the guarantees.
+func TestUpdateOfAGuaranteeCostsAsMuchAsOfALimit(t *testing.T) {
+	allocatedBytes := func(guarantee, limit string) uint64 {
+		tree := tenantQuotas(t, 2_000, guarantee, limit)
+		update := []quota.Config{config(t, "tenant-5", guarantee, limit)}
+		return bytesOf(t, func() error {
+			_, err := tree.Update(update, quota.Facts{Force: true})
+			return err
+		})
+	}
+
+	require.Less(t, allocatedBytes("cpus:2", ""), allocatedBytes("", "cpus:2")*5/4)
+}
+
+// bytesOf returns the least that one of several calls has allocated, because the runtime also allocates.
+func bytesOf(t *testing.T, call func() error) uint64 {
+	least := uint64(math.MaxUint64)
+	for range 5 {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		err := call()
+		runtime.ReadMemStats(&after)
+
+		require.NoError(t, err)
+		least = min(least, after.TotalAlloc-before.TotalAlloc)
+	}
+	return least
 }
 
 // There are enough roles for several chunks. Each old tree is checked at the end, because later updates must not change it.

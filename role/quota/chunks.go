@@ -17,7 +17,15 @@ type entry struct {
 
 // chunks are entries in pieces, sorted by role. After an update the old and the new tree share the unchanged pieces. The names alone
 // decide where a piece begins, so equal entries always make equal chunks.
-type chunks [][]entry
+type chunks []piece
+
+// A piece is a run of entries.
+type piece struct {
+	entries    []entry
+	guaranteed int // how many of them have a guarantee
+}
+
+func (p piece) first() role.Name { return p.entries[0].c.Role }
 
 // begins reports whether role n begins a piece. About one of 64 roles does.
 func begins(n role.Name) bool {
@@ -28,20 +36,21 @@ func begins(n role.Name) bool {
 	return (h^h>>15)&63 == 0
 }
 
-// len returns the number of entries.
-func (cs chunks) len() (n int) {
-	for _, piece := range cs {
-		n += len(piece)
+// count returns the number of entries, and of those with a guarantee.
+func (cs chunks) count() (all, guaranteed int) {
+	for _, p := range cs {
+		all += len(p.entries)
+		guaranteed += p.guaranteed
 	}
-	return n
+	return all, guaranteed
 }
 
 // all yields the quota of each entry, sorted by role.
 func (cs chunks) all() iter.Seq[Config] {
 	return func(yield func(Config) bool) {
-		for _, piece := range cs {
-			for i := range piece {
-				if !yield(piece[i].c) {
+		for _, p := range cs {
+			for i := range p.entries {
+				if !yield(p.entries[i].c) {
 					return
 				}
 			}
@@ -49,19 +58,38 @@ func (cs chunks) all() iter.Seq[Config] {
 	}
 }
 
+// guaranteed is like all, but yields only the quotas with a guarantee. It skips the pieces that have none.
+func (cs chunks) guaranteed() iter.Seq[Config] {
+	return func(yield func(Config) bool) {
+		for _, p := range cs {
+			for i, left := 0, p.guaranteed; left > 0; i++ {
+				c := &p.entries[i].c
+				if c.Guarantees.IsEmpty() {
+					continue
+				}
+
+				if !yield(*c) {
+					return
+				}
+				left--
+			}
+		}
+	}
+}
+
 func (cs chunks) find(n role.Name) (entry, bool) {
-	i, exact := slices.BinarySearchFunc(cs, n, func(c []entry, n role.Name) int { return compareNames(c[0].c.Role, n) })
+	i, exact := slices.BinarySearchFunc(cs, n, func(p piece, n role.Name) int { return compareNames(p.first(), n) })
 	if !exact {
 		i--
 	}
 	if i < 0 {
 		return entry{}, false
 	}
-	j, ok := slices.BinarySearchFunc(cs[i], n, func(e entry, n role.Name) int { return compareNames(e.c.Role, n) })
+	j, ok := slices.BinarySearchFunc(cs[i].entries, n, func(e entry, n role.Name) int { return compareNames(e.c.Role, n) })
 	if !ok {
 		return entry{}, false
 	}
-	return cs[i][j], true
+	return cs[i].entries[j], true
 }
 
 // change is the change of one role's entry by an update.
@@ -103,17 +131,6 @@ func (cs chunks) changes(list []Config) []change {
 	return out
 }
 
-// withoutLimits returns a copy of changes that sets only their guarantees.
-func withoutLimits(changes []change) []change {
-	changes = slices.Clone(changes)
-	for i, x := range changes {
-		if x.config != nil {
-			changes[i].config = &Config{Role: x.role, Guarantees: x.config.Guarantees}
-		}
-	}
-	return changes
-}
-
 // with applies changes. fits is true if every changed role is guaranteed at least as much as its children together.
 func (cs chunks) with(changes []change) (next chunks, fits bool) {
 	w := writer{out: make(chunks, 0, len(cs)+1)}
@@ -125,18 +142,20 @@ func (cs chunks) with(changes []change) (next chunks, fits bool) {
 		}
 	}
 	for i := range max(len(cs), 1) {
-		var old []entry
+		var p piece
 		if i < len(cs) {
-			old = cs[i]
+			p = cs[i]
 		}
 		n := len(changes)
 		if i+1 < len(cs) {
-			n, _ = slices.BinarySearchFunc(changes, cs[i+1][0].c.Role, func(x change, n role.Name) int { return compareNames(x.role, n) })
+			n, _ = slices.BinarySearchFunc(changes, cs[i+1].first(), func(x change, n role.Name) int { return compareNames(x.role, n) })
 		}
 		if n == 0 {
-			w.share(old)
+			w.share(p)
 			continue
 		}
+
+		old := p.entries
 		for _, x := range changes[:n] {
 			for len(old) > 0 && old[0].c.Role < x.role {
 				w.add(old[0])
@@ -166,27 +185,32 @@ type writer struct {
 }
 
 func (w *writer) add(e entry) {
-	k := len(w.out) - 1
-	switch {
-	case k < 0 || begins(e.c.Role):
-		w.out, w.own = append(w.out, []entry{e}), true
-	case w.own:
-		w.out[k] = append(w.out[k], e)
-	default:
-		w.out[k], w.own = append(slices.Clip(w.out[k]), e), true
+	if len(w.out) == 0 || begins(e.c.Role) {
+		w.out = append(w.out, piece{})
+	}
+
+	last := &w.out[len(w.out)-1]
+	if !w.own {
+		last.entries = slices.Clip(last.entries) // so append copies them
+		w.own = true
+	}
+
+	last.entries = append(last.entries, e)
+	if !e.c.Guarantees.IsEmpty() {
+		last.guaranteed++
 	}
 }
 
 // share adds a whole piece without a copy.
-func (w *writer) share(piece []entry) {
-	if len(piece) == 0 {
+func (w *writer) share(p piece) {
+	if len(p.entries) == 0 {
 		return
 	}
-	if len(w.out) == 0 || begins(piece[0].c.Role) {
-		w.out, w.own = append(w.out, piece), false
+	if len(w.out) == 0 || begins(p.first()) {
+		w.out, w.own = append(w.out, p), false
 		return
 	}
-	for _, e := range piece {
+	for _, e := range p.entries {
 		w.add(e)
 	}
 }

@@ -83,6 +83,8 @@ func (w *world) start() {
 	verdict := w.tree().Admit(team, taken.Unreserved().ScalarQuantities(), w.free(), w.consumed)
 
 	started, err := w.s.start(team, machine, need)
+	require.Equal(w.t, err == nil, started != nil, "a task comes only without an error")
+
 	switch {
 	case !isUp || !fits || team == tooDeep:
 		require.Error(w.t, err)

@@ -53,7 +53,10 @@ func (s *scheduler) start(team role.Name, machine string, need resource.Quantiti
 	}
 
 	t := &task{Team: team, Machine: machine, Taken: taken}
-	return t, s.book(t)
+	if err := s.book(t); err != nil {
+		return nil, err
+	}
+	return t, nil
 }
 
 func (s *scheduler) book(t *task) error {

@@ -11,10 +11,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
 )
 
 // This file compares what roles hold over time with a model of weighted shares. The model uses no code of the queue.
@@ -201,4 +203,46 @@ func TestPropertyMixedRolesGetWhatTheyAreDue(t *testing.T) {
 		}
 		require.Greater(t, used, 0.85*usable, "seed %d: %+v", seed, l)
 	})
+}
+
+// Three teams run jobs for a whole machine, and each has a fair share of 13.9 of 500 cpus. Beside many small jobs they get less.
+// docs/queue/README.md recommends a guarantee.
+func TestAGuaranteeHelpsJobsForAWholeMachine(t *testing.T) {
+	long.Only(t, "plays 125 machines")
+	teams := []role.Name{"lab/ann", "lab/bob", "lab/cy"}
+
+	leastCPUs := func(quotas ...quota.Config) float64 {
+		const step, steps = 3 * time.Second, 4000 // with longer steps, so many jobs end together that whole machines come free
+		f := newFloor(t, queue.Config{Quota: quotas}, slices.Repeat([]string{"cpus:4"}, 125)...)
+		random := rand.New(rand.NewPCG(1, 60))
+		refill := func(name role.Name, cpus int, mean time.Duration) {
+			for f.waiting[name]*cpus < 70 {
+				f.add(1, name, cpus, mean/2+time.Duration(random.Int64N(int64(mean))))
+			}
+		}
+
+		held := make([]float64, len(teams))
+		for range steps {
+			for i := range 8 {
+				refill(role.Name(fmt.Sprint("small", i)), 1, 20*time.Minute)
+			}
+			f.pass(step)
+
+			refill("lab/di", 2, 3*time.Minute)
+			for i, name := range teams {
+				refill(name, 4, 10*time.Minute)
+				held[i] += float64(f.cpus(name)) / steps
+			}
+		}
+		return slices.Min(held)
+	}
+
+	quotas := []quota.Config{quotaOf("lab", "cpus:36", "")}
+	for _, name := range teams {
+		quotas = append(quotas, quotaOf(string(name), "cpus:12", ""))
+	}
+
+	without, with := leastCPUs(), leastCPUs(quotas...)
+	t.Logf("%.1f cpus without a guarantee, and %.1f with it", without, with)
+	require.Greater(t, with, 11.5)
 }

@@ -128,6 +128,33 @@ func TestAWideJobIsNotDeferredOnAnIdleMachine(t *testing.T) {
 	}
 }
 
+// Bob works in bursts, and on average wants half of the machine. In each lull he keeps one job running, so Ann's job does not fit.
+func TestAShortLullDoesNotCancelTheDebtForARun(t *testing.T) {
+	f := newFloor(t, queue.Config{}, "cpus:16")
+	f.add(1, "ann", 16, time.Hour)
+	f.settle()
+	f.add(1, "ann", 16, time.Hour)
+	f.add(1, "bob", 1, 10*time.Minute)
+	f.add(14, "bob", 1, time.Minute)
+	f.pass(time.Hour)
+
+	burst := func() int {
+		f.pass(time.Minute)
+		f.pass(time.Minute)
+		f.add(14, "bob", 1, time.Minute)
+		f.settle()
+		return f.cpus("bob")
+	}
+	require.Equal(t, 15, burst())
+	require.Equal(t, 15, burst())
+
+	for range 20 {
+		f.add(1, "bob", 1, 2*time.Minute)
+		f.pass(time.Minute)
+	}
+	require.Equal(t, 16, f.cpus("ann"), "Bob has now been a light tenant for long")
+}
+
 // Among a thousand roles, a run costs no more than among a hundred.
 func TestTheDebtForARunIsBoundedInACrowd(t *testing.T) {
 	const indebted = "such a job of its role has recently kept other roles waiting"

@@ -433,3 +433,39 @@ func TestLeakedReservationsAreFound(t *testing.T) {
 	require.Contains(t, firstLine(leak.check(true, fewRuns)), "no task uses cpus")
 	require.Empty(t, leak.check(false, fewRuns))
 }
+
+// A master makes no offer below a minimum, so a scheduler need not check for that.
+func TestSmallOffersKeepMinimums(t *testing.T) {
+	least := resource.MustParse("cpus:0.5;mem:200").Quantities()
+	strictWithMinimum := offer.StrictDRF()
+	strictWithMinimum.MinAllocatable = []resource.Quantities{least}
+
+	for name, c := range map[string]struct {
+		rules offer.Rules
+		adapt func(*fleet)
+	}{
+		"of the rules": {strictWithMinimum, func(*fleet) {}},
+		"by default":   {offer.Rules{}, func(f *fleet) { f.needs = resource.MustParse("cpus:0.01;mem:32") }},
+		"of the framework": {offer.StrictDRF(), func(f *fleet) {
+			f.info.MinAllocatable = map[role.Name][]resource.Quantities{"web": {least}}
+		}},
+		"of a constraint": {offer.StrictDRF(), func(f *fleet) { f.info.Constraints = offer.Constraints{"web": {{AtLeast: least}}} }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			shrunkOffers := 0
+			start := fleetOf(func(f *fleet) {
+				c.adapt(f)
+				f.offered = func(o msg.Offer) {
+					if o.Resources.Quantity("mem") == resource.Whole(200) {
+						shrunkOffers++
+					}
+					f.launchIf(true, o, f.needs)
+				}
+			})
+
+			faults := offertest.WithFaults("0s small-offers mem:31 for 1m\n0s small-offers mem:200 for 2m")
+			require.Empty(t, check(start, faults, offertest.WithRules(c.rules)))
+			require.Positive(t, shrunkOffers)
+		})
+	}
+}

@@ -100,6 +100,21 @@ func (list shortages) shrink(o msg.Offer) (shown msg.Offer, until offer.Time) {
 	return o, until
 }
 
+// mayOffer reports whether a master could offer only this part of an offer to the framework. Schedulers may rely on the minimum sizes.
+func (r *trial) mayOffer(info msg.FrameworkInfo, whole msg.Offer, part resource.Resources) bool {
+	isBroken := func(group offer.ConstraintGroup) bool {
+		return whole.Resources.ContainsQuantities(group.AtLeast) && !part.ContainsQuantities(group.AtLeast)
+	}
+	if part.IsEmpty() || slices.ContainsFunc(info.Constraints[whole.Role], isBroken) {
+		return false
+	}
+
+	if own, ok := info.MinAllocatable[whole.Role]; ok {
+		return len(own) == 0 || slices.ContainsFunc(own, part.ContainsQuantities)
+	}
+	return meetsMinimum(&r.rules, part, whole.Resources)
+}
+
 // shortages plans the shortages for the scheduler of a run without faults. A wrong test for a fit shows at its boundary value, so first
 // come offers that are slightly too small for a launch. Then offers lack each resource.
 func (o outcome) shortages() inproc.Schedule {

@@ -33,10 +33,10 @@ func (a *assertions) haveEnded(returned bool) bool {
 
 func (a *assertions) areReported() bool { return a.report != "" }
 
-// endTest prints the report, if there is one. It ends the test, because a later search could not notice its assertions.
-func (a *assertions) endTest() {
+// printReport prints the report, if there is one. It does not end the test, which may expect the failure, or run on another goroutine.
+func (a *assertions) printReport() {
 	if a.areReported() {
 		a.t.Helper()
-		a.t.Fatalf("%s", a.report)
+		a.t.Errorf("%s", a.report)
 	}
 }

@@ -105,3 +105,20 @@ func TestThreeMethodsAreEnough(t *testing.T) {
 	})
 	require.Zero(t, *test.errors)
 }
+
+// A test may expect its assertion to fail, or may wait for a check on another goroutine.
+func TestACheckReturnsAfterAnAssertion(t *testing.T) {
+	for name, check := range map[string]func(*recorder){
+		"scheduler": func(r *recorder) {
+			offertest.CheckScheduler(r, fleetOf(func(f *fleet) { f.updated = func(msg.TaskStatus) { r.Errorf("my assertion") } }))
+		},
+		"policy": func(r *recorder) { offertest.CheckPolicy(r, each(func(*offer.Cycle) { r.Errorf("my assertion") })) },
+	} {
+		returned := false
+		recordCheck(t, "1", func(r *recorder) {
+			check(r)
+			returned = true
+		})
+		require.True(t, returned, name)
+	}
+}

@@ -156,7 +156,8 @@ func (a *answer) addOffer(o knownOffer) {
 	a.shrunk = a.shrunk || o.shrunkUntil != 0
 
 	if first := a.offers[0]; first.Agent != o.shown.Agent {
-		a.k.fail(MisusedOffer, "launches on offers %s and %s together, but they are of different agents", first.ID, o.shown.ID)
+		a.k.fail(MisusedOffer, "launches on offers %s and %s together, but they are of different agents; combine only offers of the same agent",
+			first.ID, o.shown.ID)
 	}
 }
 

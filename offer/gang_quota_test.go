@@ -58,6 +58,24 @@ func TestAGangUsesTheReservationsThatItsQuotaRequires(t *testing.T) {
 	}
 }
 
+// The first try on reservations fails. A later one must also find the agent that has come since.
+func TestAGangUsesAReservationThatComesLater(t *testing.T) {
+	s := underV2(t)
+	s.quota("ml", "", "cpus:16")
+	s.agent("A0", "cpus(ml):1;mem:1024")
+	for i := range 8 {
+		s.agent(offer.AgentID(fmt.Sprint("A", i+1)), unreservedTotal)
+	}
+
+	s.framework("G", "ml")
+	s.shapes("G", "ml", gangOf(2, "cpus:8;mem:1024"))
+	require.Empty(t, s.play(time.Second))
+
+	s.agent("A9", reservedTotal)
+	s.quota("ml", "", "cpus:17")
+	require.Len(t, s.play(time.Second), 2)
+}
+
 func TestAGangPrefersOtherAgentsToItsReservationWithinQuota(t *testing.T) {
 	s := underV2(t)
 	s.quota("ml", "", "cpus:24")

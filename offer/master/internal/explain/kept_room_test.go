@@ -141,3 +141,42 @@ func TestAJobForAWholeAgentIsToldOfServicesThatKeepEnding(t *testing.T) {
 	s.wait()
 	require.Contains(t, s.why("ann", 8), "on a0: a service of another scheduler has ended on this agent, and its room waits up to 20 seconds")
 }
+
+// Room stays kept for a while after its framework has disconnected. The reader may not be allowed to see that framework or its role.
+func TestRoomOfADisconnectedFrameworkRevealsNoRole(t *testing.T) {
+	s := newKeptSite(t, "long", "secret", "small")
+	s.addAgent(8, map[role.Name]int{"long": 8})
+	s.ask("secret", 1, 4)
+	s.wait()
+	s.end("long", "a0", 2)
+	s.wait()
+	s.ask("small", 1, 1)
+	s.wait()
+
+	require.NoError(t, s.SetFrameworkActive(s.now, "secret", false))
+	s.wait()
+
+	reason := s.why("small", 1)
+	require.NotContains(t, reason, "secret")
+	require.Contains(t, reason, "a0 has room, but it is kept for another task for the moment")
+}
+
+// Room beside guarantees is kept for the first job, and an agent for the second one. The agent must not be reported for the first.
+func TestAKeptAgentIsReportedWithItsOwnJob(t *testing.T) {
+	s := newKeptSite(t, "small", "large")
+	guarantee, err := quota.Parse("web", "cpus:1", "")
+	require.NoError(t, err)
+	require.NoError(t, s.SetQuota(0, []quota.Config{guarantee}, true))
+	require.NoError(t, s.SetWeights(0, []role.Weight{{Role: "large", Weight: 100}}))
+
+	s.addAgent(8, map[role.Name]int{"small": 8})
+	s.addAgent(4, map[role.Name]int{"small": 2})
+	s.addAgent(2, nil)
+
+	first := offer.Shape{Unit: withCPUs(8).Quantities(), Count: 1}
+	second := offer.Shape{Unit: withCPUs(4).Quantities(), Count: 1, Hosts: []offer.AgentID{"a1"}}
+	require.NoError(t, s.SetHint(0, "large", "large", &offer.Hint{Shapes: []offer.Shape{first, second}}))
+	s.wait()
+
+	require.Contains(t, s.why("large", 8), "Room is kept on a1 for another task of its user, of cpus:4")
+}

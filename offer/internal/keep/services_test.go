@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/role"
 )
 
 // BenchmarkManyCrashes ends one service on each agent, and launches all on other agents. The time for each must not grow with their number.
@@ -78,4 +79,73 @@ func TestSmallLaunchesAddUpToEndARest(t *testing.T) {
 		s.ok(err)
 	}
 	require.False(t, s.keeper.AwaitsService(0))
+}
+
+// A service of one CPU crashes on an agent of eight, which is kept for a job. It restarts there only if that cannot delay the job.
+func TestAServiceRestartsInKeptRoomOnlyIfThatCannotDelayTheJob(t *testing.T) {
+	job := func(cpus, members int) offer.Shape {
+		return offer.Shape{Unit: parse("cpus:%d", cpus).Quantities(), Count: members, Members: members}
+	}
+	withPort := func(port uint16) offer.Shape {
+		return offer.Shape{Unit: parse("cpus:7;ports:[%d-%[1]d]", port).Quantities(), Count: 1, Ports: []uint16{port}}
+	}
+
+	for _, c := range []struct {
+		name     string
+		job      offer.Shape
+		tasks    []int // the CPUs of the other tasks
+		restarts bool
+	}{
+		{"all tasks must end", job(7, 1), []int{2, 2}, true},
+		{"a task could stay in place of the service", job(7, 1), []int{2, 1}, false},
+		{"either task could stay", job(6, 1), []int{2, 2}, false},
+		{"a task can stay beside the service", job(6, 1), []int{3, 1}, true},
+		{"both members fit beside the service", job(3, 2), []int{6}, true},
+		{"only one member fits beside the service", job(4, 2), []int{5}, false},
+		{"the job needs another port", withPort(81), []int{2}, true},
+		{"the job needs the port of the service", withPort(80), []int{2}, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			require.Equal(t, c.restarts, restartsInKeptRoom(t, c.job, c.tasks))
+		})
+	}
+}
+
+func restartsInKeptRoom(t *testing.T, job offer.Shape, tasks []int) bool {
+	s, agent, service := newSite(t, v2()), agentID(0), parse("cpus:1;ports:[80-80]")
+	for _, name := range []role.Name{"web", "analytics", "physics"} {
+		s.ok(s.AddFramework(0, offer.FrameworkSpec{ID: offer.FrameworkID(name), Roles: []role.Name{name}}))
+		s.ok(s.SetHint(0, offer.FrameworkID(name), name, &offer.Hint{Unit: service.Quantities()}))
+	}
+	s.ok(s.SetWeights(0, []role.Weight{{Role: "physics", Weight: 100}})) // so the job need not wait for a turn
+
+	used := []offer.Use{{Framework: "web", Role: "web", Resources: service}}
+	for _, cpus := range tasks {
+		used = append(used, offer.Use{Framework: "analytics", Role: "analytics", Resources: parse("cpus:%d", cpus)})
+	}
+	s.ok(s.AddAgent(0, offer.AgentSpec{ID: agent, Total: parse("cpus:8;mem:1024;ports:[80-81]"), Used: used}))
+	for _, u := range used {
+		s.ok(s.DescribeTask(0, offer.Task{Allocation: offer.Allocation{Framework: u.Framework, Role: u.Role, Agent: agent}, Resources: u.Resources}))
+	}
+
+	var now offer.Time
+	poll := func() []offer.Offer {
+		var out offer.Batch
+		now = now.Add(2 * time.Second)
+		s.Poll(now, &out)
+		return out.Offers
+	}
+
+	web := offer.Hint{Unit: service.Quantities(), Services: []offer.Service{{Agent: agent, Holds: service.Quantities()}}}
+	s.ok(s.SetHint(now, "web", "web", &web))
+	s.ok(s.SetHint(now, "physics", "physics", &offer.Hint{Shapes: []offer.Shape{job}}))
+	require.Empty(t, poll())
+
+	s.ok(s.ReleaseTask(now, offer.Task{Allocation: offer.Allocation{Framework: "web", Role: "web", Agent: agent}, Resources: service}))
+	s.ok(s.SetHint(now, "web", "web", &offer.Hint{Unit: web.Unit}))
+	require.Empty(t, poll())
+	require.True(t, s.keeper.HasClaim(0))
+
+	s.ok(s.SetHint(now, "web", "web", &offer.Hint{Unit: web.Unit, Count: 1}))
+	return len(poll()) > 0
 }

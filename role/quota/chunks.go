@@ -58,7 +58,7 @@ func (cs chunks) all() iter.Seq[Config] {
 	}
 }
 
-// guaranteed is like all, but yields only the quotas with a guarantee. It skips the pieces that have none.
+// guaranteed is like all, but yields only the quotas with a guarantee. It skips pieces without a guarantee.
 func (cs chunks) guaranteed() iter.Seq[Config] {
 	return func(yield func(Config) bool) {
 		for _, p := range cs {

@@ -16,7 +16,7 @@ type rawMode struct {
 	ended   bool
 }
 
-// begin fails after end, because nobody would restore the terminal.
+// begin fails after end, because no later call would restore the terminal.
 func (r *rawMode) begin(terminal *os.File) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -94,3 +94,32 @@ func addUnheardEnds(plan *simulate.Plan, leavesAt time.Duration, random *rand.Ra
 	ways := []simulate.Task{simulate.StopAgent, simulate.Gone, simulate.DrainGone}
 	plan.Work = append(plan.Work, simulate.Work{At: leavesAt, Do: ways[random.IntN(len(ways))], Who: string(agent), Number: 1, For: 20 * time.Second})
 }
+
+// An unreachable agent returns without a task, which its scheduler learns only by asking. So it is owed nothing when the agent is then
+// marked gone.
+//
+// docs/failures.md §5
+func TestTaskThatAReturningAgentLacksIsOwedNoUpdate(t *testing.T) {
+	// The drain crashes the agent. Right after its own pause, the master keeps tasks without checkpoints in the books.
+	faults, err := inproc.ParseSchedule("1m52s clock master-1 by 1m5s\n1m54s record-unsure agent-1 for 20s")
+	require.NoError(t, err)
+
+	plan := simulate.Plan{
+		Seed:   1,
+		Agents: []simulate.Agent{{Node: "agent-1", Resources: "cpus:8;mem:1024"}},
+		Frameworks: []simulate.Framework{{
+			Name: "f", Roles: []role.Name{"web"}, Failover: time.Hour, PartitionAware: true,
+		}},
+		Work: []simulate.Work{
+			{At: 5 * time.Second, Do: simulate.Launch, Who: "f", Number: 1, Size: "cpus:1;mem:32"},
+			{At: 2 * time.Minute, Do: simulate.DrainGone, Who: "agent-1", Number: 2, For: 91 * time.Second},
+		},
+		Faults:   faults,
+		Duration: 6 * time.Minute,
+		Quiet:    4 * time.Minute,
+	}
+
+	report := plan.Run(t.Context(), simulate.Options{})
+	require.Nil(t, report.Violation)
+	require.Equal(t, 1, report.Launched)
+}

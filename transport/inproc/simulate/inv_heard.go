@@ -26,6 +26,7 @@ type audience struct {
 	tasks      map[taskKey]awaitedEnd
 
 	dropped    map[taskKey]bool
+	unlisted   map[taskKey]bool // unreachable tasks whose agent is back without them; their schedulers must ask (docs/failures.md §5)
 	goneAgents []offer.AgentID
 }
 
@@ -55,7 +56,12 @@ func (h *heard) observe(o host.Observation) error {
 
 func (h *heard) audienceOf(n msg.Node) *audience {
 	if h.masters[n] == nil {
-		h.masters[n] = &audience{frameworks: map[msg.Link]offer.FrameworkID{}, tasks: map[taskKey]awaitedEnd{}, dropped: map[taskKey]bool{}}
+		h.masters[n] = &audience{
+			frameworks: map[msg.Link]offer.FrameworkID{},
+			tasks:      map[taskKey]awaitedEnd{},
+			dropped:    map[taskKey]bool{},
+			unlisted:   map[taskKey]bool{},
+		}
 	}
 	return h.masters[n]
 }
@@ -102,9 +108,16 @@ func (a *audience) noteEvent(event master.Event) {
 		}
 	case master.FrameworkRemoved:
 		a.disconnect(e.Framework)
+	case master.AgentAdded:
+		for key, end := range a.tasks { // any order: it fills a set
+			if end.agent == e.Agent.Info.ID && end.isUnreachable {
+				a.unlisted[key] = true
+			}
+		}
 	case master.TaskAdded:
 		key := taskKey{e.Task.Framework, e.Task.ID}
 		delete(a.dropped, key) // its agent is back
+		delete(a.unlisted, key)
 		if !e.Task.State.Terminal() && a.isConnected(key.framework) {
 			a.tasks[key] = awaitedEnd{agent: e.Task.Agent}
 		}
@@ -131,6 +144,11 @@ func (h *heard) stepped() error {
 }
 
 func (a *audience) endStep() error {
+	for key := range a.unlisted { // any order: it only deletes
+		delete(a.tasks, key)
+	}
+	clear(a.unlisted)
+
 	for _, key := range slices.SortedFunc(maps.Keys(a.dropped), taskKey.compare) {
 		end, isAwaited := a.tasks[key]
 		isTold := end.isUnreachable && !slices.Contains(a.goneAgents, end.agent)

@@ -2,6 +2,7 @@ package keep_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -109,6 +110,52 @@ func TestAServiceRestartsInKeptRoomOnlyIfThatCannotDelayTheJob(t *testing.T) {
 			require.Equal(t, c.restarts, restartsInKeptRoom(t, c.job, c.tasks))
 		})
 	}
+}
+
+// Whichever of the other tasks end first, the job must fit beside the restarted service as soon as it would fit without it.
+func TestNoRestartInKeptRoomDelaysARandomJob(t *testing.T) {
+	const agentCPUs, serviceCPUs = 8, 1
+	random := rand.New(rand.NewPCG(1, 0))
+
+	restarts := 0
+	for range 300 {
+		var tasks []int
+		free := agentCPUs - serviceCPUs
+		for free > 1 && (len(tasks) == 0 || random.IntN(3) > 0) { // on a full agent, no room is kept yet
+			cpus := 1 + random.IntN(free-1)
+			tasks = append(tasks, cpus)
+			free -= cpus
+		}
+
+		members := 1 + random.IntN(2)
+		cpus := 1 + random.IntN((agentCPUs-serviceCPUs)/members)
+		needs := members * cpus
+		if needs <= free+serviceCPUs {
+			continue // it does not wait for the other tasks
+		}
+
+		job := offer.Shape{Unit: parse("cpus:%d", cpus).Quantities(), Count: members, Members: members}
+		if !restartsInKeptRoom(t, job, tasks) {
+			continue
+		}
+
+		restarts++
+		for _, stillUsed := range subsetSums(tasks) {
+			room := agentCPUs - stillUsed
+			require.Equal(t, needs <= room, needs <= room-serviceCPUs, "%d × %d CPUs, while %d of %v are in use", members, cpus, stillUsed, tasks)
+		}
+	}
+	require.Positive(t, restarts)
+}
+
+func subsetSums(numbers []int) []int {
+	sums := []int{0}
+	for _, n := range numbers {
+		for _, sum := range sums {
+			sums = append(sums, sum+n)
+		}
+	}
+	return sums
 }
 
 func restartsInKeptRoom(t *testing.T, job offer.Shape, tasks []int) bool {

@@ -207,7 +207,8 @@ func (w *writer) share(p piece) {
 		return
 	}
 	if len(w.out) == 0 || begins(p.first()) {
-		w.out, w.own = append(w.out, p), false
+		w.out = append(w.out, p)
+		w.own = false
 		return
 	}
 	for _, e := range p.entries {

@@ -32,6 +32,8 @@ const small = "cpus:4;mem:1024;disk:100"
 
 // started stops a daemon at the end of the test.
 func started(t *testing.T) func(*daemon.Daemon, error) *daemon.Daemon {
+	t.TempDir() // its first call registers the removal of all folders, which must follow the daemon's end
+
 	return func(d *daemon.Daemon, err error) *daemon.Daemon {
 		t.Helper()
 		require.NoError(t, err)

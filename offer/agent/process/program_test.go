@@ -21,9 +21,9 @@ import (
 // program starts an executor that is a program, and waits until it has written the file ready.
 func program(t *testing.T, line string) (l *process.Launcher, dir string, exit chan host.Exit) {
 	t.Helper()
+	dir, exit = t.TempDir(), make(chan host.Exit, 1)
 	l = process.New(inproc.NewLive(inproc.Config{}), process.Options{ExecutorEnv: func(agent.Start) []msg.EnvVar { return nil }})
 	t.Cleanup(func() { l.Close() })
-	dir, exit = t.TempDir(), make(chan host.Exit, 1)
 	s := agent.Start{Container: "c", Directory: dir, Executor: msg.ExecutorInfo{ID: "e", Command: &msg.CommandInfo{Value: line, Shell: true}}}
 	require.NoError(t, l.Start(s, func(e host.Exit) { exit <- e }))
 	require.Eventually(t, func() bool {

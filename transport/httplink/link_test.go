@@ -142,6 +142,8 @@ func TestCloseLosesNothing(t *testing.T) {
 		require.NoError(t, p.Send(msg.Envelope{Link: l, Body: msg.Heartbeat{}}))
 		closed := make(chan struct{})
 		go func() { p.Close(); close(closed) }()
+		synctest.Wait() // until Close has stopped the calls of the inbox, which has no room for all that follows
+
 		want := frame(`{"v":1,"type":"Heartbeat"}`) + "\xff\xff\xff\xff"
 		got := make([]byte, len(want))
 		_, err := io.ReadFull(peer, got)

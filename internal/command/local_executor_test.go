@@ -64,7 +64,7 @@ func TestLocalServesExecutors(t *testing.T) {
 	if python, err := exec.LookPath("python3"); err == nil {
 		script, err := filepath.Abs("../../transport/mesosv1/testdata/executor.py")
 		require.NoError(t, err)
-		commands["python"] = msg.CommandInfo{Value: python, Arguments: []string{python, script}} // Python finds its library by the first
+		commands["python"] = msg.CommandInfo{Value: python, Arguments: []string{python, script}} // Python finds its library by argv[0]
 	}
 	credentials := filepath.Join(t.TempDir(), "credentials")
 	require.NoError(t, os.WriteFile(credentials, []byte("ops s3cret"), 0o600))

@@ -24,7 +24,7 @@ func TestPythonExecutor(t *testing.T) {
 	}
 	script, err := filepath.Abs("testdata/executor.py")
 	require.NoError(t, err)
-	runTwoTasks(t, msg.CommandInfo{Value: python, Arguments: []string{python, script}}) // Python finds its library by the first
+	runTwoTasks(t, msg.CommandInfo{Value: python, Arguments: []string{python, script}}) // Python finds its library by argv[0]
 }
 
 // runTwoTasks runs two tasks on one executor. Each runs until it is told its name, and answers with its data.

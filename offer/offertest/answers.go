@@ -144,7 +144,7 @@ func (k *conduct) judgeValidity(id msg.OfferID) {
 	switch o := k.known[id]; {
 	case o.state == offerAnswered:
 		k.fail(MisusedOffer, "launches on offer %s, which it has answered before; an offer has one answer, so put all its tasks into that", id)
-	case k.r.paced: // the cluster's clock leaps while such a scheduler thinks
+	case k.r.cfg.timing == realTime: // the cluster's clock leaps while such a scheduler thinks
 	case o.state == offerRescinded && k.now().Sub(o.rescinded) > rescindGrace:
 		k.fail(MisusedOffer, "launches on offer %s long after it was rescinded; forget an offer in OfferRescinded", id)
 	}

@@ -143,8 +143,14 @@ func (e *events) brief(text string) string {
 }
 
 // note records an action of the test.
+// Each fault begins with it, so it also waits for the cluster's turn. Within callCluster, use noteAtOnce.
 func (c *Cluster) note(what string) {
-	c.events.put(event{at: c.Now(), node: "test", what: plain(what)})
+	c.turns.yield()
+	c.noteAtOnce(what)
+}
+
+func (c *Cluster) noteAtOnce(what string) {
+	c.events.put(event{at: c.engine.now(), node: "test", what: plain(what)})
 }
 
 // nameMaster makes the ids of a new master readable: they are shown as M1-S0, M1-O1, M1-0000.

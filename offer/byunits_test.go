@@ -12,7 +12,7 @@ import (
 
 // Weights 1:3 on three agents of 4 cpus give 3 and 9 cpus; whole agents would give 4 and 8.
 func TestByUnitsGivesExactShares(t *testing.T) {
-	rules := offer.DefaultRules(offer.V1)
+	rules := offer.DefaultRules(offer.V2)
 	rules.Coalesce = 0
 	a, err := offer.New(offer.Config{Rules: rules, Policy: offer.ByUnits()})
 	require.NoError(t, err)
@@ -43,7 +43,7 @@ type idlePolicy struct{}
 func (idlePolicy) Plan(*offer.Cycle) {}
 
 func TestAgentsThatAPolicyPassesOverAreCounted(t *testing.T) {
-	rules := offer.DefaultRules(offer.V1)
+	rules := offer.DefaultRules(offer.V2)
 	rules.Coalesce = 0
 	a, err := offer.New(offer.Config{Rules: rules, Policy: idlePolicy{}})
 	require.NoError(t, err)

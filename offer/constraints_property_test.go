@@ -127,7 +127,7 @@ func someAttributes(t *rapid.T) resource.Attributes {
 // constrained drives an allocator with frameworks that have constraints, and knows who may see what.
 type constrained struct {
 	l      *loop
-	v1     bool
+	ours   bool
 	agents map[offer.AgentID]offer.AgentSpec
 	wants  map[offer.FrameworkID]offer.FrameworkSpec
 	out    []offer.Offer
@@ -145,7 +145,7 @@ func TestPropertyConstraints(t *testing.T) {
 				a, err := offer.New(byName(rules))
 				require.NoError(rt, err)
 				m := &constrained{
-					l: &loop{t: t, a: a}, v1: name == "v1", agents: make(map[offer.AgentID]offer.AgentSpec),
+					l: &loop{t: t, a: a}, ours: name != "strict", agents: make(map[offer.AgentID]offer.AgentSpec),
 					wants: make(map[offer.FrameworkID]offer.FrameworkSpec),
 				}
 				rt.Repeat(map[string]func(*rapid.T){
@@ -259,7 +259,7 @@ func (m *constrained) poll(t *rapid.T) {
 	m.l.a.Poll(m.l.now, &m.l.batch)
 	for _, o := range m.l.batch.Offers {
 		groups, any := m.wants[o.Framework].Constraints[o.Role]
-		hold := plainGroups(m.agents[o.Agent], groups, m.v1)
+		hold := plainGroups(m.agents[o.Agent], groups, m.ours)
 		require.True(t, !any || slices.ContainsFunc(hold, func(gr offer.ConstraintGroup) bool { return plainAllows(gr, o.Resources) }),
 			"%v, wanted %v", o, groups)
 		m.out = append(m.out, o)
@@ -274,7 +274,7 @@ func (m *constrained) poll(t *rapid.T) {
 func (m *constrained) check(t *rapid.T) {
 	require.NoError(t, m.l.a.Check())
 	due, any := m.l.a.NextDeadline()
-	quiet := m.v1 && (!any || due > m.l.now)
+	quiet := m.ours && (!any || due > m.l.now)
 	for f, spec := range m.wants {
 		for _, r := range spec.Roles {
 			for id, g := range m.agents {
@@ -283,7 +283,7 @@ func (m *constrained) check(t *rapid.T) {
 				narrow := slices.ContainsFunc(groups, func(gr offer.ConstraintGroup) bool {
 					return !gr.AtLeast.IsEmpty() || gr.ReservedOnly || gr.NoRevocable
 				})
-				if excluded := any && len(plainGroups(g, groups, m.v1)) == 0; excluded {
+				if excluded := any && len(plainGroups(g, groups, m.ours)) == 0; excluded {
 					require.Equal(t, offer.GateConstraints, v.Gate, "%s: %s", at, v)
 				} else if !narrow {
 					require.NotEqual(t, offer.GateConstraints, v.Gate, "%s: %s", at, v)

@@ -20,7 +20,7 @@ func TestHintCutsToWholeUnits(t *testing.T) {
 		"cpus:1;mem:64;slots:0.4": "cpus:1; mem:64; slots:1",
 		"cpus:1;mem:64;slots:1.1": "cpus:1; mem:64; slots:2",
 	} {
-		rules := offer.DefaultRules(offer.V1)
+		rules := offer.DefaultRules(offer.V2)
 		rules.Integral = []string{"slots"}
 		l := newLoop(t, offer.Config{Rules: rules})
 		l.framework("F", "r")
@@ -90,7 +90,7 @@ func TestHintOfARefusedRegularPart(t *testing.T) {
 //
 // docs/allocator.md §9
 func TestWhatAHintLeftIsOfferedLater(t *testing.T) {
-	rules := offer.DefaultRules(offer.V1)
+	rules := offer.DefaultRules(offer.V2)
 	rules.Coalesce, rules.Interval, rules.CapOffers, rules.MinAllocatable = 0, 0, false, nil
 	l := newLoop(t, offer.Config{Rules: rules, AgentOrder: offer.OrderByName})
 	l.framework("F", "r")
@@ -114,7 +114,7 @@ func TestWhatAHintLeftIsOfferedLater(t *testing.T) {
 //
 // docs/allocator.md §6
 func TestHintThatLeftTooLittleIsLookedAtAgain(t *testing.T) {
-	rules := offer.DefaultRules(offer.V1)
+	rules := offer.DefaultRules(offer.V2)
 	rules.Coalesce, rules.Interval = 0, 0
 	a, err := offer.New(offer.Config{Rules: rules, AgentOrder: offer.OrderByName})
 	require.NoError(t, err)
@@ -147,7 +147,7 @@ func TestHintThatLeftTooLittleIsLookedAtAgain(t *testing.T) {
 // docs/allocator.md §6
 func TestPolicyOffersWholeHintedTasks(t *testing.T) {
 	for _, policy := range []offer.Policy{nil, offer.Pack(), offer.Spread()} {
-		rules := offer.DefaultRules(offer.V1)
+		rules := offer.DefaultRules(offer.V2)
 		rules.Coalesce = 0
 		l := newLoop(t, offer.Config{Rules: rules, Policy: policy})
 		quotas(t, l, "q", "cpus:1", "")

@@ -7,7 +7,7 @@ import (
 )
 
 func TestKeptRoomOutlastsAChangeOfHosts(t *testing.T) {
-	s := keeping(t, func(r *offer.Rules) { r.PackTasks = true }) // as under V2
+	s := keeping(t)
 	ofSmallTasks(s)
 	allow := func(hosts ...offer.AgentID) {
 		shape := offer.Shape{Unit: resources("cpus:4").Quantities(), Count: 1, Hosts: hosts}

@@ -71,7 +71,7 @@ func TestConstraintAtLeastIsOfTheOffer(t *testing.T) {
 //
 // docs/allocator.md §5
 func TestConstraintAtLeastOverBothStages(t *testing.T) {
-	rules := atOnce()["v1"]
+	rules := atOnce()["v2"]
 	l := newLoop(t, byName(rules))
 	c, err := quota.Parse("r", "cpus:4", "")
 	require.NoError(t, err)
@@ -174,7 +174,7 @@ func TestNarrowedOffersAreRefusedLikeOthers(t *testing.T) {
 //
 // docs/allocator.md §9
 func TestForkWithConstraints(t *testing.T) {
-	l := newLoop(t, byName(atOnce()["v1"]))
+	l := newLoop(t, byName(atOnce()["v2"]))
 	require.NoError(t, l.a.AddFramework(0, wanting(t, "F", "rack==r1|rack==r2&reserved", "r")))
 	require.NoError(t, l.a.AddAgent(0, offer.AgentSpec{
 		ID: "A", Attributes: attributes(t, "rack:r2"), Total: resource.MustParse("cpus:4;cpus(r):2"),
@@ -212,7 +212,7 @@ func (p looker) Plan(c *offer.Cycle) {
 // docs/policies.md §1
 func TestPolicyIsBoundByConstraints(t *testing.T) {
 	for _, grant := range []bool{false, true} {
-		cfg := byName(atOnce()["v1"])
+		cfg := byName(atOnce()["v2"])
 		cfg.Policy = looker{grant}
 		l := newLoop(t, cfg)
 		require.NoError(t, l.a.AddFramework(0, wanting(t, "F", "reserved&least(cpus:2)|least(cpus:3)", "r")))

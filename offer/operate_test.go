@@ -49,7 +49,7 @@ func TestOperatorDestroysNoVolumeInUse(t *testing.T) {
 //
 // docs/allocator.md §7
 func TestOperateTakesBackNoMoreThanItNeeds(t *testing.T) {
-	rules := offer.DefaultRules(offer.V1)
+	rules := offer.DefaultRules(offer.V2)
 	rules.Coalesce, rules.MinAllocatable = 0, nil
 	l := newLoop(t, offer.Config{Rules: rules})
 	l.framework("p", "p")
@@ -81,7 +81,7 @@ func TestOperateTakesBackNoMoreThanItNeeds(t *testing.T) {
 // docs/reservations.md §3
 func TestConvertDestroysASharedVolume(t *testing.T) {
 	v := sharedVolume(t, "v", "r")
-	rules := offer.DefaultRules(offer.V1)
+	rules := offer.DefaultRules(offer.V2)
 	rules.Coalesce = 0
 	l := newLoop(t, offer.Config{Rules: rules})
 	for _, f := range []offer.FrameworkID{"f", "g"} {

@@ -16,7 +16,7 @@ import (
 // docs/allocator.md §7
 func TestNewTotalTakesBackOnlyWhatIsOverdrawn(t *testing.T) {
 	v := sharedVolume(t, "v", "r")
-	rules := offer.DefaultRules(offer.V1)
+	rules := offer.DefaultRules(offer.V2)
 	rules.Coalesce, rules.MinAllocatable = 0, nil
 	l := newLoop(t, offer.Config{Rules: rules})
 	quotas(t, l, "p", "", "cpus:0")

@@ -73,7 +73,7 @@ func (w *watcher) sleep(from, until offer.Time, often time.Duration) {
 // docs/allocator.md §2
 func TestSleepersMissNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		rules := offer.DefaultRules(offer.V1)
+		rules := offer.DefaultRules(offer.V2)
 		if rapid.Bool().Draw(t, "strict") {
 			rules = offer.StrictDRF()
 		} else if rapid.Bool().Draw(t, "no timer") {

@@ -347,7 +347,7 @@ func TestLimitKeepsRoomForGuaranteesUnderIt(t *testing.T) {
 //
 // docs/roles.md §5
 func TestCapacityBeyondOneInput(t *testing.T) {
-	rules := offer.DefaultRules(offer.V1)
+	rules := offer.DefaultRules(offer.V2)
 	a, err := offer.New(offer.Config{Rules: rules})
 	require.NoError(t, err)
 	odd, err := resource.New(resource.Resource{Name: "a(b)", Kind: resource.KindScalar, Scalar: 1000})

@@ -39,7 +39,7 @@ func giveBacks(r offer.Reclaim) (list []string) {
 //
 // docs/allocator.md §6
 func TestReclaimMakesRoomForALateGuarantee(t *testing.T) {
-	rules := offer.DefaultRules(offer.V1)
+	rules := offer.DefaultRules(offer.V2)
 	rules.Coalesce, rules.MinAllocatable = 0, nil
 	l := newLoop(t, offer.Config{Rules: rules, AgentOrder: offer.OrderByName})
 	l.framework("F", "big")
@@ -115,7 +115,7 @@ func TestReclaimMakesRoomUnderALimit(t *testing.T) {
 //
 // docs/allocator.md §6
 func TestReclaimIsMinimal(t *testing.T) {
-	for name, rules := range map[string]offer.Rules{"v1": offer.DefaultRules(offer.V1)} {
+	for name, rules := range map[string]offer.Rules{"v2": offer.DefaultRules(offer.V2)} {
 		t.Run(name, func(t *testing.T) { rapid.Check(t, func(t *rapid.T) { reclaimOnce(t, rules) }) })
 	}
 }
@@ -234,7 +234,7 @@ func (p *plain) leastReclaim(i int, lowered map[int]resource.Scalar) (least reso
 //
 // docs/allocator.md §6
 func TestReclaimSharesAfterAWeightChanged(t *testing.T) {
-	rules := offer.DefaultRules(offer.V1)
+	rules := offer.DefaultRules(offer.V2)
 	rules.Coalesce, rules.CapOffers = 0, false
 	l := newLoop(t, offer.Config{Rules: rules, AgentOrder: offer.OrderByName})
 	l.framework("B", "batch")

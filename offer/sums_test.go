@@ -24,7 +24,7 @@ func (bare) Plan(c *offer.Cycle) {
 // docs/resources.md §2
 // docs/policies.md §1
 func TestSumsBeyondTheBoundAreOffered(t *testing.T) {
-	cfg := byName(atOnce()["v1"])
+	cfg := byName(atOnce()["v2"])
 	cfg.Policy = bare{}
 	l := newLoop(t, cfg)
 	require.NoError(t, l.a.AddFramework(0, wanting(t, "F", "", "r")))

@@ -16,7 +16,7 @@ import (
 //
 // docs/allocator.md §9
 func TestAgentsWithTooLittleForAnybodyArePassedBy(t *testing.T) {
-	rules := offer.DefaultRules(offer.V1)
+	rules := offer.DefaultRules(offer.V2)
 	rules.Coalesce, rules.Interval = 0, 0
 	l := newLoop(t, offer.Config{Rules: rules})
 	why := func(f offer.FrameworkID) uint64 {

@@ -98,7 +98,7 @@ func TestExampleM2(t *testing.T) {
 //
 // docs/allocator.md §7
 func TestWhoLaunchesAgainIsAskedAgain(t *testing.T) {
-	l := newLoop(t, byName(atOnce()["v1"]))
+	l := newLoop(t, byName(atOnce()["v2"]))
 	l.busy("F")
 	l.window("A1", noon)
 	asks := l.asked(0)
@@ -173,7 +173,7 @@ func TestInverseFilterTimes(t *testing.T) {
 	for _, test := range []struct{ refuse, back time.Duration }{
 		{-1, 5 * time.Second}, {300 * time.Millisecond, 300 * time.Millisecond}, {3 * year, year},
 	} {
-		rules := offer.DefaultRules(offer.V1)
+		rules := offer.DefaultRules(offer.V2)
 		rules.Coalesce, rules.Interval, rules.OfferLifetime = 0, 0, 0
 		l := newLoop(t, byName(rules))
 		l.busy("F")
@@ -503,7 +503,7 @@ func TestForkWithWindows(t *testing.T) {
 //
 // docs/allocator.md §2
 func TestPausedAllocatorAsksNobody(t *testing.T) {
-	rules := atOnce()["v1"]
+	rules := atOnce()["v2"]
 	l := newLoop(t, byName(rules))
 	l.busy("F")
 	l.a.Pause(l.now)

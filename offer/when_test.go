@@ -17,9 +17,9 @@ import (
 )
 
 // busyStand is a stand without a timer where F, in r, uses a cpu of A1, holds an offer of the rest, and refused A2; A3 is
-// deactivated, and G, in s, suppressed.
+// deactivated, and G, in s, suppressed. With guesses, each change of the fair shares would start a run, too.
 func busyStand(t *testing.T, make func(*testing.T, ...func(*offer.Rules)) *stand) *stand {
-	s := make(t, noTimer, noMinimum, func(r *offer.Rules) { r.BackoffCap = 0 })
+	s := make(t, noTimer, noMinimum, noGuesses, func(r *offer.Rules) { r.BackoffCap = 0 })
 	s.framework("F", "r,r2")
 	s.ok(s.a.Suppress(s.now, "F", "r2"))
 	s.agent("A1", "cpus:4", "used=F/r/cpus:1", "attrs=rack:1")
@@ -92,9 +92,9 @@ func TestWhatStartsARun(t *testing.T) {
 		}},
 		{"pause and resume", false, false, func(s *stand) error { s.a.Pause(s.now); s.a.Resume(s.now); return nil }},
 	} {
-		for name, want := range map[string]bool{"strict": test.strict, "ours": test.ours} {
+		for name, want := range map[string]bool{"strict": test.strict, "ours": test.ours, "v1": test.ours} {
 			t.Run(test.event+"/"+name, func(t *testing.T) {
-				s := busyStand(t, map[string]func(*testing.T, ...func(*offer.Rules)) *stand{"strict": strict, "ours": ours}[name])
+				s := busyStand(t, map[string]func(*testing.T, ...func(*offer.Rules)) *stand{"strict": strict, "ours": ours, "v1": oursV1}[name])
 				runs := s.a.Stats().Runs
 				s.ok(test.do(s))
 				s.play(time.Minute - 1)
@@ -184,6 +184,7 @@ func TestHoldAfterFailover(t *testing.T) {
 	whole := func(r *offer.Rules) { r.OfferWhileHeld = false }
 	recovered := func(s *stand, expected int, cs ...quota.Config) *stand {
 		s.ok(s.a.Recover(s.now, expected, cs))
+		s.a.NoLargeJobWaited(s.now) // or V2 would also wait for hints
 		s.framework("F", "r")
 		return s
 	}
@@ -260,6 +261,7 @@ func TestOfferWhileHeld(t *testing.T) {
 			cs = append(cs, c)
 		}
 		s.ok(s.a.Recover(s.now, expected, cs))
+		s.a.NoLargeJobWaited(s.now) // or V2 would also wait for hints
 		return s
 	}
 	t.Run("the surplus", func(t *testing.T) {
@@ -330,6 +332,7 @@ func TestOfferWhileHeld(t *testing.T) {
 // docs/allocator.md §2
 func TestIntervalFromTheEndOfARun(t *testing.T) {
 	under(t, func(t *testing.T, s *stand) {
+		s.expect() // V2 begins with a run for the fair shares
 		next, ok := s.a.NextDeadline()
 		require.True(t, ok)
 		require.Equal(t, offer.Time(time.Second), next)
@@ -363,7 +366,7 @@ func TestCandidates(t *testing.T) {
 
 // firstRun returns the agents in the order in which the first run offers them.
 func firstRun(t *testing.T, seed uint64, guarantee string, ids ...int) (order []offer.AgentID) {
-	rules := offer.DefaultRules(offer.V1)
+	rules := offer.DefaultRules(offer.V2)
 	rules.MinAllocatable, rules.CountReservations = nil, false
 	a, err := offer.New(offer.Config{Seed: seed, Rules: rules})
 	require.NoError(t, err)

@@ -67,9 +67,13 @@ func newRigOn(t tb, store *registry.Memory, cfg master.Config) *rig {
 	return newRigAt(t, 0, store, cfg, nil)
 }
 
-// newRigAt is like newRigOn, with a start time, and with tally for counts, which may be nil.
+// newRigAt is like newRigOn, with a start time, and with tally for counts, which may be nil. It uses V2, unless cfg has rules.
 func newRigAt(t tb, now offer.Time, store *registry.Memory, cfg master.Config, tally map[string]int) *rig {
 	t.Helper()
+	if reflect.ValueOf(cfg.Allocator.Rules).IsZero() {
+		cfg.Allocator.Rules = offer.DefaultRules(offer.V2)
+	}
+
 	m, err := master.New(cfg)
 	require.NoError(t, err)
 	r := &rig{t: t, m: m, now: now, store: store, links: map[string]msg.Link{}, names: map[msg.Link]string{}, inbox: map[string][]msg.Message{}, follow: m.Snapshot(), tally: tally}

@@ -111,7 +111,7 @@ func TestAPoolIsTheReasonOnlyIfItHasNoAgentForTheTask(t *testing.T) {
 
 func TestASmallTaskIsToldThatRoomIsKept(t *testing.T) {
 	r := newRig(t, func(c *master.Config) {
-		c.Allocator.Rules = offer.DefaultRules(offer.V1)
+		c.Allocator.Rules = offer.DefaultRules(offer.V2)
 		c.Allocator.Rules.KeepWhole = time.Hour
 	})
 	a := r.agent("a", "cpus:4;mem:1024")

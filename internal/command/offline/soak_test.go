@@ -89,6 +89,15 @@ func TestSoakFlags(t *testing.T) {
 		"--seed -3":        "invalid value",
 		"--check-every 0":  "must be at least 1",
 		"--duration never": "invalid value",
+
+		"--agents 10001":     "--agents 10001: want at most 10000",
+		"--frameworks 10001": "want at most 10000",
+		"--masters 10001":    "want at most 10000",
+		"--jobs 10001":       "want at most 10000",
+		"--faults 1000001":   "want at most 1000000",
+		"--work 1000001":     "want at most 1000000",
+		"--pauses 1000001":   "want at most 1000000",
+		"--simulated 366d":   "want at most 365d",
 	} {
 		status, out, errs := soaked(t.Context(), strings.Fields(args)...)
 		require.Equal(t, cli.ExitUsage, status, args)

@@ -10,6 +10,7 @@ import (
 func Repeated(f *Flags, name, usage string) *[]string {
 	var values []string
 	f.Func(name, usage+"; may be repeated", func(v string) error { values = append(values, v); return nil })
+	f.AllowRepeats(name)
 	return &values
 }
 

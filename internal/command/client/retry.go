@@ -53,7 +53,7 @@ func changeFlags(f *cli.Flags) (read func() (runs.Changes, error)) {
 			}
 			c.Needs[a.name] = a.text
 		}
-		if c.Time, err = runspec.ReadTimeLimit(*limit); f.Has("time") && (err != nil || c.Time <= 0) {
+		if c.Time, err = cli.ReadDuration(*limit); f.Has("time") && (err != nil || c.Time <= 0) {
 			return c, wrongArgument("--time", errors.New("want a duration above 0 with its units, such as 90s or 2h30m, or HOURS:MINUTES:SECONDS"))
 		}
 		return c, nil

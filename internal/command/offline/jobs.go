@@ -159,6 +159,7 @@ func jobsFlags(f *cli.Flags) (check, run cli.Action) {
 		o.Queue.Quota = append(o.Queue.Quota, q)
 		return err
 	})
+	f.AllowRepeats("guarantee")
 	f.BoolVar(&o.json, "json", false, "print one JSON object")
 	f.StringVar(&o.html, "html", "", "also write a page with pictures of the run to this `FILE`")
 	return func(c *cli.Call) (err error) {

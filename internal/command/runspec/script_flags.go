@@ -43,6 +43,10 @@ func setScriptFlags(c *cli.Call, f *cli.Flags, script string) (used []scriptFlag
 		}
 	}
 	for _, one := range used {
+		if f.WouldReplace(one.name) {
+			warnings = append(warnings,
+				fmt.Sprintf("--%s is repeated in line %d of the script, and only its last value counts", one.name, one.line))
+		}
 		if err := f.Set(one.name, one.value); err != nil {
 			return nil, fmt.Errorf("line %d: invalid value %.80q for --%s: %w", one.line, one.value, one.name, err)
 		}
@@ -135,6 +139,8 @@ func readFlagLine(f *cli.Flags, text string, line int) (all []scriptFlag, err er
 			return nil, fmt.Errorf("a script cannot have the flag %.80q, but only flags that describe the work; "+
 				"give it on the command line", "--"+name)
 		case hasValue:
+		case isSwitch && len(words) > 1 && !strings.HasPrefix(words[1], "-"):
+			return nil, fmt.Errorf("%.80q is not a flag, and --%s takes no separate value; write it alone, or --%[2]s=false", words[1], name)
 		case isSwitch:
 			value = "true"
 		case len(words) == 1 || strings.HasPrefix(words[1], "--"):

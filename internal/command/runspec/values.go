@@ -14,28 +14,7 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-var clockForm = regexp.MustCompile(`^(?:([0-9]{1,4})-)?([0-9]{1,5}):([0-5][0-9]):([0-5][0-9])$`)
-
-var daysForm = regexp.MustCompile(`^([0-9]{1,4}(?:\.[0-9]{1,6})?)d([0-9].*)?$`)
-
-// ReadTimeLimit reads a duration of Go, which may begin with days, or [DAYS-]HOURS:MINUTES:SECONDS. It refuses 1:30, which batch systems
-// read in different ways.
-func ReadTimeLimit(text string) (d time.Duration, err error) {
-	if m := daysForm.FindStringSubmatch(text); m != nil {
-		return time.ParseDuration(strings.Repeat(m[1]+"h", 24) + m[2]) // the parts add up, exactly and with a check for an overflow
-	}
-	m := clockForm.FindStringSubmatch(text)
-	if m == nil {
-		return time.ParseDuration(text)
-	}
-	for i, unit := range []time.Duration{24 * time.Hour, time.Hour, time.Minute, time.Second} {
-		n, _ := strconv.Atoi(m[i+1]) // 0 without days
-		d += time.Duration(n) * unit
-	}
-	return d, nil
-}
-
-// TimeLimitText returns a short text that ReadTimeLimit reads.
+// TimeLimitText returns a short text that cli.ReadDuration reads.
 func TimeLimitText(d time.Duration) (text string) {
 	const day = 24 * time.Hour
 	if d >= day && d < 10_000*day {

@@ -7,12 +7,13 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/proffer-go/proffer/internal/command/cli"
 	_ "github.com/proffer-go/proffer/internal/test/long"
 )
 
 func TestTimeLimitsAndAmountsOfMemory(t *testing.T) {
 	for text, want := range map[string]time.Duration{"90s": 90 * time.Second, "1:30:00": 90 * time.Minute, "2-00:00:01": 48*time.Hour + time.Second, "1:30": 0, "1:60:00": 0} {
-		got, err := ReadTimeLimit(text)
+		got, err := cli.ReadDuration(text)
 		require.True(t, got == want && (err != nil) == (want == 0), text)
 	}
 	for text, want := range map[string]string{"2G": "2048", "1.5gb": "1536", "512MiB": "512", "4Gi": "4096", "1T": "1048576", "64": "64", "2X": "2X"} {
@@ -29,14 +30,14 @@ func TestPropertyWordsAndTimesAreReadAsWritten(t *testing.T) {
 		require.Equal(t, []string{word, "x"}, words)
 		unit := rapid.SampledFrom([]time.Duration{time.Millisecond, time.Second, time.Minute, time.Hour}).Draw(t, "unit")
 		d := time.Duration(rapid.IntRange(1, 1_000_000).Draw(t, "count")) * unit
-		got, err := ReadTimeLimit(TimeLimitText(d))
+		got, err := cli.ReadDuration(TimeLimitText(d))
 		require.NoError(t, err)
 		require.Equal(t, d, got)
 	})
-	got, err := ReadTimeLimit("1.5d30m")
+	got, err := cli.ReadDuration("1.5d30m")
 	require.Equal(t, []any{36*time.Hour + 30*time.Minute, nil}, []any{got, err})
 	for _, wrong := range []string{"d", "2d3", "2d-1h", "2days", "1h2d"} {
-		_, err := ReadTimeLimit(wrong)
+		_, err := cli.ReadDuration(wrong)
 		require.Error(t, err, wrong)
 	}
 }

@@ -23,7 +23,7 @@ type task struct {
 type scheduler struct {
 	quotas      quota.Tree
 	shares      drf.Shares                    // all reservations, used or not, and the unreserved part of each task
-	total, free resource.Quantities           // of all machines; free has no reserved resources
+	total, free resource.Quantities           // free has no reserved resources; if you cordon machines, leave theirs out too
 	unused      map[string]resource.Resources // by machine
 	running     map[*task]bool
 }

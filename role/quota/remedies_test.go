@@ -97,6 +97,7 @@ func TestRemedyForBytes(t *testing.T) {
 	require.ErrorIs(t, limitOf(resource.Whole(932*gib)).Validate(), quota.ErrCeiling)
 	require.NoError(t, limitOf(resource.Scalar(909*tib)).Validate())
 	require.ErrorIs(t, limitOf(resource.Scalar(910*tib)).Validate(), quota.ErrCeiling)
+	require.Equal(t, resource.Whole(tib), quota.CeilingBytes, "for mem and disk")
 	require.NotEqual(t, resource.Scalar(8*gib), quantities(t, "mem:8Gi").Get("mem"), "text has other units")
 
 	all, err := resource.New(resource.Resource{Name: "memory", Kind: resource.KindScalar, Scalar: resource.Scalar(4 * tib)})

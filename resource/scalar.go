@@ -28,6 +28,8 @@ func (k Kind) String() string {
 
 // Scalar is a quantity in thousandths, such as 1/1000 core or 1/1000 MiB. Make one with [Whole] or [ScalarFromFloat], because Scalar(4) is
 // 0.004. It is an integer, so sums are exact. It may be negative, but a resource's amount may not.
+//
+// In a config file, use a float64 and ScalarFromFloat instead: viper, koanf and pelletier/go-toml read 4 as Scalar(4).
 type Scalar int64
 
 // MaxScalar is the largest amount accepted as input. A float64 can hold every amount up to it exactly, and sums of 2000

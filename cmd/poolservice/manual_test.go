@@ -25,7 +25,7 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
-// This file has the code of docs/workers.md, and the README's worker pool.
+// This file has the code of docs/workers.md.
 
 const shout proffer.Func[string, string] = "shout"
 

@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -54,7 +55,21 @@ func runService(ctx context.Context, client *mesosv1.Client, service *replicas.S
 	return host.RunScheduler(ctx, client, info, service)
 }
 
-// The code of docs/cluster/security.md connects to a cluster of proffer init. Only an admin gets a volume, and only with a principal.
+// The Example that docs/cluster/security.md links to cannot run without a cluster, so this file tests a copy of its functions.
+func TestLoginExampleHasTheTestedCode(t *testing.T) {
+	functions := regexp.MustCompile(`(?ms)^func (connect|runService)\(.*?^}`)
+	codeOf := func(file string) []string {
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		return functions.FindAllString(string(text), -1)
+	}
+
+	tested := codeOf("connect_test.go")
+	require.Len(t, tested, 2)
+	require.Equal(t, tested, codeOf("../../offer/framework/replicas/example_login_test.go"))
+}
+
+// The code of that Example connects to a cluster of proffer init. Only an admin gets a volume, and only with a principal.
 func TestGoProgramConnectsWithALoginFile(t *testing.T) {
 	long.OrRace(t)
 	t.Parallel()

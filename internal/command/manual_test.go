@@ -33,8 +33,8 @@ func fill(text string, ids map[string]string) string {
 func TestManualOperatorCalls(t *testing.T) {
 	s := startLocal(t, "--resources", "cpus:64;mem:1024;disk:100")
 	count := 0
-	for _, page := range []string{"roles", "reservations"} {
-		text, err := os.ReadFile("../../docs/" + page + ".md")
+	for _, page := range []string{"roles.md", "reservations.md", "reserve.sh"} {
+		text, err := os.ReadFile("../../docs/" + page)
 		require.NoError(t, err)
 		for _, line := range operatorLine.FindAllStringSubmatch(string(text), -1) {
 			count++

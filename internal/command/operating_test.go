@@ -69,11 +69,11 @@ func TestManualOfOperators(t *testing.T) {
 	require.Len(t, typed, 3)
 	t.Setenv("PROFFER_TLS_CA", ca.ca())
 	var out, told bytes.Buffer
-	for i, who := range []string{"ann", "ops", "ops"} {
+	for i, who := range []string{"ops", "ops", "ann"} {
 		t.Setenv("PROFFER_CREDENTIALS", write("own", who+" SECRET"))
 		require.Zero(t, run(strings.Fields(strings.ReplaceAll(typed[i][1], "agent-1.example.com", id)), nil, &out, &told), told.String())
 	}
-	require.True(t, strings.HasPrefix(out.String(), "hello\n"), out.String())
+	require.True(t, strings.HasSuffix(out.String(), "hello\n"), out.String())
 
 	calls := curl.FindAllStringSubmatch(string(page), -1)
 	require.Len(t, calls, 1)

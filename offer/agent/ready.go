@@ -12,6 +12,12 @@ import (
 //
 // The host may carry out the fields in any order and at the same time, with two exceptions: Closes come after the Sends on their
 // link, and Stops after the Starts. An effect that must wait for an answer is not returned before that answer was stepped in.
+//
+// Two duties of the host are easy to miss:
+//   - An executor's last updates come over its link, but its exit does not, and could overtake them. So report the exit only after the link
+//     has closed, or after one second.
+//   - The link to a volume must stay inside its sandbox. Sync a new volume's directory before the checkpoint records it, and never recreate
+//     that directory.
 type Ready struct {
 	// Records are changes of the checkpoint. Make them in this order, and those of an earlier Ready first. Answer with
 	// msg.Recorded, for each record or for several at once. There are none without Config.Checkpoint.

@@ -136,6 +136,8 @@ type TaskFilter struct {
 }
 
 // MachineID identifies a machine by host name (case does not matter), by address, or by both.
+//
+// If it has both, both must match the agent's. A partial match only logs a warning.
 type MachineID struct {
 	Hostname string
 	IP       string

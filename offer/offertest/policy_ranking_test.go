@@ -25,15 +25,28 @@ func noProdOnSpot() offer.Policy {
 	}}
 }
 
-func TestNoProdOnSpot(t *testing.T) {
-	offertest.CheckPolicyOn(t, noProdOnSpot, offertest.Teams("prod/web", "dev"),
+func TestOnlyProdAvoidsSpot(t *testing.T) {
+	teams := []role.Name{"prod/web", "prod-tests", "dev"}
+	offers := 0
+	offertest.CheckPolicyOn(t, noProdOnSpot, offertest.Teams(teams...),
 		offertest.Machines(2, "cpus:8;mem:8192"), offertest.Machines(2, "cpus:4;mem:4096", "spot:yes"),
 		offertest.EachOffer(func(d offertest.Decision) error {
-			if d.Role.Top() == "prod" && d.Attribute(d.Agent, "spot") != "" {
-				return errors.New("prod is on a spot machine")
+			offers++
+			a := d.Allocator()
+			for _, agent := range a.Agents() {
+				for _, team := range teams {
+					want := team.Top() != "prod" || d.Attribute(agent, "spot") == ""
+					if got := a.Allows(team, agent); got != want { // too lax, or too strict
+						return fmt.Errorf("%s may use %s: %t, want %t", team, agent, got, want)
+					}
+				}
 			}
 			return nil
 		}))
+
+	if offers == 0 {
+		t.Error("the policy allows nothing")
+	}
 }
 
 func priceOf(g offer.Agent) float64 {

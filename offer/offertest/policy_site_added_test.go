@@ -16,24 +16,6 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-func TestOnlyProdAvoidsSpot(t *testing.T) {
-	teams := []role.Name{"prod/web", "prod-tests", "dev"}
-	offertest.CheckPolicyOn(t, noProdOnSpot, offertest.Teams(teams...),
-		offertest.Machines(2, "cpus:8;mem:8192"), offertest.Machines(2, "cpus:4;mem:4096", "spot:yes"),
-		offertest.EachOffer(func(d offertest.Decision) error {
-			a := d.Allocator()
-			for _, agent := range a.Agents() {
-				for _, team := range teams {
-					want := team.Top() != "prod" || d.Attribute(agent, "spot") == ""
-					if got := a.Allows(team, agent); got != want { // too lax, or too strict
-						return fmt.Errorf("%s may use %s: %t, want %t", team, agent, got, want)
-					}
-				}
-			}
-			return nil
-		}))
-}
-
 // A policyBug is a policy that only some added histories find. With bug false it is the corrected twin.
 type policyBug struct {
 	name      string

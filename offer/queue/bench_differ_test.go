@@ -169,6 +169,8 @@ func (s *site) event(b testing.TB, next queue.Job) {
 }
 
 // BenchmarkJobsThatDiffer measures one event on a full cluster: a job ends, one is submitted, and the queue is polled.
+//
+// Each job has its own memory size and run-time estimate, 1 to 16 CPUs and one of three priorities. 5 % need GPUs, and 2 % are gangs.
 func BenchmarkJobsThatDiffer(b *testing.B) {
 	all := queue.Config{Reclaim: queue.ForGuarantees | queue.ForShares | queue.ForPriority, HalfLife: 24 * time.Hour, Fill: queue.LeastWaste}
 	quotas := func(guarantee, limit int) func(int) (string, string) { // percent of the fair share

@@ -16,6 +16,11 @@ import (
 // is stopped for one that needs its missing workers.
 //
 // An agent that does not ask still counts for shares and guarantees. So deactivate or remove an agent that has gone quiet.
+//
+// A gang starts only if there are open requests for all its members, so let a large agent ask for as many members as it can run.
+//
+// The next job of a key can start as soon as the previous one finishes. If its preferred agent is not asking at that moment, the job goes
+// elsewhere. So to keep a warm worker, call Ask before [Queue.Finish]. In a pool, FinishAndNext does both.
 func (q *Queue) Ask(now offer.Time, id offer.AgentID, members int) error {
 	g := q.agentOf[id]
 	switch {

@@ -20,7 +20,17 @@ var UsageCommand = operatorCommand{name: "usage", summary: "show who has used th
 PART is a row's part of all rows. The master counts whole days in UTC, and keeps 400 of them.
 
 A user is the principal of a framework, or else its Unix user. A role does not include the roles below it.
-If there was preemptible work, further columns have its part of the hours, and how many of its tasks were stopped.`,
+If there was preemptible work, further columns have its part of the hours, and how many of its tasks were stopped.
+
+A task is charged from its launch until the master learns that it has ended or is unreachable, and a killed task until its processes
+have exited. With --lend, charging begins only when the task starts, because its launch may wait for a preemption.
+
+The master stores the totals every two minutes, and at shutdown; proffer local does so only with --work-dir. After a crash of the master,
+surviving tasks are charged without a gap, and a task that has ended meanwhile only up to the last write. On a day with hundreds of
+roles or users, some are added up as "other roles" or "other users".
+
+--json has the fields cpu_hours, gpu_hours and mem_gib_hours. The metrics proffer_usage_…_seconds_total are per role, include sub-roles,
+and reset with each new leader.`,
 	flags: func(f *cli.Flags) func(*operator) error {
 		since := f.String("since", "30d", "the first `DAY`: a date such as 2026-01-31, or a time before now, such as 7d or 12h")
 		until := f.String("until", "0d", "the last `DAY`, written like --since")

@@ -3,7 +3,6 @@ package offline
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -24,16 +23,14 @@ func runDemo(t *testing.T, args ...string) (status int, out, errs string) {
 }
 
 // docs/design.md §3: the demo goes through all of it, and ends well only if the books balance.
-func TestTheReadmeShowsTheDemo(t *testing.T) {
+func TestTheDemoPlaysAllScenes(t *testing.T) {
 	status, out, errs := runDemo(t, "--no-detect")
 	require.Equal(t, cli.ExitOK, status, errs)
 	require.Empty(t, errs)
-	readme, err := os.ReadFile("../../../README.md")
-	require.NoError(t, err)
 
 	scenes := strings.Split(out, "\n\n")
 	require.Len(t, scenes, 4)
-	require.True(t, strings.Contains(string(readme), "```\n"+scenes[1]+"\n```\n"), "the README lacks this scene:\n%s", scenes[1])
+	require.Regexp(t, `(?s)web .* 8 cpus.*sales .* 11 cpus.*research .* 21 cpus`, scenes[1])
 }
 
 var demoBar = regexp.MustCompile(`(?m)\| +(\d+) cpus(?: \+ (\d+) borrowed)?$`)

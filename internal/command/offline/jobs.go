@@ -47,6 +47,12 @@ CSV has a header with some of these columns:
   priority, protected       a number; yes or no
 Without run times, jobs never end, and a job that does not fit at once is dropped. The result is how much of the machines is allocated.
 
+In the result:
+  wait              the time from a job's submission to its last start
+  bounded slowdown  the mean of (wait + run time) / run time, where jobs shorter than 10 s count as 10 s
+  skipped           jobs that did not run in the original trace
+  never started     jobs that need more than the machines have; all other figures exclude them
+
 `
 
 // behinds are the values of --behind.

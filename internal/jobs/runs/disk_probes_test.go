@@ -103,7 +103,7 @@ func (w *probeWorld) awaitLaunch() (held *offertest.Task) {
 
 func agentName(n int) msg.Node { return msg.Node(fmt.Sprint("agent-", n)) }
 
-// docs/cluster/submit.md: one command at a time probes each agent. Probes come after 5, 15, 35, 75, 155, 315 and 615 s.
+// proffer help submit: one command at a time probes each agent. Probes come after 5, 15, 35, 75, 155, 315 and 615 s.
 func TestOneProbeForEachAgent(t *testing.T) {
 	for _, c := range []struct{ agents, nodes int }{{1, 0}, {3, 0}, {2, 2}} {
 		const count = 30

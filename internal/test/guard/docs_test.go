@@ -108,9 +108,12 @@ var link = regexp.MustCompile(`\]\(([^)#:]*)(#[^)]+)?\)`)
 func TestLinks(t *testing.T) {
 	t.Chdir(projectRoot)
 	pages := manual(t)
-	readme, err := os.ReadFile("README.md")
-	require.NoError(t, err)
-	pages["../README.md"] = string(readme)
+	for _, name := range []string{"README.md", "BENCHMARKS.md", "CONTRIBUTING.md", "SECURITY.md"} {
+		text, err := os.ReadFile(name)
+		require.NoError(t, err)
+		pages["../"+name] = string(text)
+	}
+
 	for name, text := range pages {
 		for _, l := range link.FindAllStringSubmatch(text, -1) {
 			to := filepath.Join("docs", name)

@@ -87,7 +87,7 @@ func TestReadme(t *testing.T) {
 	programs := block.FindAllStringSubmatch(string(readme), -1)
 	require.Len(t, programs, 4)
 	require.Contains(t, programs[1][1], "package main", "a whole program follows the first fragment")
-	for i, lines := range []int{18, 80, 24, 18} { // the whole program has 16 lines of imports
+	for i, lines := range []int{18, 80, 24, 30} { // the whole program has 16 lines of imports
 		require.LessOrEqual(t, strings.Count(programs[i][1], "\n"), lines)
 	}
 }

@@ -17,6 +17,16 @@ import (
 // docs/design.md §1: a package that only names one of our types compiles little of our generic code. The size of the compiler's output
 // stands for its time, because it does not depend on the load. The bounds leave half as much again as Go 1.26 needs, or more, for
 // other versions and processors.
+//
+// When a package names an imported type, Go's compiler reads every type that it can reach through fields and method signatures, including
+// private ones. It then compiles the methods of each generic type on the way again, at every edit of that package. One btree.BTreeG field
+// deep inside the allocator would thus slow down the build of every program that names proffer.Cluster, and of most of our tests.
+//
+// An interface hides its implementation from this walk, and functions that the importer does not call are not read. So:
+//   - Hold a large generic container through a small interface, such as sortedSet in batch. sync.Map is such a container, too.
+//   - A package that only hands a value back takes any instead of a type parameter, as recent, semaphore and giveway do. Each of their
+//     users keeps the type assertion in one adapter, such as asJob.
+//   - Give a public settings type, such as offer.Shape, no private method whose signature leads to a state machine. Use a function.
 func TestImportersCompileLittle(t *testing.T) {
 	long.Only(t, "runs the compiler")
 	t.Chdir(projectRoot)

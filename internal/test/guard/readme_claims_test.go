@@ -38,7 +38,7 @@ func TestReadmeFiguresMatchTheBenchmarks(t *testing.T) {
 	}
 
 	_, unchecked, _ := strings.Cut(string(readme), "\n## Limits\n")
-	unchecked, _, _ = strings.Cut(unchecked, "\n## The manual\n")
+	unchecked, _, _ = strings.Cut(unchecked, "\n## Contributing\n")
 	measured := strings.ReplaceAll(string(benchmarks), "**", "")
 	for inReadme, inBenchmarks := range repeatedFigures {
 		repeated := find(unchecked, inReadme)

@@ -31,7 +31,7 @@ func TestEngines(t *testing.T) {
 	redis, spark := recipe(t, "cluster/recipes.md", "Redis"), recipe(t, "cluster/recipes.md", "Spark")
 	mpi := recipe(t, "cluster/recipes.md", "All together")
 	solver, large := mpi[:1], mpi[1:]
-	require.Equal(t, []int{2, 2, 1, 1}, []int{len(redis), len(spark), len(solver), len(large)})
+	require.Equal(t, []int{2, 1, 1, 1}, []int{len(redis), len(spark), len(solver), len(large)})
 
 	s := newSite(t, 3)
 	s.startMaster()
@@ -44,7 +44,7 @@ func TestEngines(t *testing.T) {
 	s.env = append(s.env, "PATH="+strings.Join([]string{s.dir + "/bin", sparkBin, redisBin, bin, "/usr/bin:/bin"}, ":"),
 		"JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData") // Java then needs less processor time
 	s.write("redis.sh", redis[0])
-	s.write("spark.sh", spark[0])
+	s.write("spark.sh", docsFile(t, "cluster/spark.sh"))
 	s.write("job.py", sparkJob)
 	s.write("solver", "#!/bin/sh\nexec ./ring go\n")
 
@@ -52,7 +52,7 @@ func TestEngines(t *testing.T) {
 	s.env = append(s.env, "REDISCLI_AUTH="+s.sh("cat password"))
 	const client = "redis-cli -u redis://$(proffer address --wait redis) "
 	t.Log(s.sh("redis-server --version"))
-	s.sh(spark[1])
+	s.sh(spark[0])
 	s.sh(solver[0])
 	s.awaitOutput("solver", "rank 5 of 6")
 	for _, stage := range []string{"Successfully registered with master", "Registered executor", "Spark .* sum"} {
@@ -90,7 +90,7 @@ func TestEngines(t *testing.T) {
 	t.Log("Spark and MPI have ended, and the large job has run on their cpus")
 
 	s.write("job.py", "raise SystemExit(7)\n")
-	status, _, told := s.try("proffer wait $(" + spark[1] + ")")
+	status, _, told := s.try("proffer wait $(" + spark[0] + ")")
 	require.Equal(t, 7, status, told)
 	s.awaitNoSpark()
 	t.Log("a failing Spark job has ended its cluster:", told)

@@ -159,13 +159,18 @@ var codeBlock = regexp.MustCompile("(?ms)^```[a-z]*\n(.*?)^```$")
 
 // recipe returns the blocks of code in a section of a page of the manual.
 func recipe(t *testing.T, page, heading string) (blocks []string) {
-	text, err := os.ReadFile("../../../docs/" + page)
-	require.NoError(t, err)
-	_, section, found := strings.Cut(string(text), "\n## "+heading+"\n")
+	_, section, found := strings.Cut(docsFile(t, page), "\n## "+heading+"\n")
 	require.True(t, found, "%s has no section %q", page, heading)
 	section, _, _ = strings.Cut(section, "\n## ")
 	for _, m := range codeBlock.FindAllStringSubmatch(section, -1) {
 		blocks = append(blocks, m[1])
 	}
 	return blocks
+}
+
+// docsFile returns a page of the manual, or a file that comes with it.
+func docsFile(t *testing.T, name string) string {
+	text, err := os.ReadFile("../../../docs/" + name)
+	require.NoError(t, err)
+	return string(text)
 }

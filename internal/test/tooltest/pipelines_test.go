@@ -90,14 +90,13 @@ rule slow:
 
 func TestDask(t *testing.T) {
 	python := conda(t, "dask", "dask-jobqueue")
-	l, blocks := startLab(t), recipe(t, "cluster/recipes.md", "Dask")
-	require.Len(t, blocks, 1)
+	l := startLab(t)
 	l.addAgent("agent")
 	l.env = append(l.env, "PATH="+python+":"+bin+":/usr/bin:/bin", // the rest keeps Dask on loopback
 		"DASK_JOBQUEUE__LOCAL__SCHEDULER_OPTIONS={'host': '127.0.0.1', 'dashboard_address': '127.0.0.1:0'}",
 		"DASK_JOBQUEUE__LOCAL__WORKER_EXTRA_ARGS=['--host', '127.0.0.1', '--dashboard-address', '127.0.0.1:0']")
 	t.Log("dask-jobqueue", l.sh(`python -c 'import dask_jobqueue; print(dask_jobqueue.__version__)'`))
-	l.write("recipe.py", blocks[0])
+	l.write("recipe.py", docsFile(t, "cluster/dask_cluster.py"))
 	require.Equal(t, "4950", l.sh("python recipe.py"))
 	l.await(`test $(proffer ps --all | grep -c '^r[0-9]*  *dask  *\(killed\|succeeded\) ') = 2`)
 	t.Log("two workers have computed, and have ended with the script")

@@ -9,7 +9,7 @@ import (
 	"github.com/proffer-go/proffer/transport/host"
 )
 
-// reserved: reserved resources are offered only to their role and its children, and used by no other role (docs/resources.md §4).
+// reserved: reserved resources are offered only to their role and its children, and used by no other role (docs/reservations.md §1).
 type reserved struct {
 	nothing
 	w *world

@@ -8,3 +8,6 @@ func init() {
 		defaultRuns = 6
 	}
 }
+
+// HurryWatchdog makes a minute of the watchdog pass in three seconds.
+func HurryWatchdog() { lookInterval /= 20 }

@@ -24,10 +24,6 @@ type keeper struct {
 	backoff  <-chan time.Time // nil unless a server has just ended
 }
 
-func newKeeper() *keeper {
-	return &keeper{offers: make(chan []msg.Offer), updates: make(chan msg.TaskStatus)}
-}
-
 func (k *keeper) ResourceOffers(_ framework.Driver, offers []msg.Offer) { k.offers <- offers }
 
 func (k *keeper) StatusUpdate(_ framework.Driver, s msg.TaskStatus) { k.updates <- s }
@@ -82,7 +78,7 @@ func (k *keeper) update(d framework.Driver, s msg.TaskStatus) {
 // Search for faults that break a scheduler with a worker goroutine, a ticker and a backoff. yourTest is the t of your test function.
 func ExampleCheckSchedulerLive() {
 	offertest.CheckSchedulerLive(yourTest, func(t *testing.T, c *offertest.Cluster) func() error {
-		k := newKeeper()
+		k := &keeper{offers: make(chan []msg.Offer), updates: make(chan msg.TaskStatus)}
 		d := c.Scheduler(msg.FrameworkInfo{Name: "web", Roles: []role.Name{"web"}, FailoverTimeout: time.Hour}, k)
 		go k.work(t.Context(), d) // ends with this run
 

@@ -74,7 +74,7 @@ func (d muteDriver) Reconcile(tasks ...msg.TaskRef) error {
 }
 
 func startKeeper(t *testing.T, c *offertest.Cluster, bug string) func() error {
-	k := newKeeper()
+	k := &keeper{offers: make(chan []msg.Offer), updates: make(chan msg.TaskStatus)}
 	d := c.Scheduler(exampletest.Info, deafKeeper{k, bug})
 	go k.work(t.Context(), muteDriver{d.(framework.HostDriver), bug})
 	return exampletest.Running(c, 1)

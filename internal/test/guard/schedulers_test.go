@@ -176,6 +176,8 @@ func (s scope) isInExample(d *definition) bool {
 func (s scope) verdict(d *definition) (text string, ok bool) {
 	showsFailure := func(e *definition) bool { return e.uses[d.name] && strings.Contains(e.code(), "// offertest: ") }
 
+	checksIt := func(test *definition) bool { return test.checks[d.name] }
+
 	switch {
 	case strings.Contains(d.doc, shortMark) && d.isScheduler():
 		if call := needsCare.FindString(d.code()); call != "" {
@@ -184,7 +186,7 @@ func (s scope) verdict(d *definition) (text string, ok bool) {
 		return "ignores failures", true
 	case strings.Contains(d.doc, bugMark) && s.has("Example", showsFailure):
 		return "has a deliberate bug", true
-	case s.has("Test", func(test *definition) bool { return test.checks[d.name] }):
+	case s.has("Test", checksIt), s.has("ExampleCheckSchedulerLive", checksIt):
 		return "is checked", true
 	case d.isScheduler():
 		return "is not checked; create it in exampletest.Check with a final check of its purpose, or add the comment: It " + shortMark, false

@@ -132,10 +132,11 @@ func TestDelayedSubscribeDoesNotDisplaceItsSuccessor(t *testing.T) {
 		},
 		"on its way to the master": func(t *testing.T, c *mesosv1test.Cluster, id offer.FrameworkID) rawStream {
 			delayed := subscribeAs(t, c, id, 2)
-			c.Advance(25 * time.Millisecond) // the link is up, and the call is in flight
+			c.Advance(15 * time.Millisecond) // the master has accepted the link
 
 			var resume func()
 			c.Do(func(o *offertest.Cluster) { resume = o.Stall(o.SchedulerNode("web"), "master") })
+			c.Advance(10 * time.Millisecond) // the call is sent
 			require.Empty(t, delayed.end())
 
 			latest := subscribeAs(t, c, id, 3)

@@ -90,7 +90,7 @@ func (j *journal) append(r Record) {
 	j.asked++
 	r.Seq = j.asked
 	j.out.record(r)
-	if !j.late.isSet() {
+	if !j.late.IsSet() {
 		j.alarms.ringAfter(j.late, j.cfg.Timeouts.Record)
 	}
 }
@@ -99,7 +99,7 @@ func (j *journal) append(r Record) {
 func (j *journal) seal() {
 	if j.halted {
 		j.durable = j.asked
-		j.alarms.clear()
+		j.alarms.Clear()
 		j.out.crash()
 	}
 	if j.durable == j.asked {
@@ -137,7 +137,7 @@ func (j *journal) recorded(in msg.Recorded) error {
 		j.out.release(&j.held[0].effects)
 		j.held = j.held[1:]
 	}
-	j.alarms.stop(j.late)
+	j.alarms.Stop(j.late)
 	j.awaitStore()
 	return nil
 }

@@ -94,7 +94,7 @@ func (m *lendingManager) reviewLending() {
 	if isQuiet || m.gone {
 		return
 	}
-	m.alarms.stop(m.alarm)
+	m.alarms.Stop(m.alarm)
 	if m.chooseAt != 0 && m.chooseAt <= m.now {
 		m.chooseAt = 0
 		m.chooseVictims()
@@ -121,8 +121,8 @@ func (m *lendingManager) postpone(pause time.Duration) {
 
 // reviewBy makes sure that there is a step at this time or earlier.
 func (m *lendingManager) reviewBy(at offer.Time) {
-	if t := m.alarm; !m.gone && at > m.now && (!t.isSet() || at < t.at) {
-		m.alarms.set(t, at)
+	if t := m.alarm; !m.gone && at > m.now && (!t.IsSet() || at < t.At()) {
+		m.alarms.Set(t, at)
 	}
 }
 

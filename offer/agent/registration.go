@@ -67,7 +67,7 @@ func (m *registrationManager) lost(why string) {
 	m.intake.forgetPutOff()
 	m.leftovers.forgetReleases()
 	m.master.cache = frameworkCache{}
-	m.alarms.stop(m.retry)
+	m.alarms.Stop(m.retry)
 }
 
 func (m *registrationManager) unregistered(why string) {
@@ -76,7 +76,7 @@ func (m *registrationManager) unregistered(why string) {
 	}
 	m.master.registered = false
 	m.deadline = m.now.Add(max(m.patience, reregisterTimeout))
-	m.alarms.stop(m.silence)
+	m.alarms.Stop(m.silence)
 	m.tasks.pauseUpdates()
 	m.operations.pauseOutcomes()
 	m.out.emit(Event{Kind: EventDisconnected, Text: why})
@@ -245,7 +245,7 @@ func (m *registrationManager) complete(patience time.Duration, again bool) {
 	if patience <= 0 {
 		m.patience = defaultPatience
 	}
-	m.alarms.stop(m.retry)
+	m.alarms.Stop(m.retry)
 	m.report = nil
 	m.alarms.ringAfter(m.silence, m.patience)
 	kind := EventRegistered
@@ -292,7 +292,7 @@ func (m *registrationManager) pinged(p msg.Ping) {
 // heardMaster counts any message as a ping if one is overdue. On a slow line, the real one may wait behind other messages for so long
 // that each side would give the other up.
 func (m *registrationManager) heardMaster() {
-	if m.master.registered && m.silence.at.Sub(m.now) < m.patience-m.patience/4 {
+	if m.master.registered && m.silence.At().Sub(m.now) < m.patience-m.patience/4 {
 		m.pinged(msg.Ping{Connected: true})
 	}
 }

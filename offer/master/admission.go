@@ -139,8 +139,8 @@ func (m *admissionManager) addAgent(l *link, a *agent) {
 		m.reregistrations++
 	}
 	a.tasks, a.executors, a.ops = map[taskKey]*task{}, map[executorKey]*executor{}, map[msg.UUID]*operation{}
-	a.ping.ring = func() { m.detector.pingAgent(a) }
-	a.reregister.ring = func() { m.membership.markUnreachable(a, &a.reregister, "it did not come back in time") }
+	a.ping.Ring = func() { m.detector.pingAgent(a) }
+	a.reregister.Ring = func() { m.membership.markUnreachable(a, &a.reregister, "it did not come back in time") }
 	m.agents[a.info.ID], m.nodes[a.node] = a, a
 	a.link, l.agent = l, a
 	if a.drain != nil {

@@ -34,7 +34,7 @@ func (ss *eventStreams) open(seq uint64) error {
 
 	ss.opened++
 	s := &stream{n: ss.opened}
-	s.beat.ring = func() {
+	s.beat.Ring = func() {
 		ss.out.beat(seq)
 		ss.alarms.ringAfter(&s.beat, ss.cfg.HeartbeatInterval)
 	}
@@ -55,7 +55,7 @@ func (ss *eventStreams) closeOldestStream() {
 }
 
 func (ss *eventStreams) dropStream(seq uint64) {
-	ss.alarms.stop(&ss.bySeq[seq].beat)
+	ss.alarms.Stop(&ss.bySeq[seq].beat)
 	delete(ss.bySeq, seq)
 }
 

@@ -100,8 +100,8 @@ func (d *failureDetector) runRemovals() {
 	r := &d.removals
 	for len(r.queue) > 0 && d.phase == phaseLeading {
 		if d.cfg.AgentRemovalRate != (Rate{}) && d.now < r.next {
-			if !r.alarm.isSet() {
-				d.alarms.set(&r.alarm, r.next)
+			if !r.alarm.IsSet() {
+				d.alarms.Set(&r.alarm, r.next)
 			}
 			return
 		}
@@ -146,7 +146,7 @@ func (d *failureDetector) expect(agents int) { d.expected = agents }
 
 // awaitRecovered sets the alarm for agents that do not return within ReregisterTimeout, unless it is set already.
 func (d *failureDetector) awaitRecovered() {
-	if !d.sweep.isSet() {
+	if !d.sweep.IsSet() {
 		d.alarms.ringAfter(&d.sweep, d.cfg.ReregisterTimeout)
 	}
 }

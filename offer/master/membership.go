@@ -90,8 +90,8 @@ func (m *membershipManager) markUnreachable(a *agent, found *alarm, why string) 
 		m.alarms.ringAfter(found, m.cfg.PingTimeout)
 		return
 	}
-	m.alarms.stop(&a.ping)
-	m.alarms.stop(&a.reregister)
+	m.alarms.Stop(&a.ping)
+	m.alarms.Stop(&a.reregister)
 	a.noCrash = false // a pause of the master does not explain so long an absence
 	a.excuseTasks()
 	lost := m.newUnreachable(a.record())
@@ -135,8 +135,8 @@ func (m *membershipManager) dropAgent(a *agent, why string) {
 	m.leftovers.dropLeftovers(a)
 	m.noteFault(m.alloc.RemoveAgent(m.now, a.info.ID))
 	m.alloc.GiveUp(m.now, 1) // the hold after a failover does not wait for it any more
-	m.alarms.stop(&a.ping)
-	m.alarms.stop(&a.reregister)
+	m.alarms.Stop(&a.ping)
+	m.alarms.Stop(&a.reregister)
 	m.uncountAgent(a)
 	delete(m.agents, a.info.ID)
 	delete(m.nodes, a.node)
@@ -181,8 +181,8 @@ func (m *membershipManager) goneChange(id offer.AgentID) (ops []registry.Op, the
 	case agentRegistered:
 		a := m.agents[id]
 		a.noCrash = true
-		m.alarms.stop(&a.ping)
-		m.alarms.stop(&a.reregister)
+		m.alarms.Stop(&a.ping)
+		m.alarms.Stop(&a.reregister)
 		end = func() { m.endGoneAgent(a) }
 	case agentRecovered: // its tasks are unknown
 		end = func() { delete(m.recovered, id); m.alloc.GiveUp(m.now, 1); m.failAgent(id) }

@@ -43,7 +43,7 @@ func (rc *reconciler) reconcile(f *framework, b msg.Reconcile) error {
 	for _, r := range b.Tasks {
 		f.asked = append(f.asked, question{r, false})
 	}
-	if !f.answering.isSet() {
+	if !f.answering.IsSet() {
 		rc.answerReconciliation(f)
 	}
 	return nil

@@ -90,7 +90,7 @@ func (r *registrar) abandon() { r.committing, r.waiting = nil, nil }
 
 // beginCommit starts the next commit if there are changes and no commit is pending.
 func (r *registrar) beginCommit() {
-	if r.phase == phaseResigned || r.alarm.isSet() || len(r.waiting) == 0 {
+	if r.phase == phaseResigned || r.alarm.IsSet() || len(r.waiting) == 0 {
 		return
 	}
 	n, ops, size := 0, 0, 0
@@ -133,13 +133,13 @@ func (r *registrar) batch() []registry.Op {
 // unless the store is intact and no change was required.
 func (r *registrar) committed(in msg.Committed) error {
 	switch {
-	case !r.alarm.isSet() || in.Seq != r.seq:
+	case !r.alarm.IsSet() || in.Seq != r.seq:
 		return fmt.Errorf("%w: an answer to commit %d, which is not under way", ErrInput, in.Seq)
 	case in.Err == nil && registry.Revision(in.Revision) <= r.at:
 		in.Intact = false
 		in.Err = fmt.Errorf("%w: the store answers revision %d after %d", registry.ErrCorrupt, in.Revision, r.at)
 	}
-	r.alarms.stop(&r.alarm)
+	r.alarms.Stop(&r.alarm)
 
 	mayFail := in.Intact && !slices.ContainsFunc(r.committing, change.isRequired)
 	if in.Err != nil && !mayFail {

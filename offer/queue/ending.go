@@ -68,20 +68,23 @@ func (q *Queue) FinishMember(now offer.Time, id JobID, member int) error {
 // members is a set of the members of a job. nil is empty.
 type members struct{ set set }
 
-func (m *members) has(member int) bool { return m != nil && m.set.Has(member) }
+func (m *members) has(member int) bool { return m != nil && m.set.Has(int32(member)) }
 
 func (m *members) count() int {
 	if m == nil {
 		return 0
 	}
-	return m.set.CountCommon(m.set)
+	return m.set.Len()
 }
 
-func (m *members) list() []int {
+func (m *members) list() (all []int) {
 	if m == nil {
 		return nil
 	}
-	return slices.Collect(m.set.All)
+	for member := range m.set.All() {
+		all = append(all, int(member))
+	}
+	return all
 }
 
 func (r *run) finish(list ...int) {
@@ -89,7 +92,7 @@ func (r *run) finish(list ...int) {
 		if r.finished == nil {
 			r.finished = new(members)
 		}
-		r.finished.set.Add(member)
+		r.finished.set.Add(int32(member))
 	}
 }
 

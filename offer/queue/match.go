@@ -119,7 +119,7 @@ func (m *match) lookUp(g *agent) bool {
 	}
 	if !m.known.Has(g.index) {
 		m.known.Add(g.index)
-		m.passes.Remove(g.index)
+		m.passes.Drop(g.index)
 		if m.allows(&g.spec) {
 			m.passes.Add(g.index)
 		}
@@ -128,8 +128,8 @@ func (m *match) lookUp(g *agent) bool {
 }
 
 // forgetAgent makes all matches look at the agent with this index again.
-func (q *Queue) forgetAgent(index int) {
+func (q *Queue) forgetAgent(index int32) {
 	for _, m := range q.matchOf { // any order: each forgets one bit
-		m.known.Remove(index)
+		m.known.Drop(index)
 	}
 }

@@ -55,7 +55,7 @@ func (q *Queue) sizesFor(c *class) set {
 		clear(s.sizes)
 		for i, size := range q.sizes {
 			if size.total.Holds(c.floor) {
-				s.sizes.Add(i)
+				s.sizes.Add(int32(i))
 				for r, least := range c.smallest {
 					c.smallest[r] = min(least, size.total.At(r))
 				}
@@ -71,9 +71,9 @@ func (k *keeper) sizesOf(c *claim) set {
 		s.version, s.sizes = k.q.sizesVersion, k.q.sizesFor(c.job.class)
 		if needs := c.job.needs(); !c.job.class.smallest.Holds(needs) {
 			s.sizes = slices.Clone(s.sizes)
-			for i := range s.sizes.All {
+			for i := range s.sizes.All() {
 				if !k.q.sizes[i].total.Holds(needs) {
-					s.sizes.Remove(i)
+					s.sizes.Drop(i)
 				}
 			}
 		}

@@ -91,3 +91,36 @@ func TestSelect(t *testing.T) {
 		require.Equal(t, want, slices.Collect(got.All()))
 	})
 }
+
+// The operations on whole sets agree with a test of each number.
+func TestPairsOfSets(t *testing.T) {
+	words := rapid.SliceOfN(rapid.OneOf(rapid.Uint64(), rapid.Just[uint64](math.MaxUint64)), 0, 3)
+	rapid.Check(t, func(t *rapid.T) {
+		a, b := amount.Set(words.Draw(t, "a")), amount.Set(words.Draw(t, "b"))
+		var common, outside []int32
+		for i := range a.All() {
+			if b.Has(i) {
+				common = append(common, i)
+			} else {
+				outside = append(outside, i)
+			}
+		}
+		require.Equal(t, common, slices.Collect(a.Common(b)))
+		require.Equal(t, outside, slices.Collect(a.Outside(b)))
+		require.Equal(t, len(common), a.CountCommon(b))
+		require.Equal(t, common != nil, a.Meets(b))
+		require.Equal(t, outside == nil, b.HasAll(a))
+		require.Equal(t, a.Len() == 0, a.IsEmpty())
+
+		n := rapid.IntRange(0, 200).Draw(t, "n")
+		missing := n
+		for a.Has(int32(missing)) {
+			missing++
+		}
+		require.Equal(t, missing, a.NextMissing(n))
+
+		a.Fill(n)
+		require.Equal(t, n, a.Len())
+		require.Equal(t, n, a.NextMissing(0))
+	})
+}

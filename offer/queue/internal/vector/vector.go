@@ -1,9 +1,8 @@
-// Package vector has amounts of resources as plain numbers, and sets of small numbers.
+// Package vector has amounts of resources as plain numbers.
 package vector
 
 import (
 	"fmt"
-	"iter"
 	"math/bits"
 
 	"github.com/proffer-go/proffer/resource"
@@ -126,66 +125,6 @@ func (n *Names) Text(i int, amount int64) string {
 	return fmt.Sprintf("%s:%s", n.List[i], resource.Scalar(amount))
 }
 
-// Set is a set of small numbers.
-type Set []uint64
-
-func (s Set) Has(i int) bool { return i>>6 < len(s) && s[i>>6]&(1<<(i&63)) != 0 }
-
-func (s *Set) Add(i int) {
-	for len(*s) <= i>>6 {
-		*s = append(*s, 0)
-	}
-	(*s)[i>>6] |= 1 << (i & 63)
-}
-
-func (s Set) Remove(i int) {
-	if i>>6 < len(s) {
-		s[i>>6] &^= 1 << (i & 63)
-	}
-}
-
-func (s Set) IsEmpty() bool { return !s.Meets(s) }
-
-// Fill makes s the numbers below n.
-func (s *Set) Fill(n int) {
-	for *s = (*s)[:0]; n > 0; n -= 64 {
-		*s = append(*s, 1<<min(n, 64)-1)
-	}
-}
-
-// Join adds the numbers of t.
-func (s *Set) Join(t Set) {
-	for i, word := range t {
-		if i == len(*s) {
-			*s = append(*s, 0)
-		}
-		(*s)[i] |= word
-	}
-}
-
-// All yields the numbers of s. The loop may remove them.
-func (s Set) All(yield func(int) bool) { s.Outside(nil)(yield) }
-
-// NextMissing returns the least number from i on that s does not have.
-func (s Set) NextMissing(i int) int {
-	for ; i>>6 < len(s); i = (i | 63) + 1 {
-		if missing := ^s[i>>6] >> (i & 63); missing != 0 {
-			return i + bits.TrailingZeros64(missing)
-		}
-	}
-	return i
-}
-
-// Meets reports whether s and t have a number in common.
-func (s Set) Meets(t Set) bool {
-	for i := range min(len(s), len(t)) {
-		if s[i]&t[i] != 0 {
-			return true
-		}
-	}
-	return false
-}
-
 // Equal reports whether v and w have the same amounts.
 func Equal(v, w Vec) bool {
 	for i := range max(len(v), len(w)) {
@@ -205,44 +144,3 @@ func (v Vec) HasRoom(values Vec) bool {
 	}
 	return true
 }
-
-// Subtract removes the numbers of t.
-func (s Set) Subtract(t Set) {
-	for i := range min(len(s), len(t)) {
-		s[i] &^= t[i]
-	}
-}
-
-// CountCommon returns how many numbers are in s and in t.
-func (s Set) CountCommon(t Set) (n int) {
-	for i := range min(len(s), len(t)) {
-		n += bits.OnesCount64(s[i] & t[i])
-	}
-	return n
-}
-
-// Common yields the numbers that are in s and in t.
-func (s Set) Common(t Set) iter.Seq[int] { return s.masked(t, 0) }
-
-// Outside yields the numbers of s that are not in t.
-func (s Set) Outside(t Set) iter.Seq[int] { return s.masked(t, ^uint64(0)) }
-
-// masked yields the numbers of s that t has, after the bits of flip are turned over in each of its words.
-func (s Set) masked(t Set, flip uint64) iter.Seq[int] {
-	return func(yield func(int) bool) {
-		for i, word := range s {
-			mask := flip
-			if i < len(t) {
-				mask ^= t[i]
-			}
-			for word &= mask; word != 0; word &= word - 1 {
-				if !yield(i<<6 + bits.TrailingZeros64(word)) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// IsWithin reports whether t has all numbers of s.
-func (s Set) IsWithin(t Set) bool { return s.CountCommon(t) == s.CountCommon(s) }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/proffer-go/proffer/internal/protocol/httpclient"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
@@ -71,7 +72,7 @@ func mayHaveTakenEffect(err error, sent bool) bool {
 	// A master that has lost its lead answers with the same status, and the API of Mesos has no code for the cause.
 	if refused.Code == http.StatusServiceUnavailable {
 		says := func(text string) bool { return strings.Contains(refused.Text, text) }
-		return !says(noEffect) && !says(master.ErrBusy.Error()) && !says(master.ErrFull.Error())
+		return !says(httpclient.NoEffect) && !says(master.ErrBusy.Error()) && !says(master.ErrFull.Error())
 	}
 	return refused.Code >= 500 && refused.Code != http.StatusNotImplemented
 }

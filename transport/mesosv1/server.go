@@ -168,15 +168,12 @@ func (s *Server) leader() string {
 	return ""
 }
 
-// noEffect ends the 503 for a request that a master has not looked at. One that loses its lead during a change sends the same status.
-const noEffect = " The request has had no effect."
-
 // leads reports whether this master leads. If not, it answers the request, which must not have had an effect.
 func (s *Server) leads(w http.ResponseWriter, r *http.Request) bool {
 	if s.isLeading() {
 		return true
 	}
-	s.sendToLeader(w, r.URL.RequestURI(), noEffect)
+	s.sendToLeader(w, r.URL.RequestURI(), httpclient.NoEffect)
 	return false
 }
 

@@ -11,6 +11,9 @@ import (
 	"strings"
 )
 
+// UnknownField follows the quoted name in the error for an unknown field. Clients recognize an older master by it, so it must not change.
+const UnknownField = " is not known: "
+
 // Unmarshal reads text into v, a pointer to a new value, like json.Unmarshal. But it rejects unknown fields, duplicate fields, text
 // after the value, and invalid UTF-8. Decoder.Decode explains skip.
 func Unmarshal(text []byte, v any, skip ...string) error { return New(text).Decode(v, skip...) }
@@ -262,7 +265,7 @@ func (d *Decoder) Struct(v reflect.Value, skip ...string) error {
 		case i < 0 && d.Lenient:
 			return d.Skip()
 		case i < 0:
-			return d.fail(at, "field %.80q is not known: %s", name, instead(known))
+			return d.fail(at, "field %.80q%s%s", name, UnknownField, instead(known))
 		case seen[i] && !d.LastWins:
 			return d.twice(name, at)
 		}

@@ -245,7 +245,7 @@ type limitError struct{ error }
 
 func (e limitError) Unwrap() error { return e.error }
 
-// limitText matches the texts of limitError from a master that does not send refusedHeader.
+// limitText matches the texts of limitError from masters of the first release, which do not send refusedHeader. Later ones may reword them.
 var limitText = regexp.MustCompile(`^(you have|\d+ of your|your runs) .* the limit`)
 
 func unreachable(err error) bool {

@@ -9,9 +9,6 @@ import (
 // A 404 has two meanings. At the first contact the URL is wrong, or the server is too old, and the client must fail at once. But a proxy
 // such as Traefik also answers 404 while the server behind it restarts. So a client retries a 404 on a route that has worked before.
 
-// NoSuchPath begins a master's own 404 for a path that it does not serve.
-const NoSuchPath = "There is nothing at this path."
-
 // Unrouted reports whether an answer may come from a proxy that has no route to a master. Such a request has had no effect.
 func Unrouted(status int, text string) bool {
 	return status == http.StatusNotFound && !strings.HasPrefix(text, NoSuchPath)

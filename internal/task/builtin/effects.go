@@ -1,8 +1,9 @@
 package builtin
 
 import (
-	"fmt"
+	"strconv"
 
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
@@ -45,10 +46,10 @@ type Exit struct {
 // String returns the text that Mesos uses.
 func (e Exit) String() string {
 	if e.Signal != "" {
-		return "terminated with signal " + e.Signal
+		return taskmeta.TerminatedWithSignal + e.Signal
 	}
 	if e.Status < 0 {
 		return "ended with an unknown status"
 	}
-	return fmt.Sprintf("exited with status %d", e.Status)
+	return taskmeta.ExitedWithStatus + strconv.Itoa(e.Status)
 }

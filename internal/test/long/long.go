@@ -8,6 +8,8 @@
 //
 // On a slow machine .ci/run must still end in time, so it sets LONG_TESTS_UNTIL, in seconds since 1970. The tests of a package that
 // begins after that time all run, but with the few cases of the default run.
+//
+// Go's test cache notices these variables only if a test calls Only, Or, OrMore or Rand. So pass -count=1 when you set one.
 package long
 
 import (
@@ -48,6 +50,8 @@ func init() {
 // Rand returns the random numbers for a test that does not use rapid. They follow rapid's seed.
 func Rand(t testing.TB) *rand.Rand {
 	t.Helper()
+	addVariablesToCacheKey()
+
 	seed := flag.Lookup("rapid.seed").Value.(flag.Getter).Get().(uint64)
 	if seed == 0 {
 		seed = rand.Uint64()
@@ -116,8 +120,17 @@ func late() bool {
 
 const more = "long-and-more"
 
+// addVariablesToCacheKey reads the variables again, because Go's test cache does not see what a package reads during its initialization.
+func addVariablesToCacheKey() {
+	for _, name := range []string{"PROFFER_TESTS", "LONG_TESTS_UNTIL", "RAPID_SEED", "RAPID_CHECKS"} {
+		_ = os.Getenv(name)
+	}
+}
+
 func asked(t testing.TB) bool {
 	t.Helper()
+	addVariablesToCacheKey()
+
 	switch value := os.Getenv("PROFFER_TESTS"); value {
 	case "":
 		return false

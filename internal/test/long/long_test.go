@@ -4,6 +4,7 @@ import (
 	"flag"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -44,6 +45,19 @@ func TestDeadline(t *testing.T) {
 	early := runAlone(t, "TestNumbers", "PROFFER_TESTS=long", "LONG_TESTS_UNTIL=99999999999")
 	require.Contains(t, early, "10 cases, 100 checks")
 	require.Contains(t, early, "--- PASS")
+}
+
+// A result with few cases must not be reused for a run that asks for all. The go command makes its cache key from this log.
+func TestGoCacheSeesTheVariables(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "log")
+	out, err := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestNumbers$", "-test.testlogfile="+file).CombinedOutput()
+	require.NoError(t, err, "%s", out)
+
+	log, err := os.ReadFile(file)
+	require.NoError(t, err)
+	for _, name := range []string{"PROFFER_TESTS", "LONG_TESTS_UNTIL", "RAPID_SEED", "RAPID_CHECKS"} {
+		require.Contains(t, string(log), "getenv "+name+"\n")
+	}
 }
 
 // TestNumbers prints what TestDeadline reads.

@@ -42,3 +42,25 @@ func TestOtherKeysAreIgnored(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, want.Equal(got), got)
 }
+
+// JSON has no comments, so people write them as keys.
+func TestSimilarKeyBesideTheRightOneIsAComment(t *testing.T) {
+	for fields, want := range map[string][2]string{
+		`"_limits":"raised in March","limits":"cpus:4"`:  {"", "cpus:4"},
+		`"Limits":"cpus:4","//limits":"","limited":true`: {"", "cpus:4"},
+		`"guarantor":"ops","guarantees":"cpus:1"`:        {"cpus:1", ""},
+		`"_limits":"lifted in May","limits":{}`:          {"", ""},
+	} {
+		got, err := quota.ParseUpdate([]byte(`[{"role":"eng",` + fields + `}]`))
+		require.NoError(t, err, fields)
+
+		config, err := quota.Parse("eng", want[0], want[1])
+		require.NoError(t, err)
+		require.True(t, config.Equal(got[0]), fields)
+	}
+
+	for _, fields := range []string{`"guarantees":"cpus:1","limts":"cpus:4"`, `"limits":"cpus:4","limit":"mem:64"`} {
+		_, err := quota.ParseUpdate([]byte(`[{"role":"eng",` + fields + `}]`))
+		require.ErrorContains(t, err, `did you mean "limits"?`, fields)
+	}
+}

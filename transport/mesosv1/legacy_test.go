@@ -237,6 +237,9 @@ func TestLegacyQuotaUnseen(t *testing.T) {
 	requireStatus(t, 400, "has no quota", request(t, "DELETE", s.URL+"/quota/app", ""))
 	requireStatus(t, 200, "", request(t, "POST", s.URL+"/quota", set))
 	requireStatus(t, 400, "has quota already", request(t, "POST", s.URL+"/quota", set))
+
+	// The guarantee that remains exceeds the cluster.
+	requireStatus(t, 200, "", request(t, "POST", s.URL+"/quota", strings.Replace(set, "app", "other", 1)))
 	requireStatus(t, 200, "", request(t, "DELETE", s.URL+"/quota/app", ""))
 }
 

@@ -110,6 +110,7 @@ func TestAttributeTextSurvivesTheGrammar(t *testing.T) {
 func TestFeatureText(t *testing.T) {
 	require.Equal(t, "AVX2,SSE,SSE2", featureText([]string{"SSE2", "SSE", "AVX2", "SSE"}))
 	require.Empty(t, featureText(nil))
+	require.Equal(t, "AMXTILE,AVX512F", featureText([]string{"AVX512F", "AMXFP8", "AMXTILE"}), "cpuid misreads AMXFP8")
 	require.ErrorIs(t, textOrUnsupported("cpu_features", "").Err, ErrUnsupported)
 }
 

@@ -2,6 +2,7 @@ package simulate
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
@@ -22,9 +23,22 @@ type idle struct {
 	nothing
 	w      *world
 	drains map[msg.Node]bool // draining agents, by their events, which may come later than the change itself
+
+	rescinded map[occupant]offer.Time // when the last inverse offer was taken back, as after its timeout
 }
 
-func newIdle(w *world) *idle { return &idle{w: w, drains: map[msg.Node]bool{}} }
+// occupant is a framework on one agent.
+type occupant struct {
+	framework offer.FrameworkID
+	agent     offer.AgentID
+}
+
+// askAgainWithin bounds the gap between an expired inverse offer and the cycle that makes the next one.
+const askAgainWithin = time.Second
+
+func newIdle(w *world) *idle {
+	return &idle{w: w, drains: map[msg.Node]bool{}, rescinded: map[occupant]offer.Time{}}
+}
 
 func (*idle) name() string { return "offered in spite of operators" }
 
@@ -33,6 +47,9 @@ func (x *idle) observe(o host.Observation) error {
 	case host.MasterEvent:
 		if made, ok := e.Event.(master.OfferMade); ok && x.w.leads(o.Node) {
 			return x.offered(made.Offer)
+		}
+		if ended, ok := e.Event.(master.InverseOfferEnded); ok && ended.How == master.OfferRescinded {
+			x.rescinded[occupant{ended.Framework, ended.Agent}] = x.w.c.Now()
 		}
 	case host.AgentEvent:
 		switch e.Event.Kind {
@@ -148,11 +165,17 @@ func (x *idle) warned(s master.Snapshot, a master.AgentReport) error {
 			continue
 		}
 		f := x.w.tenant(string(t.Framework))
-		if f != nil && !f.ended && f.id == t.Framework && !asked(s, a, t.Framework) {
+		isLive := f != nil && !f.ended && f.id == t.Framework
+		if isLive && !asked(s, a, t.Framework) && !x.isBetweenAsks(occupant{t.Framework, t.Agent}) {
 			return fmt.Errorf("%s has task %s at agent %s, and was not asked to leave before %v", f.spec.Name, t.ID, a.Info.ID, a.Window)
 		}
 	}
 	return nil
+}
+
+func (x *idle) isBetweenAsks(who occupant) bool {
+	at, wasAsked := x.rescinded[who]
+	return wasAsked && x.w.c.Now().Sub(at) <= askAgainWithin
 }
 
 func asked(s master.Snapshot, a master.AgentReport, f offer.FrameworkID) bool {

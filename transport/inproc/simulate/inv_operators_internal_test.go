@@ -146,6 +146,17 @@ func TestIdleBrokenInTheEnd(t *testing.T) {
 	s.InverseOffers = []msg.InverseOffer{{Framework: w.tenants[0].id, Agent: a.Info.ID}}
 	require.NoError(t, x.warned(s, planned))
 	s.InverseOffers = nil
+
+	expired := master.InverseOfferEnded{Framework: w.tenants[0].id, Agent: "another", How: master.OfferRescinded}
+	require.NoError(t, says(x, "master", host.MasterEvent{Event: expired}))
+	require.ErrorContains(t, x.warned(s, planned), "was not asked to leave")
+
+	expired.Agent = a.Info.ID
+	require.NoError(t, says(x, "master", host.MasterEvent{Event: expired}))
+	require.NoError(t, x.warned(s, planned), "the next cycle asks again")
+	w.c.Advance(2 * askAgainWithin)
+	require.ErrorContains(t, x.warned(s, planned), "was not asked to leave")
+
 	planned.Answers = []master.InverseAnswer{{Framework: w.tenants[0].id}}
 	require.NoError(t, x.warned(s, planned))
 

@@ -31,16 +31,16 @@ func TestStandingAwaitsTheAgentsOfALostRegistry(t *testing.T) {
 
 	r := newRig(t)
 	r.askForStanding("s", "*")
-	r.advance(10 * time.Second)
+	r.advance(40 * time.Second)
 	require.Equal(t, []int{0}, r.awaitedCounts("s"))
 
 	r.up("early")
 	r.say("early", early)
-	r.advance(19 * time.Second)
+	r.advance(29 * time.Second)
 	require.Equal(t, []int{1}, r.awaitedCounts("s"))
 
 	r.advance(time.Second)
-	require.Equal(t, []int{0}, r.awaitedCounts("s"), "the master has led for 30 seconds")
+	require.Equal(t, []int{0}, r.awaitedCounts("s"), "the first unknown agent came 30 seconds ago")
 
 	r.up("late")
 	r.say("late", late)

@@ -62,6 +62,26 @@ func TestLostRegistryAndStateFoundNothing(t *testing.T) {
 	})
 }
 
+// The operator moves the master's address 40 seconds after its start.
+func TestLostRegistryAndStateFoundNothingIfAgentsComeLate(t *testing.T) {
+	for seed := range uint64(long.Or(t, 10, 2)) {
+		var eraser registryEraser
+		c := offertest.New(t, site(v2, agentNames(16), offertest.WithSeed(seed), eraser.option())...)
+
+		old, p := loseState(t, c, quorum(3), func(*program) {
+			agents, leader := c.Snapshot().Agents, c.Leader()
+			eraser.killLeader(t, c)
+			for _, a := range agents {
+				c.After(40*time.Second, c.Partition(a.Name, leader))
+			}
+			c.StartMaster()
+		})
+
+		c.Advance(time.Minute)
+		requireNamesVolumes(t, p, old.Status())
+	}
+}
+
 // Without old volumes, the wait for unknown agents ends by itself.
 func TestFirstStartAfterALostRegistryTakesHalfAMinute(t *testing.T) {
 	var eraser registryEraser
@@ -75,7 +95,8 @@ func TestFirstStartAfterALostRegistryTakesHalfAMinute(t *testing.T) {
 	require.Contains(t, p.replica(0).Why, "30 seconds if the master has lost its registry")
 	require.NotContains(t, p.replica(0).Why, "MARK_AGENT_GONE")
 
-	p.await(t, 6*time.Second, func() bool { return len(p.starts) == 3 })
+	const firstRetry = 16 * time.Second // of an agent, at the latest; the half minute begins then
+	p.await(t, firstRetry+6*time.Second, func() bool { return len(p.starts) == 3 })
 }
 
 func TestLostStateFoundsNothingWhileItsAgentsRestart(t *testing.T) {

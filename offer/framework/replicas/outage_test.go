@@ -121,3 +121,32 @@ func TestElectionAfterAnOutageStopsNoSecondMember(t *testing.T) {
 	p.c.Advance(time.Minute)
 	require.Equal(t, 2, p.running("v1"))
 }
+
+// Checks pass for 10 seconds, and fail for 10. So no member is ever ready for MinReady, and only a lower one lets the rollout go on.
+func TestWhyNamesTheMinReadyThatPausesARollout(t *testing.T) {
+	cfg := quorum(3)
+	cfg.MinReady = 30 * time.Second
+
+	c := offertest.New(t, site(v2, "a1 b1 c1")...)
+	p := start(c, cfg)
+	p.awaitReady(t, time.Minute)
+	c.Advance(time.Minute)
+
+	elect := func(times int) {
+		for phase := range 2 * times {
+			for _, task := range p.tasks() {
+				task.SetHealthy(phase%2 == 1)
+			}
+			c.Advance(10 * time.Second)
+		}
+	}
+
+	p.deploy("v2")
+	elect(10)
+	require.Equal(t, "the rollout waits for replica 0, which must stay ready for MinReady (30s)", p.replica(2).Why)
+
+	p.cfg.MinReady = 5 * time.Second
+	require.NoError(t, p.Update(p.cfg))
+	elect(10)
+	require.Equal(t, "v2", p.replica(2).Version)
+}

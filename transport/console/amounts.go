@@ -5,28 +5,60 @@ import (
 	"strings"
 
 	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
 )
 
 // amounts maps names to scalars, in thousandths. In JSON they are plain numbers.
 type amounts map[string]resource.Scalar
 
 // use has the resources of an agent or a framework: all of them, and the reserved ones.
-type use struct{ all, reserved amounts }
+type use struct {
+	all, reserved amounts
+	copies        map[sharedVolume]int
+}
 
-func newUse() *use { return &use{amounts{}, amounts{}} }
+type sharedVolume struct {
+	owner role.Name
+	id    string
+	size  resource.Scalar
+}
 
-// add adds r, n times.
+func newUse() *use { return &use{all: amounts{}, reserved: amounts{}} }
+
+// add adds r (n = 1), or removes it (n = -1). All copies of a shared volume count as one.
 func (u *use) add(r resource.Resources, n resource.Scalar) {
 	for x := range r.Items() {
 		if x.Kind() != resource.KindScalar {
 			continue
 		}
+		if x.IsShared() && !u.countCopies(x, int(n)) {
+			continue
+		}
+
 		q := x.Quantity() * n
 		u.all.add(x.Name(), q)
 		if x.IsReserved() {
 			u.reserved.add(x.Name(), q)
 		}
 	}
+}
+
+// countCopies reports whether the first copy of a shared volume has come, or the last one has gone.
+func (u *use) countCopies(x resource.Item, sign int) bool {
+	if u.copies == nil {
+		u.copies = map[sharedVolume]int{}
+	}
+
+	volume := sharedVolume{x.Owner(), x.VolumeID(), x.Quantity()}
+	before := u.copies[volume]
+	after := before + sign*x.Count()
+
+	if after > 0 {
+		u.copies[volume] = after
+	} else {
+		delete(u.copies, volume)
+	}
+	return (before > 0) != (after > 0)
 }
 
 func (a amounts) add(name string, q resource.Scalar) {

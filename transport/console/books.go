@@ -1,6 +1,8 @@
 package console
 
 import (
+	"slices"
+
 	"cmp"
 
 	"github.com/proffer-go/proffer/offer"
@@ -149,6 +151,7 @@ func (b *books) apply(e master.Event) {
 			b.hold(x.Info.Framework, x.Agent, x.Info.Resources, -1)
 		}
 	case master.TaskAdded:
+		b.forgetLoss(e.Task)
 		b.put(e.Task)
 	case master.TaskUpdated:
 		b.put(e.Task)
@@ -169,6 +172,24 @@ func (b *books) apply(e master.Event) {
 				u.add(o.Resources, -1)
 			}
 		}
+	}
+}
+
+// forgetLoss drops the row that shows a task as lost or unreachable, if its agent reports it again.
+func (b *books) forgetLoss(t *master.TaskReport) {
+	if t.State == msg.TaskStaging { // a new launch, which may reuse an id
+		return
+	}
+
+	for i, row := range slices.Backward(b.ended) {
+		if keyOf(row) != keyOf(t) {
+			continue
+		}
+
+		if row.State == msg.TaskLost || row.State == msg.TaskUnreachable {
+			b.ended = slices.Concat(b.ended[:i], b.ended[i+1:])
+		}
+		return
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -125,13 +126,30 @@ func (b *books) usersByRole(total amounts) map[role.Name][]userRow {
 		role role.Name
 		name string
 	}
+	type place struct {
+		member
+		agent offer.AgentID
+	}
+
 	held := map[member]resource.Quantities{}
+	shared := map[place]resource.Resources{} // each volume counts once
 	for _, t := range b.tasks {
-		if holds(t) {
-			m := member{t.Role, cmp.Or(b.frameworks[t.Framework].Info.Principal, t.User)}
-			held[m] = held[m].Add(t.Resources.ScalarQuantities())
+		if !holds(t) {
+			continue
+		}
+
+		m := member{t.Role, cmp.Or(b.frameworks[t.Framework].Info.Principal, t.User)}
+		held[m] = held[m].Add(t.Resources.NonShared().ScalarQuantities())
+		if volumes := t.Resources.Shared(); !volumes.IsEmpty() {
+			where := place{m, t.Agent}
+			shared[where] = shared[where].Add(volumes)
 		}
 	}
+
+	for where, volumes := range shared {
+		held[where.member] = held[where.member].Add(volumes.ScalarQuantities())
+	}
+
 	rows := map[role.Name][]userRow{}
 	for m, q := range held {
 		rows[m.role] = append(rows[m.role], userRow{m.name, dominant(q, total), quantities(q)})

@@ -132,6 +132,22 @@ func TestLostAnswers(t *testing.T) {
 	}
 }
 
+// etcd sheds load while it is behind with its log. That error has the same code as a full database, which does not pass.
+func TestOverloadedEtcdIsAskedAgain(t *testing.T) {
+	t.Parallel()
+	for _, overload := range []error{rpctypes.ErrTooManyRequests, rpctypes.ErrGRPCRequestTooManyRequests} {
+		c := client(t)
+		c.KV = &faulty{KV: c.KV, fault: func(n int) (error, bool) { return map[bool]error{true: overload}[n <= 2], false }}
+		s := etcdstore.New(c, prefix())
+
+		_, err := s.Commit(t.Context(), 0, numbered(1, "stored"))
+		require.NoError(t, err)
+
+		_, value := holds(t, s, 1)
+		require.Equal(t, "stored", value)
+	}
+}
+
 // receive waits for a value, for a minute at most.
 func receive[T any](t *testing.T, from <-chan T) (value T) {
 	t.Helper()

@@ -35,6 +35,7 @@ type habits struct {
 
 	unit   string // of its hint; "": it sends none
 	shapes bool
+	gangs  bool // its hint has the members, and they may share an agent
 	stale  bool // it sends its hint only once
 }
 
@@ -77,6 +78,9 @@ func (f *framework) sendHint() {
 	h := offer.Hint{Unit: resource.MustParse(f.unit).Quantities(), Count: f.tasks}
 	if f.shapes {
 		h.Shapes = []offer.Shape{{Unit: h.Unit, Count: h.Count}}
+	}
+	if f.gangs {
+		h.Shapes = []offer.Shape{{Unit: h.Unit, Count: h.Count, Members: f.members}}
 	}
 	f.c.ok(f.c.a.SetHint(f.c.now, f.id, f.role, &h))
 }
@@ -149,7 +153,9 @@ func (f *framework) place() {
 	members := max(f.members, 1)
 	for f.tasks >= members {
 		sites := f.findSites(members)
-		if len(sites) < members {
+		if len(sites) > 0 && f.holdsWholeGang(sites[0]) {
+			sites = sites[:1]
+		} else if len(sites) < members {
 			return
 		}
 
@@ -158,6 +164,14 @@ func (f *framework) place() {
 		}
 		f.sendHint()
 	}
+}
+
+func (f *framework) holdsWholeGang(s site) bool {
+	var all resource.Resources
+	for range f.members {
+		all = all.Add(f.needs)
+	}
+	return f.gangs && s.room.Contains(all)
 }
 
 func (f *framework) findSites(most int) (sites []site) {
@@ -190,7 +204,9 @@ func (f *framework) newExecutor(g offer.AgentID) resource.Resources {
 
 func (f *framework) launch(s site) {
 	most := f.tasks
-	if f.members > 1 {
+	if f.holdsWholeGang(s) {
+		most = f.members
+	} else if f.members > 1 {
 		most = 1
 	}
 

@@ -1,0 +1,136 @@
+package batch_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/offer/queue"
+)
+
+const (
+	threeCPUs     = "cpus:3;mem:128"
+	smallExecutor = "cpus:0.25;mem:32"
+)
+
+// requireStart lets time pass until a job has started.
+func (b *team) requireStart(id queue.JobID, within time.Duration) {
+	c := b.c
+	c.t.Helper()
+
+	for end := c.Elapsed() + within; len(c.starts[string(id)]) == 0; c.Advance(time.Second) {
+		if c.Elapsed() >= end {
+			c.t.Fatalf("after %v, %s %s", within, id, b.Explain(id))
+		}
+	}
+}
+
+// The scheduler declines during the window, so the master doubts its hint. It also revives, so the trial offers never back off.
+func TestGangStartsSoonAfterMaintenance(t *testing.T) {
+	for name, gang := range map[string]gangSpec{
+		"fixed port": {id: "gang", members: 2, needs: threeCPUs, hasFixedPort: true},
+		"executor":   {id: "gang", members: 2, needs: threeCPUs, executor: smallExecutor},
+	} {
+		for i := range long.Or(t, 15, 2) {
+			window := time.Duration(20+i*i*3) * time.Second
+			t.Run(fmt.Sprint(name, " ", window), func(t *testing.T) {
+				c := newGangSite(t, 2)
+				lab := c.plainTeam("lab")
+				c.maintain(map[string]time.Duration{"agent-1": window})
+				lab.submitGang(gang)
+
+				c.Advance(window)
+				require.Empty(t, c.starts)
+				lab.requireStart(gang.id, time.Minute)
+			})
+		}
+	}
+}
+
+// The scheduler goes on declining the offers for another job, whose agent stays in maintenance.
+func TestGangStartsBesideADeclinedJob(t *testing.T) {
+	for members := 1; members <= 2; members++ {
+		c := newGangSite(t, 3)
+		lab := c.plainTeam("lab")
+		c.maintain(map[string]time.Duration{"agent-1": 20 * time.Second, "agent-3": time.Hour})
+		lab.submitGang(gangSpec{id: "tied", members: members, needs: two, constraints: onWorker(2)})
+		lab.submitGang(gangSpec{id: "gang", members: 2, needs: threeCPUs, hasFixedPort: true, constraints: append(onWorker(0), onWorker(1)...)})
+
+		c.Advance(20 * time.Second)
+		lab.requireStart("gang", time.Minute)
+	}
+}
+
+// Each member of the first gang has 3 cpus, and so needs an agent and an executor of its own.
+func TestImpossibleGangBlocksNoLaterOne(t *testing.T) {
+	for name, scene := range map[string]struct {
+		members                         int
+		executor, limit, guarantee, why string
+	}{
+		"limit":                    {2, smallExecutor, "cpus:5", "", "exceeds the limit of role lab"},
+		"guarantee":                {2, smallExecutor, "", "cpus:3", "guarantees of other roles"},
+		"too few agents":           {3, smallExecutor, "", "", "too few workers"},
+		"limit, by one executor":   {2, smallExecutor, "cpus:6", "", "exceeds the limit of role lab"},
+		"limit, by the second":     {2, "cpus:1", "cpus:7", "", "limit"},
+		"guarantee, by the second": {2, "cpus:1", "", "cpus:1", "guarantees of other roles"},
+	} {
+		for _, delay := range []time.Duration{0, 10 * time.Second, 30 * time.Minute}[:long.Or(t, 3, 2)] {
+			t.Run(fmt.Sprint(name, " ", delay), func(t *testing.T) {
+				c := newGangSite(t, 2)
+				c.setQuota(scene.limit, scene.guarantee)
+				lab := c.plainTeam("lab")
+				lab.submitGang(gangSpec{id: "first", members: scene.members, needs: threeCPUs, executor: scene.executor})
+				c.Advance(delay)
+
+				lab.submitGang(gangSpec{id: "later", members: 2, needs: "cpus:2;mem:3072", runs: time.Second})
+				lab.requireStart("later", time.Minute)
+
+				for range 5 {
+					c.Advance(7 * time.Second)
+					require.Contains(t, lab.Explain("first"), scene.why)
+				}
+
+				c.setQuota("", "")
+				c.AddAgent("another", "cpus:4;mem:4096")
+				lab.requireStart("first", time.Minute)
+			})
+		}
+	}
+}
+
+func TestGangAboveTheLimitFreesItsKey(t *testing.T) {
+	c := newGangSite(t, 2)
+	c.setQuota("cpus:5", "")
+	lab := c.plainTeam("lab")
+	lab.submitGang(gangSpec{id: "first", key: "model", members: 2, needs: threeCPUs, executor: smallExecutor})
+	lab.submitGang(gangSpec{id: "later", key: "model", members: 2, needs: two, executor: smallExecutor})
+	lab.requireStart("later", time.Minute)
+}
+
+func TestGangSharesItsExecutorToFitARaisedLimit(t *testing.T) {
+	c := newGangSite(t, 2)
+	c.setQuota("cpus:3", "")
+	lab := c.plainTeam("lab")
+	lab.submitGang(gangSpec{id: "gang", members: 3, needs: one, executor: "cpus:1"})
+	c.Advance(time.Minute)
+	require.Equal(t, queue.Reason{Cause: queue.Limit, Never: true}, lab.Why("gang"))
+
+	c.setQuota("cpus:4", "")
+	lab.requireStart("gang", time.Minute)
+}
+
+// Beside a backlog the gang needs kept room, which it gets only while its hint lists it whole.
+func TestGangIsWholeAgainAfterALimitEnds(t *testing.T) {
+	c := newGangSite(t, 2)
+	c.plainTeam("rival").stream(150, 20*time.Second)
+	c.setQuota("cpus:7", "")
+	lab := c.plainTeam("lab")
+	lab.submitGang(gangSpec{id: "gang", members: 2, needs: threeCPUs, executor: "cpus:1"})
+	c.Advance(time.Minute)
+
+	c.setQuota("", "")
+	lab.requireStart("gang", 4*time.Minute)
+}

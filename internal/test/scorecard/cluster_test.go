@@ -30,6 +30,14 @@ func startCluster(r *run, cfg queue.Config) (scheduler, error) {
 		r.check(r.Operate(msg.UpdateQuota{Force: true, Configs: cfg.Quota}))
 	}
 
+	if r.maintenance > 0 {
+		window := msg.MaintenanceWindow{
+			Machines: []msg.MachineID{{Hostname: "w0"}},
+			Window:   offer.Window{Start: r.Now(), Duration: duration(float64(r.maintenance))},
+		}
+		r.check(r.Operate(msg.UpdateMaintenance{Windows: []msg.MaintenanceWindow{window}}))
+	}
+
 	e := &onCluster{run: r, own: map[*tenant]*ownFramework{}}
 	var batchRoles []role.Name
 	for _, t := range r.tenants {

@@ -57,6 +57,8 @@ var families = []family{
 	{name: "wide-beside-steady", onQueue: 1, change: wideBesideSteady},
 	{name: "victim-beside-tenant", onCluster: 1, change: victimBesideServer(viaBatch)},
 	{name: "victim-beside-framework", onCluster: 1, change: victimBesideServer(hinted)},
+	{name: "gang-after-maintenance", onCluster: 2, change: gangAfterMaintenance},
+	{name: "gang-above-limit", onCluster: 2, change: gangAboveLimit},
 }
 
 // An entry is one line of the scorecard: a workload on an engine.

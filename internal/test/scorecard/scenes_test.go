@@ -205,3 +205,20 @@ func victimBesideServer(kind frameworkKind) func(*workload, dice) {
 		}
 	}
 }
+
+// gangAfterMaintenance has gangs for all agents of an idle cluster. Their scheduler declines while one agent is in maintenance, so
+// its hint seems wrong.
+func gangAfterMaintenance(w *workload, d dice) {
+	w.empty(d.pick(2, 3, 4), 4, 10*minute)
+	w.maintenance = d.pick(20, 45, 90)
+	w.add(1, stream{callers: 1, cpus: w.cpus - 1, members: w.agents, executorGiB: 1, takes: minute})
+}
+
+// gangAboveLimit has a gang with a shared executor that exceeds its role's limit. It must not block the role's later gangs.
+func gangAboveLimit(w *workload, d dice) {
+	w.empty(d.pick(2, 3), 4, 10*minute)
+
+	t := w.add(1, stream{callers: 1, cpus: 3, members: w.agents, executorGiB: 1, takes: minute})
+	t.add(stream{callers: 1, cpus: 2, gib: 12, members: w.agents, begins: 10, takes: d.seconds(15, 30, 60)})
+	t.limit = 3*w.agents - 1
+}

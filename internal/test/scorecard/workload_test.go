@@ -23,6 +23,7 @@ type workload struct {
 	smallAgents  int // so many of the first agents have one CPU less
 	racks        int // the agents are divided evenly among them; 0: none
 	lateCPUs     int // of an agent that joins after a minute
+	maintenance  int // seconds, at the start, for the first agent; only on a cluster
 	slots        int // of the one semaphore
 	lasts        int // seconds; 0: as long as the engine's number of jobs takes
 	hasEstimates bool

@@ -10,12 +10,21 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/proffer-go/proffer/internal/test/private"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/transport/host"
 	"github.com/proffer-go/proffer/transport/inproc"
 )
+
+// wakeAll polls every node, even those that have nothing to do. Setting a clock wakes its node.
+func wakeAll(c *inproc.Cluster) {
+	ahead := *private.Field[map[msg.Node]time.Duration](c, "ahead")
+	for _, name := range c.Nodes() {
+		c.SetClock(name, ahead[name])
+	}
+}
 
 // stormy simulates an hour of a small cluster under the faults of a seed, and returns its timeline. With all set, every node is
 // polled after every step of any node.
@@ -24,7 +33,7 @@ func stormy(t require.TestingT, seed uint64, all bool) string {
 	defer c.Close()
 	c.Observe(func(o host.Observation) { timeline.WriteString(o.String() + "\n") })
 	if all {
-		c.AfterStep(c.WakeAll)
+		c.AfterStep(func() { wakeAll(c) })
 	}
 	master := func() { c.AddMaster(master.Config{}) }
 	master()

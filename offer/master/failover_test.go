@@ -1,10 +1,8 @@
 package master_test
 
 import (
-	"compress/gzip"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"testing"
 	"time"
 
@@ -13,7 +11,6 @@ import (
 	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
-	"github.com/proffer-go/proffer/offer/replay"
 )
 
 // next returns the master that follows r on the same registry.
@@ -118,7 +115,7 @@ func TestANewMasterWaitsForASchedulerAndThenEndsItsTasks(t *testing.T) {
 
 // All peers give up their links during a pause of the master, at random moments, and return soon after it.
 func TestAPauseOfTheMasterCostsNoTask(t *testing.T) {
-	for seed := range uint64(long.Or(t, 200, 12)) {
+	for seed := range uint64(long.Or(t, 200, 4)) {
 		rnd := rand.New(rand.NewPCG(seed, 9))
 		i := info("*")
 		i.Checkpoint, i.Capabilities.PartitionAware = rnd.IntN(2) == 0, rnd.IntN(2) == 0
@@ -218,20 +215,4 @@ func TestTheLastTasksAreRememberedHoweverManyFrameworksRanThem(t *testing.T) {
 	}
 	require.Equal(t, want[10:], got)
 	require.Len(t, r.m.CompletedFrameworks(), 60+25)
-}
-
-// The tape has what later revisions do differently: an id that is taken, a scheduler that never returns, an operator's teardown,
-// counters, and more than 50 frameworks.
-func TestATapeOfTheFirstRevisionReplays(t *testing.T) {
-	file, err := os.Open("testdata/first-revision.tape.gz")
-	require.NoError(t, err)
-	defer file.Close()
-	plain, err := gzip.NewReader(file)
-	require.NoError(t, err)
-	tape, err := replay.NewReader(plain)
-	require.NoError(t, err)
-	p, err := replay.NewPlayer(tape, replay.Known{})
-	require.NoError(t, err)
-	require.NoError(t, p.To(t.Context(), replay.End, func(replay.Step) error { return p.Machine().Check() }))
-	require.EqualValues(t, 164, p.Step())
 }

@@ -47,7 +47,7 @@ func TestAgentWithoutWorkDirWarnsOnceOfItsVolumes(t *testing.T) {
 
 			cfg := agent.Config{WorkDir: c.workDir, Info: msg.AgentInfo{Hostname: "a", Resources: resource.MustParse("cpus:1;mem:64;disk:99")}}
 			nodes.Go(func() {
-				_ = host.RunAgent(ctx, network, cfg, host.Executors{"work": host.Func(slowToEnd)}, log, host.WithVolumes(c.volumes))
+				_ = host.RunAgent(ctx, network, cfg, host.Executors{"work": host.Func(runUntilKilled)}, log, host.WithVolumes(c.volumes))
 			})
 
 			user := &insisting{needs: "cpus:1;mem:64", volumes: []framework.Volume{{ID: "v", MiB: 1}, {ID: "w", MiB: 1}}}
@@ -56,4 +56,9 @@ func TestAgentWithoutWorkDirWarnsOnceOfItsVolumes(t *testing.T) {
 
 		require.Equal(t, c.warnings, strings.Count(text.String(), "has no WorkDir"), "%s: %s", name, &text)
 	}
+}
+
+func runUntilKilled(ctx context.Context, _ msg.TaskInfo) ([]byte, error) {
+	<-ctx.Done()
+	return nil, nil
 }

@@ -1,4 +1,4 @@
-package host_test
+package service_test
 
 import (
 	"context"

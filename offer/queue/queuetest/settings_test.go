@@ -1,6 +1,7 @@
-package queue_test
+package queuetest_test
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/offer/queue/queuetest"
@@ -19,18 +21,21 @@ import (
 // Random settings keep the promises that users check. Guarantees and Pass are left out, because they may starve a job.
 func TestPropertySettingsKeepTheirPromises(t *testing.T) {
 	defer flag.Set("rapid.seed", flag.Lookup("rapid.seed").Value.String())
-	eachSeed(t, 8, 2, func(seed uint64) {
+	for i := range cmp.Or(*seeds, long.Or(t, 8, 2)) {
+		seed := uint64(*firstSeed + i)
 		require.NoError(t, flag.Set("rapid.seed", fmt.Sprint(1+seed*1_000_003))) // so that -seed repeats the histories, too
 		r := rand.New(rand.NewPCG(seed, 11))
 		cfg := queue.Config{
 			Behind: queue.Behind(r.IntN(2)), Fill: queue.Fill(r.IntN(3)), Pull: r.IntN(3) == 0,
-			Reclaim: queue.Reclaim(r.IntN(8)), MinRun: minutes(10 * r.IntN(2)), HalfLife: time.Duration(12*r.IntN(2)) * time.Hour,
+			Reclaim: queue.Reclaim(r.IntN(8)), MinRun: time.Duration(10*r.IntN(2)) * time.Minute, HalfLife: time.Duration(12*r.IntN(2)) * time.Hour,
 		}
 		for _, name := range []role.Name{"a", "b", "b/x", "b/y"} {
 			cfg.Weights = append(cfg.Weights, role.Weight{Role: name, Weight: float64(1 + r.IntN(4))})
 		}
 		if cfg.Reclaim&queue.ForShares == 0 {
-			cfg.Quota = []quota.Config{quotaOf("b", "", fmt.Sprint("cpus:", 8+r.IntN(24)))}
+			limit, err := quota.Parse("b", "", fmt.Sprint("cpus:", 8+r.IntN(24)))
+			require.NoError(t, err)
+			cfg.Quota = []quota.Config{limit}
 		}
 		polls := 0
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -43,5 +48,5 @@ func TestPropertySettingsKeepTheirPromises(t *testing.T) {
 					return q.Check()
 				}))
 		})
-	})
+	}
 }

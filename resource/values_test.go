@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -125,7 +126,7 @@ func TestScalarPrintsShortestDecimal(t *testing.T) {
 // Parsing without floats gives the same result as the float64 product.
 // docs/resources.md §2
 func TestShortNumbersAgreeWithTheProduct(t *testing.T) {
-	for i := range 200_000 {
+	for i := range long.Or(t, 200_000, 20_000) {
 		text := strconv.Itoa(i/1000) + "." + strconv.Itoa(i%1000)
 		v, _ := strconv.ParseFloat(text, 64)
 		want, _ := resource.ScalarFromFloat(v)

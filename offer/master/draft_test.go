@@ -90,7 +90,7 @@ func TestDraftsShowOneMoment(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		c, unit := newBusyCluster(rt), resource.MustParse("cpus:2").Quantities()
 		var checks []func()
-		for range long.Or(t, 12, 5) {
+		for range long.Or(t, 12, 3) {
 			c.change(rt)
 			for _, call := range []msg.OperatorCall{msg.GetState{}, msg.GetState{Only: &msg.TaskFilter{Name: "f1"}}, msg.GetTasks{}, msg.GetAgents{},
 				msg.GetFrameworks{}, msg.GetExecutors{}, msg.GetWaiting{Framework: c.frameworks[0], Unit: &unit}} {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/reservation"
@@ -27,6 +28,7 @@ func backAndForth(n int) []msg.Operation {
 // docs/failures.md §3 agents answer operations in order, so the cost of an answer does not depend on the number of pending
 // operations.
 func TestAnswersToOperationsAreCheap(t *testing.T) {
+	long.Only(t, "needs many operations")
 	cost := func(n int) float64 {
 		r, _, _, o := cluster(t, "cpus:4;mem:1024", info("web"))
 		r.say("s", accept(backAndForth(n), o))

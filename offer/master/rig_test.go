@@ -50,6 +50,7 @@ type rig struct {
 	holding  bool              // commits wait for release
 	commits  []registry.Commit // waiting commits
 	resigned error
+	loaded   storedContents
 }
 
 func newRig(t tb, change ...func(*master.Config)) *rig {
@@ -228,20 +229,36 @@ func (r *rig) countMoves(s master.Snapshot) {
 	r.where = is
 }
 
+// storedContents caches what the store had at a revision, because most steps commit nothing.
+type storedContents struct {
+	at       registry.Revision
+	contents registry.Contents
+}
+
+func (r *rig) loadStore() registry.Contents {
+	if at := r.store.Revision(); at != r.loaded.at {
+		r.loaded = storedContents{at: at}
+		_, err := r.store.Load(context.Background(), r.loaded.contents.Add)
+		require.NoError(r.t, err)
+	}
+	return r.loaded.contents
+}
+
 // checkStore compares the contents of the store with the machine's view of them (docs/failures.md §7).
 func (r *rig) checkStore() {
 	r.t.Helper()
 	if len(r.commits) > 0 || r.resigned != nil || r.store.Revision() == 0 {
 		return
 	}
-	var is registry.Contents
-	_, err := r.store.Load(context.Background(), is.Add)
-	require.NoError(r.t, err)
+	is := r.loadStore()
 	want := r.m.Remembered()
 	if is.Master != want.Master {
 		return // another master leads
 	}
 	is.Capabilities = nil
+	if reflect.DeepEqual(want, is) {
+		return
+	}
 	require.Equal(r.t, fmt.Sprintf("%+v", want), fmt.Sprintf("%+v", is), "the registry is not what the machine remembers")
 }
 

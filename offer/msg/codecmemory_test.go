@@ -8,11 +8,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
 // docs/design.md §4: a short text cannot make the receiver of a link use much memory.
 func TestShortItemsCannotFillTheMemory(t *testing.T) {
+	long.Only(t, "decodes very long lists")
 	many := func(item string, n int) string { return "[" + strings.Repeat(item+",", n-1) + item + "]" }
 
 	const tasks = 500_000 * 64 / strconv.IntSize // with 32 bits, a task takes about half the memory

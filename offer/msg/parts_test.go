@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 )
@@ -30,7 +31,7 @@ func manyTasks(n, data, labels int) (r msg.ReregisterAgent) {
 
 // docs/failures.md §5 a report that fits into one message is sent unchanged.
 func TestReportInOneMessage(t *testing.T) {
-	for _, r := range []msg.ReregisterAgent{{}, manyTasks(1, 0, 0), manyTasks(11, 1<<20, 0)} {
+	for _, r := range long.OrFirst(t, 2, []msg.ReregisterAgent{{}, manyTasks(1, 0, 0), manyTasks(11, 1<<20, 0)}) {
 		require.True(t, slices.EqualFunc([]msg.ReregisterAgent{r}, r.Parts(), equalText))
 	}
 }

@@ -61,17 +61,19 @@ func firstLine(report string) string {
 // A supervisor that waits for an unreachable server never has two, and never kills one.
 // docs/frameworks.md
 func TestAlwaysBlamesNoCorrectScheduler(t *testing.T) {
+	long.Only(t, "checks after every step of a search")
 	offertest.CheckScheduler(t, func(c *offertest.Cluster) func() error {
 		c.Scheduler(patient(), &supervisor{})
 		oneWriter(c)
 		noKills(c)
 		return nil
-	}, offertest.WithRuns(long.Or(t, 10, 2)))
+	}, offertest.WithRuns(long.Or(t, 10, 1)))
 }
 
 // Always changes nothing in a run.
 // docs/frameworks.md
 func TestAlwaysOnlyWatches(t *testing.T) {
+	long.Only(t, "makes two searches")
 	events := func(always func(*offertest.Cluster)) (last []string) {
 		offertest.CheckScheduler(t, func(c *offertest.Cluster) func() error {
 			c.Scheduler(patient(), &supervisor{})
@@ -184,6 +186,7 @@ func (d spoilingDriver) Accept(ids []msg.OfferID, ops []msg.Operation, f msg.Fil
 // If the master refuses all launches, the first line says why, whichever check fails because of that.
 // docs/frameworks.md
 func TestTheFirstLineNamesARefusal(t *testing.T) {
+	long.Only(t, "makes several searches")
 	for cause, spoil := range map[string]func([]msg.OfferID, *msg.TaskInfo) []msg.OfferID{
 		"INVALID_OFFERS": func(ids []msg.OfferID, _ *msg.TaskInfo) []msg.OfferID { return append(ids, "unknown") },
 		"TASK_INVALID":   func(ids []msg.OfferID, task *msg.TaskInfo) []msg.OfferID { task.Command = nil; return ids[:1] },
@@ -211,7 +214,7 @@ func TestTheFirstLineNamesARefusal(t *testing.T) {
 // A fault is printed in the words of the method that does the same. Both words for it mean the same in WithFaults.
 // docs/frameworks.md
 func TestFaultsHaveTheWordsOfMethods(t *testing.T) {
-	for _, x := range []struct{ old, printed, does string }{
+	for _, x := range long.OrFirst(t, 1, []struct{ old, printed, does string }{
 		{"kill agent-1 for 5s", "crash-agent agent-1 for 5s", "server-1"},
 		{"reboot agent-1 for 5s", "kill-agent agent-1 for 5s", "server-2"},
 		{"destroy agent-1 for 5s", "replace-agent agent-1 for 5s", "server-2"},
@@ -219,7 +222,7 @@ func TestFaultsHaveTheWordsOfMethods(t *testing.T) {
 		{"break agent-1 master", "lose-link agent-1 master", "server-1"},
 		{"depose", "depose-leader", "server-1"},
 		{"kill master for 5s", "kill master for 5s", "server-1"},
-	} {
+	}) {
 		play := func(fault string) string {
 			return check(func(c *offertest.Cluster) func() error {
 				c.Scheduler(info, &supervisor{})

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -63,6 +64,7 @@ func TestAnAssertionNamesTheRun(t *testing.T) {
 func TestAnAssertionNamesTheHistory(t *testing.T) {
 	for name, assertThat := range assertionsByName {
 		t.Run(name, func(t *testing.T) {
+			long.Unless(t, name, "require")
 			search := func(r *recorder, p offer.Policy, more ...offertest.PolicyOption) {
 				noSpot := offertest.EachOffer(func(d offertest.Decision) error {
 					assertThat(r, d.Attribute(d.Agent, "spot") == "")
@@ -99,6 +101,7 @@ func (t threeMethods) Errorf(string, ...any) { *t.errors++ }
 
 // This policy causes a note, and has a property of its own. Neither needs another method.
 func TestThreeMethodsAreEnough(t *testing.T) {
+	long.Only(t, "plays all fixed histories")
 	test := threeMethods{errors: new(0)}
 	recordCheck(t, "1", func(*recorder) {
 		offertest.CheckPolicyOn(test, noProdOnSpot, append(with(noneCheaper), spotOrNot...)...)

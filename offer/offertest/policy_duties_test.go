@@ -192,12 +192,12 @@ func (n neglect) requireFound(t *testing.T, site ...offertest.PolicyOption) {
 func TestEachNeglectedDutyIsFound(t *testing.T) {
 	for mistake, n := range neglects() {
 		t.Run(mistake, func(t *testing.T) {
-			longUnless(t, mistake, "only grants", "fills agent by agent")
+			long.Unless(t, mistake, "only grants")
 			t.Run("CheckPolicy", func(t *testing.T) { n.requireFound(t) })
 
 			for name, site := range dutySites {
 				t.Run(name, func(t *testing.T) {
-					longUnless(t, name, "two machines")
+					long.Unless(t, name, "two machines")
 					n.requireFound(t, site...)
 				})
 			}

@@ -171,6 +171,7 @@ type logbook struct {
 func (l *logbook) Logf(format string, args ...any) { l.text += fmt.Sprintf(format, args...) }
 
 func TestLossOfGangsIsOnlyLogged(t *testing.T) {
+	long.Only(t, "plays all fixed histories")
 	logOf := func(p offer.Policy) string {
 		l := &logbook{}
 		require.Empty(t, recordCheck(t, "1", func(r *recorder) {

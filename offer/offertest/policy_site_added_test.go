@@ -129,7 +129,7 @@ var policyBugs = []policyBug{
 func TestCheckPolicyOnAddsHistories(t *testing.T) {
 	for _, b := range policyBugs {
 		t.Run(b.name, func(t *testing.T) {
-			longUnless(t, b.name, "a label is cached")
+			long.Unless(t, b.name, "a label is cached")
 			reports := b.check(t, true)
 			require.Len(t, reports, 1)
 			require.Contains(t, reports[0], b.says)
@@ -206,6 +206,7 @@ func TestCheckPolicyOnGivesEqualTeamsNoHeadStart(t *testing.T) {
 //
 // docs/policies.md §1
 func TestCheckPolicyOnLogsUnusedMachines(t *testing.T) {
+	long.Only(t, "plays all fixed histories")
 	logOf := func(p offer.Policy) string {
 		l := &logbook{}
 		require.Empty(t, recordCheck(t, "1", func(r *recorder) {

@@ -111,6 +111,7 @@ func scriptOf(t *testing.T, report string) string {
 //
 // docs/policies.md §1
 func TestCheckPolicyOnFindsMistakes(t *testing.T) {
+	long.Only(t, "plays all fixed histories")
 	for mistake, x := range map[string]struct {
 		policy offer.Policy
 		breaks offertest.Property
@@ -121,7 +122,6 @@ func TestCheckPolicyOnFindsMistakes(t *testing.T) {
 		"no spot":        {forgetting(isSpot), offertest.Conserving},
 	} {
 		t.Run(mistake, func(t *testing.T) {
-			longUnless(t, mistake, "zones in a map")
 			for seed := range cmp.Or(*sites, long.Or(t, 3, 1)) {
 				r := checkOn(t, x.policy, randomSite(seed)...)
 				require.Equal(t, 1, r.said(x.breaks), "seed %d", seed)

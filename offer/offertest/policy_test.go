@@ -5,6 +5,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/offertest"
 )
@@ -31,9 +32,9 @@ func TestCheckPolicyDRF(t *testing.T) {
 //
 // docs/policies.md §1
 func TestCheckPolicyShipped(t *testing.T) {
+	long.Only(t, "plays all fixed histories")
 	for name, p := range map[string]offer.Policy{"pack": offer.Pack(), "spread": offer.Spread(), "by units": offer.ByUnits()} {
 		t.Run(name, func(t *testing.T) {
-			longUnless(t, name, "by units")
 			offertest.CheckPolicy(t, func() offer.Policy { return p })
 		})
 	}
@@ -43,6 +44,7 @@ func TestCheckPolicyShipped(t *testing.T) {
 //
 // docs/roles.md §3
 func TestCheckConfigLottery(t *testing.T) {
+	long.Only(t, "plays all fixed histories")
 	offertest.CheckConfig(t, func() offer.Config { return offer.Config{Seed: 7, NewOrderer: offer.Lottery} })
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/offertest"
 	"github.com/proffer-go/proffer/resource"
@@ -165,7 +166,7 @@ func TestScriptsOfWholeUnits(t *testing.T) {
 		"pause\n" + agent + "hint framework=f1 role=a unit=cpus:2;mem:40;gpus:0.5 n=1\nresume\nadvance for=2s\n",
 		"pause\n" + agent + "hint framework=f1 role=a unit=cpus:1;mem:40 n=1\nresume\nadvance for=2s\n",
 	} {
-		for _, p := range []offer.Policy{nil, offer.Pack(), offer.Spread()} {
+		for _, p := range long.OrFirst(t, 1, []offer.Policy{nil, offer.Pack(), offer.Spread()}) {
 			offertest.ReplayPolicy(t, func() offer.Policy { return p }, script)
 		}
 	}

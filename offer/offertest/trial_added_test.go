@@ -180,7 +180,7 @@ var offSwitch = regexp.MustCompile(`To leave such runs out, add offertest.Withou
 func TestAddedRunsFindBugs(t *testing.T) {
 	for _, b := range fleetBugs {
 		t.Run(b.name, func(t *testing.T) {
-			longUnless(t, b.name, "a kill stops it", "it rounds cpus", "it sweeps a shared role")
+			long.Unless(t, b.name, "it rounds cpus")
 			word, _, _ := strings.Cut(b.fault, " ")
 
 			report := b.check(true, fewRuns)
@@ -206,6 +206,7 @@ func TestAddedRunsFindBugs(t *testing.T) {
 // A scheduler with its own role may release every reservation there.
 // docs/frameworks.md
 func TestARoleIsNotSharedByDefault(t *testing.T) {
+	long.Only(t, "needs all added runs")
 	require.Empty(t, check(fleetOf(func(f *fleet) { sweep(f, true) }), fewRuns))
 }
 
@@ -290,6 +291,7 @@ func TestARescindHasAGracePeriod(t *testing.T) {
 // A test that expects exactly its own agents and tasks passes, even with assertions.
 // docs/frameworks.md
 func TestOwnChecksSeeNothingUnforeseen(t *testing.T) {
+	long.Only(t, "needs all added runs")
 	whole := resource.MustParse(offertest.DefaultAgent)
 	isExact := func(c *offertest.Cluster) error {
 		for _, task := range c.Tasks() {
@@ -307,6 +309,7 @@ func TestOwnChecksSeeNothingUnforeseen(t *testing.T) {
 
 // A test that has looked at its cluster may depend on its agents.
 func TestAScriptedTestKeepsItsAgents(t *testing.T) {
+	long.Only(t, "needs all added runs")
 	offertest.CheckScheduler(t, func(c *offertest.Cluster) func() error {
 		want := fleetOf(func(*fleet) {})(c)
 		c.Advance(time.Second)
@@ -410,6 +413,7 @@ func noIdleReservations(c *offertest.Cluster) error {
 // The recipe finds the reservation that a worker has left behind, and passes a scheduler that releases it.
 // docs/frameworks.md
 func TestLeakedReservationsAreFound(t *testing.T) {
+	long.Only(t, "needs all added runs")
 	leak := fleetBug{adapt: func(f *fleet, bug bool) {
 		f.want = func() error { return noIdleReservations(f.c) }
 		f.c.After(time.Minute, func() {

@@ -66,6 +66,7 @@ func (s *volumeServer) start(c *offertest.Cluster) func() error {
 var oneMachine = offertest.WithAgents(1, offertest.DefaultAgent)
 
 func TestMaintenanceFindsAVolumeKnownByAgentID(t *testing.T) {
+	long.Only(t, "makes a whole search")
 	wrong, right := &volumeServer{bug: "remembers the agent id"}, &volumeServer{}
 	report := check(wrong.start, oneMachine, offertest.WithMaintenance(), offertest.WithRuns(6))
 	require.Contains(t, report, "the volume is idle")
@@ -120,7 +121,7 @@ func TestAgentIsDownAsLongAsItsFaultSays(t *testing.T) {
 
 // However the faults overlap, a correct scheduler passes, all agents return, and no window remains.
 func TestMaintenanceHeals(t *testing.T) {
-	for standbys := range 2 {
+	for standbys := range long.Or(t, 2, 1) {
 		offertest.CheckScheduler(t, func(c *offertest.Cluster) func() error {
 			serves := new(volumeServer).start(c)
 
@@ -133,6 +134,6 @@ func TestMaintenanceHeals(t *testing.T) {
 				}
 				return serves()
 			}
-		}, offertest.WithMaintenance(), offertest.WithStandbys(standbys), offertest.WithRuns(long.Or(t, 50, 2)))
+		}, offertest.WithMaintenance(), offertest.WithStandbys(standbys), offertest.WithRuns(long.Or(t, 50, 1)))
 	}
 }

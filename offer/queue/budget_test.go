@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/role"
@@ -58,6 +59,7 @@ func (c *crowd) waitFor(id queue.JobID) (waited int) {
 
 // One of many roles submits job after job for most of the cluster. Little idles for them, and yet they go on starting.
 func TestPropertyOversizedJobsIdleLittle(t *testing.T) {
+	long.Only(t, "plays thousands of steps")
 	eachSeed(t, 30, 1, func(seed uint64) {
 		const steps = 3000
 		r := rand.New(rand.NewPCG(seed, 80))
@@ -98,6 +100,7 @@ func TestLargeJobsFollowEachOtherSoonAmongFewRoles(t *testing.T) {
 
 // The cluster has idled for so long that the debt would last for years. That does not defer a job for ever.
 func TestADeferredJobStartsAtLast(t *testing.T) {
+	long.Only(t, "plays 1,000 hours")
 	f := newFloor(t, queue.Config{Weights: []role.Weight{{Role: "wide", Weight: 0.01}}}, "cpus:2")
 	f.add(1, "small", 1, 1000*time.Hour, takes(1000*time.Hour))
 	f.settle()

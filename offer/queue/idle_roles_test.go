@@ -86,6 +86,7 @@ func TestIdleRolesAreSeldomDroppedAtMaxRoles(t *testing.T) {
 }
 
 func TestHighMaxRolesKeepsNoMoreIdleRoles(t *testing.T) {
+	long.Only(t, "needs many roles")
 	c := newCounter(t, Config{MaxRoles: 1_000_000})
 	c.serveOneByOne(defaultMaxRoles + 10)
 	require.LessOrEqual(t, len(c.leaves), defaultMaxRoles)

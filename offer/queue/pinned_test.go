@@ -33,7 +33,7 @@ func TestPinnedDecisions(t *testing.T) {
 	}
 	lines := readPinned(t)
 	require.Len(t, lines, pinnedHistories)
-	for _, line := range lines[:long.Or(t, pinnedHistories, 50)] {
+	for _, line := range lines[:long.Or(t, pinnedHistories, 20)] {
 		comparePinned(t, line)
 	}
 }

@@ -183,6 +183,7 @@ func timeOfA(f *floor, days, cpus int, runs map[role.Name]time.Duration) float64
 
 // docs/queue/preemption.md §2
 func TestFairnessOverTime(t *testing.T) {
+	long.Only(t, "plays many days")
 	type lengths = map[role.Name]time.Duration
 	for halfLife, want := range map[time.Duration][]float64{0: {50, 75, 50, 50}, 24 * time.Hour: {50.6, 73.9, 23, 50}} {
 		cfg := queue.Config{HalfLife: halfLife}
@@ -476,7 +477,7 @@ func TestEarmarksOfALargeQueue(t *testing.T) {
 func TestANewJobOfALargeQueueStopsOthersAtOnce(t *testing.T) {
 	large := largeQueue(t)
 	large.Poll(0, &large.out)
-	for _, i := range []int{0, 9, 29} {
+	for _, i := range long.OrFirst(t, 1, []int{0, 9, 29}) {
 		r := &rig{t: t, Queue: large.Fork()}
 		r.submit("new", role.Name(fmt.Sprint("r", i)), "cpus:1", priority(1))
 		r.Poll(0, &r.out)

@@ -328,7 +328,7 @@ func TestSemaphoresInRandomHistories(t *testing.T) {
 		{Reclaim: queue.ForGuarantees | queue.ForPriority, MinRun: 3 * time.Second, Quota: guarantee},
 	}
 
-	for seed := range long.Or(t, 150, 5) {
+	for seed := range long.Or(t, 150, 2) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(uint64(seed), 0))
 			r := newSlotRig(t, configs[seed%len(configs)], "m1", "m2")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/scenario"
 )
 
@@ -15,6 +16,7 @@ import (
 //
 // docs/allocator.md §8
 func TestBoundsAreNoticedEarly(t *testing.T) {
+	long.Only(t, "reads 45 MB")
 	const many = 3_000_000
 	repeat := func(before, one, after string) []byte {
 		return []byte(before + strings.Repeat(one+",", many) + one + after)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
@@ -117,6 +118,7 @@ func TestALaunchThatCannotReachItsAgentFails(t *testing.T) {
 		"group":    {[]msg.TaskInfo{{ID: "a"}, {ID: "b"}}, msg.ReasonTaskGroupInvalid},
 	} {
 		t.Run(name, func(t *testing.T) {
+			long.Unless(t, name, "group")
 			s := oneLaunch{launch: func(agent offer.AgentID) msg.Action {
 				for i := range c.tasks {
 					c.tasks[i].Agent, c.tasks[i].Resources = agent, some

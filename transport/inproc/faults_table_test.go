@@ -181,6 +181,7 @@ func TestFaultLeaderDies(t *testing.T) {
 
 // docs/failures.md §1 row "no master": tasks and executors run on; agents keep updates, however long it takes.
 func TestFaultAllMastersDown(t *testing.T) {
+	long.Only(t, "plays a whole day")
 	c, _ := newCluster(t, 1)
 	s, _ := running(t, c, lasting())
 	c.Kill("master")
@@ -377,7 +378,7 @@ func TestFaultRescindCrossesAccept(t *testing.T) {
 // docs/failures.md §1 row "clock jumps": only timers are affected; no decision compares the clocks of two hosts.
 func TestFaultClockJump(t *testing.T) {
 	for _, who := range []msg.Node{"master", "agent-1", "scheduler-1", "executor"} {
-		for _, ahead := range []time.Duration{time.Minute, 24 * time.Hour} {
+		for _, ahead := range long.OrFirst(t, 1, []time.Duration{time.Minute, 24 * time.Hour}) {
 			t.Run(string(who)+" "+ahead.String(), func(t *testing.T) {
 				c, _ := newCluster(t, 1)
 				f := lasting()

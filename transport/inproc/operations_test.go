@@ -89,7 +89,7 @@ func TestOperationFinished(t *testing.T) {
 	c, r, d := reserving(t, "op1", "op2", "op1", "bad/id")
 	c.Advance(2 * time.Second)
 	require.Equal(t, []string{"op1 OPERATION_ERROR", "bad/id OPERATION_ERROR", "op1 OPERATION_FINISHED", "op2 OPERATION_FINISHED"}, r.told())
-	c.Advance(time.Hour)
+	c.Advance(time.Duration(long.Or(t, 60, 11)) * time.Minute)
 	require.Empty(t, r.told(), "acknowledged ones never return")
 	require.Empty(t, c.Agent("agent-1").Operations())
 	require.NoError(t, d.ReconcileOperations())
@@ -120,7 +120,7 @@ func TestOperationToldAgain(t *testing.T) {
 	require.Equal(t, []string{"op1 OPERATION_FINISHED"}, r.told())
 	require.True(t, r.last["op1"].UUID.IsZero(), "answers are not acknowledged")
 	require.NoError(t, d.AcknowledgeOperation(r.unack[0]))
-	c.Advance(time.Hour)
+	c.Advance(time.Duration(long.Or(t, 60, 11)) * time.Minute)
 	require.Empty(t, r.told())
 }
 
@@ -140,7 +140,7 @@ func TestOperationOutlivesProcesses(t *testing.T) {
 	c.Advance(time.Minute)
 	require.Contains(t, r.told(), "op1 OPERATION_FINISHED")
 	c.RestartAgent("agent-1")
-	c.Advance(time.Hour)
+	c.Advance(time.Duration(long.Or(t, 60, 11)) * time.Minute)
 	require.Empty(t, r.told())
 	require.Empty(t, c.Agent("agent-1").Operations())
 }

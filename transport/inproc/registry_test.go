@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry"
@@ -38,6 +39,7 @@ func TestAnotherMasterTakesOver(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			long.Unless(t, name, "file")
 			c, _ := newCluster(t, 1)
 			c.Kill("master")
 			c.SetStore(store(t))

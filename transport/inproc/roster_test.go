@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/internal/test/private"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -72,6 +73,7 @@ func stormy(t require.TestingT, seed uint64, all bool) string {
 // A node without events has nothing to do: polling all nodes all the time gives the same run, to the byte.
 // docs/design.md §4
 func TestPropertyOnlyNodesThatSomethingHappenedToArePolled(t *testing.T) {
+	long.Only(t, "plays two hours for each seed")
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
 		few := stormy(t, seed, false)

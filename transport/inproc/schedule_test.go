@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -241,6 +242,7 @@ func TestKillsAndRestarts(t *testing.T) {
 //
 // docs/failures.md §1
 func TestDestroy(t *testing.T) {
+	long.Only(t, "plays two hours")
 	c, _, p, _ := played(t, "1s destroy agent-1 for 1h")
 	c.Advance(2 * time.Second)
 	require.Equal(t, []msg.Node{"master", "scheduler-1"}, c.Nodes())

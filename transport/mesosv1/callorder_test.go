@@ -349,6 +349,7 @@ func (s *busyScheduler) StatusUpdate(framework.Driver, msg.TaskStatus) {
 
 // More updates come at once than a host keeps, and their acknowledgements take long.
 func TestFarSchedulerSurvivesABurst(t *testing.T) {
+	long.Only(t, "sends thousands of updates")
 	synctest.Test(t, func(t *testing.T) {
 		const updates, trip = host.DefaultInbound + 2000, 100 * time.Millisecond
 		m, s := &farMaster{delay: func() time.Duration { return trip / 2 }}, &busyScheduler{registered: make(chan bool, 1)}

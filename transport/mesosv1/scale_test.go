@@ -29,6 +29,7 @@ import (
 
 // Many schedulers each run tasks, one after another. One that misses an event waits for ever.
 func TestManySubscriptions(t *testing.T) {
+	long.Only(t, "needs many agents")
 	const tasks = 5 // of each scheduler
 	schedulers, agents := long.Or(t, 1000, 20), long.Or(t, 5000, 100)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
@@ -119,6 +120,7 @@ func scheduleTasks(ctx context.Context, client *mesosv1.Client, r role.Name, n i
 
 // A subscription to which nothing is sent costs at most 64 KiB, with all that net/http and the master hold for it.
 func TestMemoryOfSubscriptions(t *testing.T) {
+	long.Only(t, "needs many subscriptions")
 	n := long.Or(t, 1000, 200)
 	c := newCluster(t, "cpus:1", mesosv1.Options{})
 	var answer [4096]byte

@@ -137,7 +137,7 @@ func TestBackupsOfABusyMaster(t *testing.T) {
 	go func() {
 		operator, user := clients(busy)
 		var err error
-		for n := 1; err == nil && n <= long.Or(t, 200, 20); n++ {
+		for n := 1; err == nil && n <= long.Or(t, 200, 5); n++ {
 			weights := []role.Weight{{Role: "a", Weight: float64(1 + n)}, {Role: "z", Weight: float64(1 + n)}}
 			if _, err = operator.Ask(writing, msg.UpdateWeights{Weights: weights}); err == nil {
 				_, err = user.Submit(writing, "ann", &runner.Spec{Name: "n", Role: "a", Command: []string{"true"}, Needs: resource.MustParse("cpus:1;mem:32")}, runs.Options{})

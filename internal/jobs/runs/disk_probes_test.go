@@ -105,7 +105,7 @@ func agentName(n int) msg.Node { return msg.Node(fmt.Sprint("agent-", n)) }
 
 // proffer help submit: one command at a time probes each agent. Probes come after 5, 15, 35, 75, 155, 315 and 615 s.
 func TestOneProbeForEachAgent(t *testing.T) {
-	for _, c := range []struct{ agents, nodes int }{{1, 0}, {3, 0}, {2, 2}} {
+	for _, c := range long.OrFirst(t, 1, []struct{ agents, nodes int }{{1, 0}, {3, 0}, {2, 2}}) {
 		const count = 30
 		w := newProbeWorld(t, c.agents, 1)
 		id := w.submitArray(count, c.nodes)
@@ -139,6 +139,7 @@ func TestAProbeThatStartsReleasesTheOthers(t *testing.T) {
 
 // The probe may go to the agent that works. Then another command takes over.
 func TestAMissingDiskDelaysNoOtherAgent(t *testing.T) {
+	long.Only(t, "runs many commands")
 	w := newProbeWorld(t, 2, 1)
 	w.mounted["agent-2"] = true
 	w.runTime = 7 * time.Second
@@ -259,7 +260,7 @@ func TestAnArrayGivesUpAfterADay(t *testing.T) {
 
 // Masters restart, commands are killed, and the disks return one by one. Launches stay rare, and every other command runs once.
 func TestProbesUnderRandomFaults(t *testing.T) {
-	for seed := range uint64(long.Or(t, 30, 2)) {
+	for seed := range uint64(long.Or(t, 30, 1)) {
 		const count, steps = 40, 8
 		random := rand.New(rand.NewPCG(seed, 1))
 		agents := 1 + random.IntN(3)

@@ -51,6 +51,7 @@ func TestEverybodyGetsTheirDue(t *testing.T) {
 // Two users need the same port. The first one's team is the richer one, so only kept room can give her the port. She has declined room
 // without that port on every agent, which says nothing about room with it.
 func TestUsersShareAFixedPort(t *testing.T) {
+	long.Only(t, "plays a long backlog")
 	for seed := range uint64(long.Or(t, 6, 1)) {
 		s := site{seed: seed, agents: 4, inRack: 1, weights: map[role.Name]int{"a": 1, "b": 1}}
 		s.users = []siteUser{{role: "a", cpus: 1, port: 31500}, {role: "a", cpus: 2}, {role: "b", cpus: 1, port: 31500}}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -25,7 +26,7 @@ func TestCommandWhoseEndWasNeverForwardedCountsOnce(t *testing.T) {
 	for name, leave := range map[string]func(*world, msg.Node){
 		"stops": (*world).StopAgent, "is gone": markGone, "dies": (*world).KillAgent, "returns": returnLater,
 	} {
-		for retries := range 2 {
+		for retries := range long.Or(t, 2, 1) {
 			t.Run(fmt.Sprint(name, " with retries ", retries), func(t *testing.T) {
 				counts, starts := commandEndsUnheard(t, Options{Retries: retries}, leave)
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -45,6 +46,7 @@ func TestShortTasksBesideTheirOldServerCountAsShort(t *testing.T) {
 		"crashing services":   {isService: true},
 	} {
 		t.Run(name, func(t *testing.T) {
+			long.Unless(t, name, "jobs")
 			executors := ownExecutors{}
 			c := newCluster(t, 1, "cpus:8", executors.option(), slowPings)
 			web.name, web.needs, web.wants = "web", cpus(1), 1

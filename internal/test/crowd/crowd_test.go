@@ -143,6 +143,7 @@ func TestEndlessJobsGetOnlyTheirHalfBesideALineForAGPU(t *testing.T) {
 
 // A tenant that runs nothing must not claim a free slot if its group is ahead. Otherwise the group with more tenants would get more.
 func TestTwoGroupsGetHalfEach(t *testing.T) {
+	long.OnlyOrRace(t, "plays a long backlog")
 	s := Story{Workers: 2, CPUs: 4, WarmUp: 10 * time.Second, Measured: 40 * time.Second, Classes: []Class{
 		{Name: "few/tenant", Tenants: 3, Takes: time.Second, Calls: 3},
 		{Name: "many/tenant", Tenants: 12, Takes: time.Second, Calls: 3},

@@ -18,6 +18,7 @@ import (
 // A customer has a limit, and one of its users has jobs as large as that limit. The limit may stay empty while a worker drains for such a
 // job, but not while the job may keep no worker.
 func TestPropertyALimitIsNotKeptEmptyInVain(t *testing.T) {
+	long.OnlyOrRace(t, "plays a long backlog")
 	random := long.Rand(t)
 	for range long.Or(t, 4, 1) {
 		const end = 3 * time.Minute

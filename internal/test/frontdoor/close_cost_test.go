@@ -29,6 +29,7 @@ func bytesOfClose(t *testing.T, agents int) uint64 {
 }
 
 func TestCloseCostsTheSameForEachOfManyAgents(t *testing.T) {
+	long.OnlyOrRace(t, "needs hundreds of agents")
 	each := bytesOfClose(t, long.Or(t, 3000, 300))
 	t.Logf("%d bytes for each agent", each)
 	require.Less(t, each, uint64(20<<10))

@@ -26,7 +26,7 @@ import (
 // It restarts in all ways, its disks go and return, volumes are created again, and operations fail.
 // docs/reservations.md §3
 func TestTaskSeesItsWholeVolumeOrDoesNotStart(t *testing.T) {
-	for seed := range uint64(long.Or(t, 40, 2)) {
+	for seed := range uint64(long.Or(t, 40, 1)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			s := newStorage(t, seed)
 			steps := []func(){s.create, s.create, s.destroy, s.recreate, s.changeDisk, s.changeDisk, s.restart, s.useOne, s.useOne, s.useOne}

@@ -157,10 +157,12 @@ func TestIndexListsEveryPage(t *testing.T) {
 	}
 }
 
+var notInAnchors = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+
 // anchors are the names by which headings are linked to.
 func anchors(text string) (list []string) {
 	for _, h := range heading.FindAllStringSubmatch(text, -1) {
-		name := regexp.MustCompile(`[^\p{L}\p{N} _-]`).ReplaceAllString(strings.ToLower(h[1]), "")
+		name := notInAnchors.ReplaceAllString(strings.ToLower(h[1]), "")
 		list = append(list, "#"+strings.ReplaceAll(name, " ", "-"))
 	}
 	return list

@@ -252,6 +252,10 @@ func (c *census) read(name, text string) error {
 		return c.packages[key].add(name, text)
 	}
 
+	if !strings.Contains(text, "//\t") { // much faster than the pattern
+		return nil
+	}
+
 	code := strings.Join(commentCode.FindAllString(text, -1), "")
 	if schedulerCode.MatchString(code) || policyCode.MatchString(code) {
 		c.problems = append(c.problems, name+": no test runs the scheduler or policy in a doc comment; make it an Example")

@@ -21,7 +21,7 @@ var (
 
 // Every job ends once, with its own result. No healthy link breaks, work goes on soon after the last fault, and no goroutine is left.
 func TestNoWorkIsLost(t *testing.T) {
-	seeds, waveBytes := long.Rand(t), long.Or(t, 4<<20, 256<<10)
+	seeds, waveBytes := long.Rand(t), long.Or(t, 4<<20, 2<<10)
 	for i := range max(*stories, long.Or(t, 60, 5)) {
 		s := newStory(seeds.Uint64(), waveBytes)
 		t.Run(fmt.Sprint(i), s.play)

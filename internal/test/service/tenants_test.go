@@ -24,7 +24,7 @@ import (
 // In the end the service is deployed, and takes new calls at once.
 func TestNoTenantHarmsAnother(t *testing.T) {
 	seeds := long.Rand(t)
-	for i := range max(*stories, long.Or(t, 60, 2)) {
+	for i := range max(*stories, long.Or(t, 60, 1)) {
 		t.Run(fmt.Sprint(i), newTenantsStory(seeds.Uint64()).play)
 	}
 }

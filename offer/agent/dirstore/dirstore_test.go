@@ -50,8 +50,11 @@ func harness(opts ...dirstore.Option) checkpointtest.Harness {
 
 // docs/failures.md §3: the promises of every store, without snapshots and with one every few records.
 func TestPromises(t *testing.T) {
-	checkpointtest.Run(t, harness())
 	t.Run("compacting", func(t *testing.T) { checkpointtest.Run(t, harness(dirstore.CompactAt(200))) })
+	t.Run("default", func(t *testing.T) {
+		long.OnlyOrRace(t, "repeats all checks with other settings")
+		checkpointtest.Run(t, harness())
+	})
 }
 
 func record(key, value string) agent.Record { return agent.Record{Key: key, Value: []byte(value)} }

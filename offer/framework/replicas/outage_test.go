@@ -43,7 +43,7 @@ func (p *program) second() int { return int(p.c.Elapsed() / time.Second) }
 // While most members have the bad version, the database has a leader for some seconds, and then none. The fix comes at any phase.
 func TestFixReachesADatabaseThatKeepsElecting(t *testing.T) {
 	for name, deploy := range map[string]func(*program, string){"Update": (*program).deploy, "restart": (*program).deployByRestart} {
-		for _, rhythm := range []struct{ up, down int }{{2, 8}, {3, 15}, {4, 4}} {
+		for _, rhythm := range long.OrFirst(t, 1, []struct{ up, down int }{{2, 8}, {3, 15}, {4, 4}}) {
 			period := rhythm.up + rhythm.down
 
 			for phase := 0; phase < period; phase += long.Or(t, 1, 9) {
@@ -69,7 +69,7 @@ func (p *program) deployByRestart(version string) {
 
 // Four of five members serve at any time, so there is no outage, however long that goes on.
 func TestBadVersionSparesMembersThatMissChecksInTurn(t *testing.T) {
-	for _, deploy := range []func(*program, string){(*program).deploy, (*program).deployByRestart} {
+	for _, deploy := range long.OrFirst(t, 1, []func(*program, string){(*program).deploy, (*program).deployByRestart}) {
 		var p *program
 		p = startJudged(t, 5, func(task *offertest.Task) bool {
 			return p == nil || task.Info.Command.Value == "v1" && p.second()%5 != indexOf(task.Info)
@@ -84,7 +84,7 @@ func TestBadVersionSparesMembersThatMissChecksInTurn(t *testing.T) {
 
 // The members never pass their checks for long, but a majority has served ever since one brief election.
 func TestOldElectionIsNoOutage(t *testing.T) {
-	for _, count := range []int{3, 5} {
+	for _, count := range long.OrFirst(t, 1, []int{3, 5}) {
 		var p *program
 		hasLeader := true
 		p = startJudged(t, count, func(task *offertest.Task) bool {

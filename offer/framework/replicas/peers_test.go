@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework/replicas"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -139,6 +140,7 @@ func TestLostStateFoundsNothing(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			long.Unless(t, name, "the volumes are idle", "the old tasks run")
 			cfg := clustered(2)
 			cfg.MaxPer = map[string]int{"hostname": 1}
 			c := offertest.New(t, site(v2, "a1 a2 a3 b1 b2 b3")...)

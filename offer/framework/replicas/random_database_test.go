@@ -22,6 +22,7 @@ import (
 // Two clustered databases and a web service share a role, beside a permanent backlog. The databases also change their sizes, and restore
 // older backups.
 func TestRandomClusteredDatabases(t *testing.T) {
+	long.Only(t, "makes a whole search for each seed")
 	underBothRules(t, func(t *testing.T, rules offer.Rules) {
 		random := long.Rand(t)
 		for range long.OrMore(t, 60, long.Or(t, 6, 1)) {

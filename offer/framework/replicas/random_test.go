@@ -29,6 +29,7 @@ const randomAgents = "a1 a2 a3 b1 b2 b3 c1 c2 c3"
 
 // Two databases and a web service share a role, beside a permanent backlog. Their programs scale, deploy, abandon data and fail to save.
 func TestRandomFaults(t *testing.T) {
+	long.Only(t, "makes a whole search for each seed")
 	underBothRules(t, func(t *testing.T, rules offer.Rules) {
 		random := long.Rand(t)
 		for range long.OrMore(t, 60, long.Or(t, 6, 1)) {
@@ -38,6 +39,7 @@ func TestRandomFaults(t *testing.T) {
 }
 
 func TestRandomPowerFailure(t *testing.T) {
+	long.Only(t, "makes a whole search for each seed")
 	underBothRules(t, func(t *testing.T, rules offer.Rules) {
 		random := long.Rand(t)
 		for range long.OrMore(t, 20, long.Or(t, 3, 1)) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/framework/replicas"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -99,7 +100,7 @@ func crashingAfter(d time.Duration, version *string) offertest.Option {
 
 func TestFixReachesCrashingReplicasWhileAMachineIsDown(t *testing.T) {
 	for _, lifetime := range []time.Duration{time.Second, 20 * time.Second} {
-		for _, delay := range []time.Duration{0, 30 * time.Second, 10 * time.Minute} {
+		for _, delay := range long.OrFirst(t, 1, []time.Duration{0, 30 * time.Second, 10 * time.Minute}) {
 			expired := ""
 			c := offertest.New(t, site(v2, "a1 b1 c1", crashingAfter(lifetime, &expired))...)
 			p := start(c, database(3))
@@ -148,7 +149,7 @@ func TestMinReadyConfinesAVersionThatFailsLate(t *testing.T) {
 
 // An agent keeps the updates for a scheduler that is away, and then sends them one at a time, oldest first.
 func TestRepairIgnoresOutdatedHealth(t *testing.T) {
-	for _, latency := range []time.Duration{time.Millisecond, 20 * time.Millisecond} {
+	for _, latency := range long.OrFirst(t, 1, []time.Duration{time.Millisecond, 20 * time.Millisecond}) {
 		for reached, history := range map[int][]bool{1: {false, true}, 3: {false, true, false}} {
 			c := offertest.New(t, site(v2, "a1 b1 c1", offertest.WithLatency(latency, 0))...)
 			p := start(c, checked(3))
@@ -205,6 +206,7 @@ func TestElectionStopsNoSecondMember(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			long.Unless(t, name, "when the version arrives")
 			for _, cfg := range []replicas.Config{quorum(3), checked(3)} {
 				cfg.MinReady = test.minReady
 				p = start(offertest.New(t, site(v2, "a1 b1 c1", electAtEachUpgrade)...), cfg)

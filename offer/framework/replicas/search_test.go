@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/framework/replicas"
@@ -193,6 +194,7 @@ func TestSearchOfAnIdleClusterTakesUnderASecond(t *testing.T) {
 		}
 
 		t.Run(name, func(t *testing.T) {
+			long.Unless(t, name, "few agents", "Mesos's rules")
 			plain := quorum(3)
 			plain.Clustered = false
 			without, with := firstStart(t, plain), firstStart(t, quorum(3))

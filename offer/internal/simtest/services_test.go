@@ -108,7 +108,7 @@ func TestSpreadingCostsAServiceNoShare(t *testing.T) {
 		return replicas.running
 	}
 
-	for seed := range uint64(100) {
+	for seed := range uint64(long.Or(t, 100, 10)) {
 		assert.GreaterOrEqual(t, play(seed, true), play(seed, false)*3/4, "seed %d", seed)
 	}
 }
@@ -177,7 +177,7 @@ func TestServicesRestartWhereAGangWaitsForOtherTasks(t *testing.T) {
 		return gang.starts
 	}
 
-	for seed := range uint64(long.Or(t, 30, 3)) {
+	for seed := range uint64(long.Or(t, 30, 1)) {
 		undisturbed, starts := play(seed, false), play(seed, true)
 		require.Len(t, starts, 1, "seed %d", seed)
 		require.Equal(t, undisturbed, starts, "seed %d", seed)

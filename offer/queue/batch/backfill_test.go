@@ -172,7 +172,7 @@ func TestTheGracePeriodIsPartOfTheTimeLimit(t *testing.T) {
 }
 
 func TestIgnoredTimeLimitsDelayAJobOnlyOnce(t *testing.T) {
-	for _, runs := range []time.Duration{4 * time.Minute, 17 * time.Minute, 45 * time.Minute} {
+	for _, runs := range long.OrFirst(t, 1, []time.Duration{4 * time.Minute, 17 * time.Minute, 45 * time.Minute}) {
 		l := gathering(t, 1)
 		for range 4 { // so they never end together
 			l.submit("eve", 1, work{cpus: 1, runs: runs, limit: time.Minute})
@@ -209,7 +209,7 @@ func TestKeptRoomOutlastsShortOutages(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			for seed := range uint64(long.Or(t, 30, 3)) {
+			for seed := range uint64(long.Or(t, 30, 1)) {
 				l := gathering(t, seed)
 				l.submit("eve", 20, work{cpus: 1, runs: time.Hour})
 				l.Advance(20 * time.Minute)

@@ -128,7 +128,7 @@ func (p *program) want() error {
 
 // Under random faults every job ends exactly once, no cancelled job starts, and no task is left.
 func TestRandomFaults(t *testing.T) {
-	for seed := range uint64(long.OrMore(t, 400, long.Or(t, 40, 3))) {
+	for seed := range uint64(long.OrMore(t, 400, long.Or(t, 40, 1))) {
 		var programs []*program
 		play := func(k *offertest.Task) {
 			runs, _ := time.ParseDuration(string(k.Info.Data))
@@ -165,7 +165,7 @@ func TestRandomFaults(t *testing.T) {
 				}
 				return err
 			}
-		}, offertest.WithAgents(3, "cpus:3;mem:1024;ports:[1-4]"), offertest.WithTasks(play), offertest.WithSeed(1+seed*10), offertest.WithRuns(4))
+		}, offertest.WithAgents(3, "cpus:3;mem:1024;ports:[1-4]"), offertest.WithTasks(play), offertest.WithSeed(1+seed*10), offertest.WithRuns(long.Or(t, 4, 3)))
 		if t.Failed() {
 			t.Fatalf("with the jobs of seed %d", seed)
 		}

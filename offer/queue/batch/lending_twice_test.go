@@ -112,7 +112,7 @@ func endLending(s *lendingSite, random *rand.Rand) {
 // Each story is played with and without borrowers. The site also checks that no agent is overbooked, and that no regular task is stopped.
 func TestBorrowersCostTheOwnerOnlyTheGracePeriod(t *testing.T) {
 	first := long.Rand(t).Uint64() / 2
-	for i := range uint64(long.Or(t, 120, 4)) {
+	for i := range uint64(long.Or(t, 120, 1)) {
 		story := drawLendingStory(first + i)
 		t.Run(fmt.Sprint(story.seed), func(t *testing.T) {
 			alone := story.play(t, false)

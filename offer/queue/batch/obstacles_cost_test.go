@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -67,6 +68,7 @@ func (s quietScene) begin(t *testing.T, task msg.TaskInfo) *offertest.Cluster {
 func TestObstaclesCostLittleWhileNothingChanges(t *testing.T) {
 	for name, scene := range quietScenes {
 		t.Run(name, func(t *testing.T) {
+			long.Unless(t, name, "kept room")
 			cost := func(task msg.TaskInfo) float64 {
 				c := scene.begin(t, task)
 				return testing.AllocsPerRun(1, func() { c.Advance(10 * time.Minute) })

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/master"
@@ -85,7 +86,7 @@ func TestResultThatOnlyItsAgentHas(t *testing.T) {
 		"a cancelled job":    {cancel: true, away: 2 * time.Minute, end: "RESULT_LOST"},
 		"a command has none": {command: true, away: 2 * time.Minute, end: "RECONCILIATION"},
 	} {
-		for _, checkpoint := range []bool{false, true} {
+		for _, checkpoint := range long.OrFirst(t, 1, []bool{false, true}) {
 			c, info := newSite(t, offertest.WithAgents(2, one)), msg.FrameworkInfo{Checkpoint: checkpoint}
 			start := func() *team {
 				b := c.team("b", want.cfg, info)

@@ -55,7 +55,7 @@ var features = map[string]feature{
 		o.Needs = o.Needs.Add(workerVolume(by.worker, by.number/len(by.all)%volumesOnEach(by.all)))
 	}},
 	"gang":       {fields: "Job.Count", use: func(o *order, _ caller) { o.Count = 2 }},
-	"gang apart": {fields: "Job.Apart", quick: 2, use: func(o *order, _ caller) { o.Count, o.Apart = 2, true }},
+	"gang apart": {fields: "Job.Apart", quick: 1, use: func(o *order, _ caller) { o.Count, o.Apart = 2, true }},
 	"times": {fields: "Job.Takes TaskInfo.MaxCompletion TaskInfo.Kill", use: func(o *order, _ caller) {
 		o.Takes = o.runs
 		o.task.MaxCompletion = 20 * time.Second
@@ -88,15 +88,15 @@ var features = map[string]feature{
 		least:  50,
 	},
 
-	"small executor":     {fields: "TaskInfo.Executor", quick: 1, use: withExecutor("resident", "mem:512")},
+	"small executor":     {fields: "TaskInfo.Executor", use: withExecutor("resident", "mem:512")},
 	"large executor":     {fields: "TaskInfo.Executor", quick: 1, use: withExecutor("resident", "mem:4500")},
-	"executor that ends": {fields: "TaskInfo.Executor", quick: 1, use: withExecutor("simulated", "mem:4500")},
+	"executor that ends": {fields: "TaskInfo.Executor", use: withExecutor("simulated", "mem:4500")},
 	"executor with cpus": {fields: "TaskInfo.Executor", use: withExecutor("resident", "cpus:0.1;mem:32")},
-	"executor and two cpus": {fields: "TaskInfo.Executor", drains: 40 * time.Second, quick: 1, use: func(o *order, _ caller) {
+	"executor and two cpus": {fields: "TaskInfo.Executor", drains: 40 * time.Second, use: func(o *order, _ caller) {
 		o.useExecutor("resident", "mem:4500")
 		o.add("cpus:1")
 	}},
-	"executor and gang": {fields: "TaskInfo.Executor", quick: 1, use: func(o *order, _ caller) {
+	"executor and gang": {fields: "TaskInfo.Executor", use: func(o *order, _ caller) {
 		o.useExecutor("resident", "mem:4500")
 		o.Count = 2
 	}},

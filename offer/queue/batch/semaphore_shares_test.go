@@ -40,6 +40,7 @@ func (v *vendor) setLimit(tenant role.Name, limit string) {
 }
 
 func TestTenantsAtTheirLimitLeaveSlotsToOthers(t *testing.T) {
+	long.OnlyOrRace(t, "plays a long backlog")
 	atVendor(t, master.Config{}, func(v *vendor) {
 		const slots, call = 12, 20 * time.Millisecond
 		v.addWorker()
@@ -61,6 +62,7 @@ func TestTenantsAtTheirLimitLeaveSlotsToOthers(t *testing.T) {
 
 // The jobs of ann need most of a worker's memory. cy needs no slot, and keeps all workers busy with short or long jobs.
 func TestLargeJobsGetTheirShareOfSlots(t *testing.T) {
+	long.OnlyOrRace(t, "plays a long backlog")
 	for seed := range long.Or(t, 20, 1) {
 		rng := rand.New(rand.NewPCG(uint64(seed), 0))
 		drain := []time.Duration{20 * time.Second, 3 * time.Minute}[seed%2]

@@ -258,6 +258,7 @@ func (v *vendor) disturb(rng *rand.Rand, limit int) {
 }
 
 func TestSemaphoreThroughRandomFaults(t *testing.T) {
+	long.OnlyOrRace(t, "plays a backlog for twenty minutes")
 	for seed := range long.Or(t, 30, 2) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			atVendor(t, master.Config{}, func(v *vendor) {

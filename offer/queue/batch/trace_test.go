@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
@@ -86,6 +87,7 @@ func reportTopUser(b *testing.B, jobs []workload.Job, waits []time.Duration) {
 
 // Two users need the whole cluster, for four hours and for one. They get equal time, with and without a half-life and kept room.
 func TestHalfLifeSplitsTheTimeEvenly(t *testing.T) {
+	long.Only(t, "plays 600 hours")
 	const window = 200 * time.Hour // each user has work for all of it
 	trace := &workload.Trace{Processors: 8}
 	for user, took := range []time.Duration{4 * time.Hour, time.Hour} {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -29,7 +30,7 @@ func TestJobWhoseEndWasNeverForwardedEndsOnce(t *testing.T) {
 	for name, leave := range map[string]func(*offertest.Cluster, msg.Node){
 		"stops": (*offertest.Cluster).StopAgent, "is gone": markGone, "dies": (*offertest.Cluster).KillAgent, "returns": returnLater,
 	} {
-		for _, cfg := range []batch.Config{{}, {AtMostOnce: true}, {AwaitUnreachable: 5 * time.Minute}} {
+		for _, cfg := range long.OrFirst(t, 1, []batch.Config{{}, {AtMostOnce: true}, {AwaitUnreachable: 5 * time.Minute}}) {
 			t.Run(fmt.Sprint(name, " ", cfg.AtMostOnce, " ", cfg.AwaitUnreachable), func(t *testing.T) {
 				ends, starts := endUnheard(t, cfg, leave)
 				require.Len(t, ends, 1)

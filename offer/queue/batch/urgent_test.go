@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -47,6 +48,7 @@ func TestUrgentJobNeedsStopsAndARivalsCPU(t *testing.T) {
 		"the rival stays":           {first: whole, rival: changes{endless}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			long.Unless(t, name, "the first is too small", "the rival stays", "protected")
 			c := newContest(t, 1, offertest.WithAgents(1, want.first), offertest.WithAgents(1, whole))
 			jobs := c.scheduler(queue.Config{Reclaim: queue.ForPriority, MinRun: want.minRun}, "ann", "bob")
 			for _, worker := range []int{0, 0, 0, 1} {

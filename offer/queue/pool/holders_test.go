@@ -356,7 +356,7 @@ func (w *server) drain() {
 
 func TestHoldersOfStarts(t *testing.T) {
 	seen := map[string]int{}
-	for seed := range uint64(long.Or(t, 1000, 15)) {
+	for seed := range uint64(long.Or(t, 1000, 5)) {
 		synctest.Test(t, func(t *testing.T) {
 			w := &server{t: t, rng: rand.New(rand.NewPCG(seed, 2)), seen: seen,
 				present: map[offer.AgentID]bool{}, asks: map[offer.AgentID]int{}, requests: map[queue.JobID]*request{}}

@@ -130,7 +130,7 @@ func TestSoundSettingsPass(t *testing.T) {
 			if c.options == nil {
 				c.options = options{gpuMachines}
 			}
-			histories := long.Or(t, 100, 5)
+			histories := long.Or(t, 100, 2)
 			if *seeds > 0 {
 				histories = 100
 			}

@@ -49,7 +49,7 @@ func TestAdviceForAShareByPrice(t *testing.T) {
 }
 
 func TestATeamThatGuaranteesShutOutIsFound(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range long.OrFirst(t, 1, []struct {
 		cfg     queue.Config
 		jobs    queuetest.Option
 		shutOut bool
@@ -62,7 +62,7 @@ func TestATeamThatGuaranteesShutOutIsFound(t *testing.T) {
 		{cfg: queue.Config{Weights: twice, Quota: quotas("a", "cpus:128", ""), Reclaim: queue.ForGuarantees}},
 		{cfg: queue.Config{Weights: twice, Quota: quotas("research", "", "cpus:0")}},
 		{cfg: queue.Config{Quota: quotas("eng", "cpus:128", "", "eng/ml", "cpus:128", "")}},
-	} {
+	}) {
 		report := check(t, 1, 3, c.cfg, gpuMachines, c.jobs)
 		if c.shutOut {
 			require.Regexp(t, `(?s)^queuetest: starvation: research .*cause is the guarantee of \S+ for a:.*no room for a job of research`, report)

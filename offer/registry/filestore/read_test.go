@@ -26,7 +26,7 @@ func TestReadWhileTheStoreWrites(t *testing.T) {
 		writing, end := context.WithCancelCause(t.Context())
 		go func() {
 			var err error
-			for at, n := registry.Revision(0), 1; err == nil && n <= long.Or(t, 1000, 60); n++ {
+			for at, n := registry.Revision(0), 1; err == nil && n <= long.Or(t, 1000, 15); n++ {
 				text := fmt.Sprint(n, strings.Repeat(" ", 3000))
 				at, err = s.Commit(t.Context(), at, []registry.Op{put("a", text), put("z", text)})
 				returned.Store(int64(n))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
@@ -38,6 +39,7 @@ func says(x observer, n msg.Node, what host.Event) error {
 //
 // docs/failures.md §7
 func TestOrdersBroken(t *testing.T) {
+	long.Only(t, "plays whole plans")
 	v := broken(t, func(w *world) {
 		find[*orders](w).said[fact{factWeight, "nowhere"}] = &order{value: "7", sure: true}
 	})

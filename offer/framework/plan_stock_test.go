@@ -35,12 +35,15 @@ func plannedPart(t *rapid.T, offered, needs resource.Resources) (part resource.R
 	return d.launched, true
 }
 
-// A plan takes a shortcut if the offer leaves no choice. Any reservation turns the shortcut off.
-func TestAnUnrelatedReservationChangesNoPlan(t *testing.T) {
+// A plan takes a shortcut if the offer leaves no choice. Two pieces with one name turn the shortcut off.
+func TestUnrelatedResourcesChangeNoPlan(t *testing.T) {
 	fromProvider, err := resource.New(resource.Resource{Name: "disk", Kind: resource.KindScalar, Scalar: resource.Whole(5), ProviderID: "p"})
 	require.NoError(t, err)
 	twoProviders := resource.MustParse("cpus:4;disk:5;ports:[1-9]").Add(fromProvider)
-	unrelated := resource.MustParse("unrelated(r):1")
+
+	revocable, err := resource.New(resource.Resource{Name: "unrelated", Kind: resource.KindScalar, Scalar: resource.Whole(1), Revocable: true})
+	require.NoError(t, err)
+	unrelated := resource.MustParse("unrelated:1").Add(revocable)
 
 	rapid.Check(t, func(t *rapid.T) {
 		anything := resourcetest.Resources().Draw(t, "offer").Unallocate()
@@ -53,7 +56,7 @@ func TestAnUnrelatedReservationChangesNoPlan(t *testing.T) {
 			for _, needs := range []resource.Resources{part, part.ToUnreserved()} {
 				want, wantOK := plannedPart(t, offered.Add(unrelated), needs)
 				got, gotOK := plannedPart(t, offered, needs)
-				require.Equal(t, wantOK, gotOK)
+				require.Equal(t, wantOK, gotOK, "%s from %s", needs, offered)
 				require.Equal(t, want, got)
 			}
 		}

@@ -70,7 +70,7 @@ type HostDriver interface {
 	// After calls f after d, in real or virtual time. f runs like a callback: one at a time, and never after Stop or Abort. Use it to
 	// repeat Reconcile or Kill.
 	After(d time.Duration, f func())
-	// Framework returns the FrameworkInfo that the program last gave, at the start or to UpdateFramework. An update that the master rejects
-	// is undone. ID is set only if the scheduler has taken over an existing framework.
+	// Framework returns the FrameworkInfo that the program last gave, at the start or to UpdateFramework. An invalid update never shows,
+	// and one that the master rejects is undone when its answer arrives. ID is set only if the scheduler has taken over an existing framework.
 	Framework() msg.FrameworkInfo
 }

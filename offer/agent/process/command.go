@@ -11,8 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
+	"github.com/proffer-go/proffer/internal/task/builtin"
 	"github.com/proffer-go/proffer/internal/task/reaper"
 	"github.com/proffer-go/proffer/internal/task/sandbox"
 	"github.com/proffer-go/proffer/offer/agent"
@@ -24,8 +24,8 @@ const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
 
 // launch prepares a task's sandbox and starts its command.
 func (x *executor) launch(t *task) (process, error) {
-	if t.info.Command == nil {
-		return nil, fmt.Errorf("%w: task %q has no command", ErrCommand, t.info.ID)
+	if err := builtin.CheckTask(t.info); err != nil {
+		return nil, err
 	}
 	shared, err := x.l.imageOf(x.start.Executor.Container)
 	if err != nil {
@@ -204,9 +204,13 @@ var inherited = []string{"MESOS_AGENT_ENDPOINT", "MESOS_CHECKPOINT", "MESOS_RECO
 func (l *Launcher) command(s agent.Start, name, dir string, i msg.CommandInfo, env []msg.EnvVar) (reaper.Command, error) {
 	c := reaper.Command{Program: i.Value, Args: i.Arguments, Dir: dir, Name: string(s.Framework.ID) + "/" + name,
 		Group: l.opts.Limits.group(s.Container), Note: l.noteOf(s.Container)}
+
+	i.Env = slices.Concat(env, l.opts.Env, i.Env, l.opts.FixedEnv)
+	if err := builtin.CheckCommand(i); err != nil {
+		return c, err
+	}
+
 	switch {
-	case i.Value == "":
-		return c, fmt.Errorf("%w: its value is empty; name a program, or a shell line", ErrCommand)
 	case i.Shell:
 		c.Program, c.Args = "/bin/sh", []string{"sh", "-c", i.Value}
 	case len(i.Arguments) == 0:
@@ -227,24 +231,11 @@ func (l *Launcher) command(s agent.Start, name, dir string, i msg.CommandInfo, e
 	if name := account.Username; name != "" {
 		values["USER"], values["LOGNAME"] = name, name
 	}
-	for _, v := range slices.Concat(env, l.opts.Env, i.Env, l.opts.FixedEnv) {
-		switch {
-		case v.Secret != "":
-			return c, fmt.Errorf("%w: its variable %s is a secret, but this agent does not support secrets; set a plain value", ErrCommand, v.Name)
-		case strings.Contains(v.Name+v.Value, "\x00"): // the value may be a password
-			return c, fmt.Errorf("%w: its variable %q contains a zero byte, which cannot be passed to a process", ErrCommand, v.Name)
-		case v.Name == "" || strings.Contains(v.Name, "="):
-			return c, fmt.Errorf("%w: a variable of its environment cannot be named %q", ErrCommand, v.Name)
-		}
+	for _, v := range i.Env {
 		values[v.Name] = v.Value
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		c.Env = append(c.Env, name+"="+values[name])
-	}
-	for _, text := range slices.Concat(c.Args, []string{c.Program}) {
-		if strings.Contains(text, "\x00") {
-			return c, fmt.Errorf("%w: %q contains a zero byte, which cannot be passed to a process", ErrCommand, text)
-		}
 	}
 	return c, nil
 }

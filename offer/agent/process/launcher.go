@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/proffer-go/proffer/internal/task/attach"
+	"github.com/proffer-go/proffer/internal/task/builtin"
 	"github.com/proffer-go/proffer/internal/task/cgroup"
 	"github.com/proffer-go/proffer/internal/task/reaper"
 	"github.com/proffer-go/proffer/offer/agent"
@@ -20,7 +21,7 @@ import (
 )
 
 // ErrCommand means that a command cannot run. The rest of the error says why.
-var ErrCommand = errors.New("cannot run the command")
+var ErrCommand = builtin.ErrCommand
 
 // Options configures a [Launcher]. The zero value is valid.
 type Options struct {
@@ -104,7 +105,7 @@ func (l *Launcher) Start(s agent.Start, exited func(host.Exit)) error {
 		case !errors.Is(err, host.ErrNoExecutor):
 			return err
 		case s.Executor.Command == nil:
-			return fmt.Errorf("%w: executor %q has no command; set its command, or launch tasks with a command: %w", ErrCommand, s.Executor.ID, err)
+			return builtin.NoProgram(s.Executor.ID, err)
 		case l.opts.ExecutorEnv == nil:
 			return fmt.Errorf("%w: executor %q is a program, and this agent serves no API for programs; launch tasks with a command, "+
 				"or a task group with the default executor: %w", ErrCommand, s.Executor.ID, err)

@@ -20,8 +20,8 @@ type Mistake string
 
 // The mistakes.
 const (
-	// UnansweredOffer means that the scheduler holds an offer for five minutes without answering. With WithRules, it also covers an offer
-	// that is held until the master's timeout rescinds it.
+	// UnansweredOffer means that the scheduler holds an offer for five minutes without answering. With WithRules or WithDeployment, it
+	// also covers an offer that is held until the master's timeout rescinds it.
 	UnansweredOffer Mistake = "UnansweredOffer"
 	// ReusedTaskID means that the framework launches two tasks with one id, also after a restart of its scheduler.
 	ReusedTaskID Mistake = "ReusedTaskID"
@@ -33,7 +33,7 @@ const (
 	NoReconciliation Mistake = "NoReconciliation"
 	// ForgottenKill means that a task still runs at the end, because the scheduler did not repeat a Kill that was lost.
 	ForgottenKill Mistake = "ForgottenKill"
-	// UnacknowledgedUpdate means that a scheduler with ExplicitAck never acknowledges an update.
+	// UnacknowledgedUpdate means that a scheduler with ExplicitAck never acknowledges an update for which an agent still waits.
 	UnacknowledgedUpdate Mistake = "UnacknowledgedUpdate"
 	// CallFlood means that the scheduler makes too many calls in one minute: more than 600, plus 120 for each agent, plus 20 for each
 	// change of a task's state.
@@ -175,13 +175,7 @@ func (k *conduct) findOmissions(found func(m Mistake, format string, args ...any
 		return
 	}
 
-	var late []string
-	for _, d := range k.unacknowledged {
-		if k.now().Sub(d.since) >= longestDebt {
-			late = append(late, d.of)
-		}
-	}
-	if len(late) > 0 {
+	if late := k.overdueUpdates(); len(late) > 0 {
 		found(UnacknowledgedUpdate, "never acknowledges an update of %s, so it gets no later ones; "+
 			"acknowledge every status with a uuid, also a repeated one", slices.Min(late))
 	}

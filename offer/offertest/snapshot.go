@@ -189,9 +189,10 @@ func nodes(agents []master.AgentReport) string {
 
 func orNone(s string) string { return cmp.Or(s, "none") }
 
-// Dump returns the text that a failing test logs: the snapshot and the last events, one line each, in a fixed order. Routine events, such
-// as declined offers, are folded into one line. Earlier faults and changes of tasks are shown, too. Ids that were assigned by master number
-// n begin with M<n>. Each start of an executor is named X<n>.
+// Dump returns the text that a failing test logs: the snapshot and the last events, one line each, in a fixed order. They include each
+// launch and Kill at the time of the call, also if it was lost. Routine events, such as declined offers, a repeated Kill and the normal
+// start of an executor, are folded into one line. Earlier faults, calls and changes of tasks are shown, too. Ids that were assigned by
+// master number n begin with M<n>. Each start of an executor is named X<n>.
 //
 // If a scheduler has missed the end or the return of a task, a note after the snapshot says what it last heard, and what the master knows.
 func (c *Cluster) Dump() string {

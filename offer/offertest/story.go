@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -21,6 +22,8 @@ type story struct {
 	fold    *folded // the last entry of list, if it is a fold
 	actions []event // of the test: faults
 	changes []event // of tasks, as schedulers heard them
+	calls   []event // launches and first kills
+	killed  map[heardBy]bool
 	heard   map[heardBy]msg.TaskState
 	refused map[[2]msg.Node]bool // the latest dial between these nodes failed
 }
@@ -37,6 +40,7 @@ const unfolded = 3
 type folded struct {
 	first, last            offer.Time
 	offers, dials, repeats int
+	starts, kills          int
 	events                 int
 }
 
@@ -48,6 +52,12 @@ func (f *folded) add(x event) {
 		if _, made := w.Event.(master.OfferMade); made {
 			f.offers++
 		}
+	case host.AgentEvent:
+		if w.Event.Kind == agent.EventExecutorStarted {
+			f.starts++
+		}
+	case killCall:
+		f.kills++
 	case host.LinkDown:
 		f.dials++
 	case callback:
@@ -62,7 +72,10 @@ func (f *folded) String() string {
 	for _, part := range []struct {
 		what string
 		n    int
-	}{{"offers", f.offers}, {"failed dials", f.dials}, {"unchanged states of tasks", f.repeats}} {
+	}{
+		{"offers", f.offers}, {"failed dials", f.dials}, {"unchanged states of tasks", f.repeats},
+		{"started executors", f.starts}, {"repeated calls of Kill", f.kills},
+	} {
 		if part.n > 0 {
 			text += fmt.Sprintf("; %s: %d", part.what, part.n)
 		}
@@ -92,16 +105,35 @@ func (s *story) add(x event) {
 	}
 }
 
-// isRoutine reports whether an event is no news. It also records faults and changes of tasks.
+// isRoutine reports whether an event is no news. It also records faults, calls and changes of tasks.
 func (s *story) isRoutine(x event) bool {
-	if s.heard == nil || len(s.heard)+len(s.refused) > 10*keptEvents {
+	if s.heard == nil || len(s.heard)+len(s.refused)+len(s.killed) > 10*keptEvents {
 		s.heard, s.refused = map[heardBy]msg.TaskState{}, map[[2]msg.Node]bool{}
+		s.killed = map[heardBy]bool{}
 	}
 	switch w := x.what.(type) {
 	case plain:
 		s.actions = keep(s.actions, x)
+	case launchCall:
+		s.calls = keep(s.calls, x)
+		delete(s.killed, heardBy{x.node, w.task})
+	case killCall:
+		key := heardBy{x.node, w.task}
+		if s.killed[key] {
+			return true
+		}
+		s.killed[key] = true
+		s.calls = keep(s.calls, x)
+	case host.AgentEvent:
+		return slices.Contains(normalStart, w.Event.Kind)
+	case executorCallback:
+		switch w.call.(type) {
+		case framework.OnExecutorRegistered, framework.OnLaunch:
+			return true
+		}
 	case host.LinkUp:
 		delete(s.refused, [2]msg.Node{x.node, w.Peer})
+		return isExecutor(x.node) || isExecutor(w.Peer)
 	case host.LinkDown:
 		if w.Link == 0 {
 			pair := [2]msg.Node{x.node, w.Peer}
@@ -128,8 +160,41 @@ func (s *story) isRoutine(x event) bool {
 	return false
 }
 
-// tell returns the last n entries of the story. Before them come the last n faults and the last n changes of tasks that
-// are older.
+var normalStart = []agent.EventKind{agent.EventExecutorStarted, agent.EventExecutorSubscribed, agent.EventTaskDelivered}
+
+// isExecutor reports whether a node is named <agent>/<container>.
+func isExecutor(n msg.Node) bool { return strings.Contains(string(n), "/") }
+
+type launchCall struct {
+	task  msg.TaskID
+	agent offer.AgentID
+}
+
+func (c launchCall) String() string { return fmt.Sprintf("launches %s on %s", c.task, c.agent) }
+
+type killCall struct{ task msg.TaskID }
+
+func (c killCall) String() string { return "calls Kill for " + string(c.task) }
+
+// noteCall adds a scheduler's launches and kills to the story, whether or not a master gets them. Cluster.Events does not have them,
+// because tests compare it with stored text.
+func (e *events) noteCall(at offer.Time, scheduler msg.Node, call msg.Message) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	switch call := call.(type) {
+	case msg.Kill:
+		e.story.add(event{at: at, node: scheduler, what: killCall{call.Task}})
+	case msg.Accept:
+		for _, op := range call.Operations {
+			for _, t := range op.Tasks() {
+				e.story.add(event{at: at, node: scheduler, what: launchCall{t.ID, t.Agent}})
+			}
+		}
+	}
+}
+
+// tell returns the last n entries of the story. Before them come older faults, calls and changes of tasks: the last n of each.
 func (e *events) tell(n int) string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -143,7 +208,7 @@ func (e *events) tell(n int) string {
 		shown++
 	}
 	var earlier []event
-	for _, list := range [][]event{s.actions, s.changes} {
+	for _, list := range [][]event{s.actions, s.calls, s.changes} {
 		end, _ := slices.BinarySearchFunc(list, s.total-shown+1, func(x event, number int) int { return x.number - number })
 		earlier = append(earlier, list[max(end-n, 0):end]...)
 	}

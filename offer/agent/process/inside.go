@@ -21,12 +21,6 @@ import (
 // A separate executor costs several times as much as a small command. Most commands need none to outlive the agent: their parent process
 // keeps their output, their time limit and their exit status. So their executor runs inside this program, and the next run makes it anew.
 
-// fitsInside reports whether the executor of s has nothing to do while the agent is away.
-func fitsInside(s agent.Start) bool {
-	t := &s.Task
-	return t.Command != nil && len(t.Command.URIs) == 0 && t.Check == nil && t.HealthCheck == nil
-}
-
 // insider is an executor in this program whose command outlives it. For the launcher it acts like a process.
 type insider struct {
 	*executor

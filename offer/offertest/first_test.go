@@ -77,5 +77,5 @@ func TestSupervisor(t *testing.T) {
 			}
 			return nil
 		}
-	}, offertest.WithSharedRole()) // others may reserve resources in its role
+	}, offertest.WithDeployment(offertest.DeployDaemons), offertest.WithSharedRole()) // others may reserve resources in its role
 }

@@ -9,32 +9,7 @@ import (
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
-	"github.com/proffer-go/proffer/resource"
 )
-
-// once launches one web server.
-// It ignores failures, unlike the supervisor of https://github.com/proffer-go/proffer/blob/main/docs/frameworks.md.
-type once struct {
-	framework.NopScheduler
-	launched bool
-}
-
-func (s *once) ResourceOffers(d framework.Driver, offers []msg.Offer) {
-	check := msg.CheckInfo{HTTP: &msg.HTTPCheck{Port: 80, Path: "/health"}}
-	server := msg.TaskInfo{
-		ID:          "server",
-		Resources:   resource.MustParse("cpus:1;mem:128"),
-		Command:     &msg.CommandInfo{Value: "httpd -f", Shell: true},
-		HealthCheck: &msg.HealthCheckInfo{CheckInfo: check},
-		Kill:        msg.KillPolicy{Grace: 30 * time.Second},
-	}
-
-	for _, o := range offers {
-		p := framework.Plan(d, o)
-		s.launched = s.launched || p.Launch(server)
-		report(p.Answer())
-	}
-}
 
 func TestServerHangs(t *testing.T) {
 	c := offertest.New(t, offertest.WithAgents(1, "cpus:4;mem:1024"))

@@ -15,6 +15,16 @@ import (
 )
 
 // Snapshot is the state of a cluster at one moment. It does not change afterwards.
+//
+// A leaked reservation withholds resources from other roles, but a count of tasks does not show it. Keeping one can be right, as for a
+// volume, so it is no [Mistake]. If your scheduler should keep none, look for them in your check:
+//
+//	for _, agent := range c.Snapshot().Books {
+//		unused := agent.Free.Add(agent.Offered.Unallocate())
+//		if idle := unused.Filter(resource.Resource.IsDynamicallyReserved); !idle.IsEmpty() {
+//			return fmt.Errorf("no task uses %s", idle)
+//		}
+//	}
 type Snapshot struct {
 	Elapsed time.Duration
 	// HasMaster reports whether a master is running, and Leading whether it is the leader. Master, Books and Done are that master's view.

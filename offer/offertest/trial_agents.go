@@ -17,7 +17,8 @@ import (
 // WithSharedRole tells [CheckScheduler] that others may reserve resources in the scheduler's role. An added run then offers it another
 // framework's reservation and volume, and to release those is a [MisusedOffer]. A scheduler that makes reservations also meets static ones.
 //
-// Leave this option out if the role belongs to your scheduler alone, so that it may release every reservation of the role.
+// Leave this option out if the role belongs to your scheduler alone, so that it may release every reservation of the role. The
+// foreign volume is then in the parent role, if there is one.
 func WithSharedRole() Option { return func(c *config) { c.sharedRole = true } }
 
 func changesAgents(kind inproc.Kind) bool {

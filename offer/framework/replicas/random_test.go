@@ -33,9 +33,24 @@ func TestRandomFaults(t *testing.T) {
 	underBothRules(t, func(t *testing.T, rules offer.Rules) {
 		random := long.Rand(t)
 		for range long.OrMore(t, 60, long.Or(t, 6, 1)) {
-			checkServices(t, rules, random.Uint64N(1e9), offertest.WithMaintenance())
+			checkServices(t, rules, random.Uint64N(1e9), asCommand, offertest.WithMaintenance())
 		}
 	})
+}
+
+func TestFaultsInProduction(t *testing.T) {
+	long.Only(t, "repeats TestRandomFaults twice")
+
+	random := long.Rand(t)
+	for range long.OrMore(t, 30, 3) {
+		seed := random.Uint64N(1e9)
+		t.Run(fmt.Sprint("daemons-", seed), func(t *testing.T) {
+			checkServices(t, v2, seed, asCommand, offertest.WithMaintenance(), offertest.WithDeployment(offertest.DeployDaemons))
+		})
+		t.Run(fmt.Sprint("embedded-", seed), func(t *testing.T) {
+			checkServices(t, v2, seed, asFunction, offertest.WithMaintenance(), offertest.WithDeployment(offertest.DeployEmbedded))
+		})
+	}
 }
 
 func TestRandomPowerFailure(t *testing.T) {
@@ -48,7 +63,7 @@ func TestRandomPowerFailure(t *testing.T) {
 			for agent := range strings.FieldsSeq(randomAgents) {
 				faults += fmt.Sprintf("%ds kill-agent %s for %ds\n", at, agent, 960+random.IntN(300))
 			}
-			checkServices(t, rules, random.Uint64N(1e9), offertest.WithFaults(faults))
+			checkServices(t, rules, random.Uint64N(1e9), asCommand, offertest.WithFaults(faults))
 		}
 	})
 }
@@ -65,9 +80,9 @@ func TestMutants(t *testing.T) {
 	}
 }
 
-func checkServices(t *testing.T, rules offer.Rules, seed uint64, faults offertest.Option) {
+func checkServices(t *testing.T, rules offer.Rules, seed uint64, form taskForm, options ...offertest.Option) {
 	offertest.CheckScheduler(t, func(c *offertest.Cluster) func() error {
-		addBacklog(c, rules)
+		addBacklogOf(form, c, rules)
 
 		logs, servers := database(2), web(4)
 		logs.Name = "logs"
@@ -76,6 +91,9 @@ func checkServices(t *testing.T, rules offer.Rules, seed uint64, faults offertes
 		random := rand.New(rand.NewPCG(seed, 0))
 		var observers []*observer
 		for _, cfg := range []replicas.Config{database(3), logs, servers} {
+			command := cfg.Task
+			cfg.Task = func(r replicas.Replica) msg.TaskInfo { return form(command(r)) }
+
 			o := observe(c, cfg)
 			o.c.After(sometime(random), func() { o.deploy("v2") })
 			o.planFaults(random)
@@ -88,7 +106,7 @@ func checkServices(t *testing.T, rules offer.Rules, seed uint64, faults offertes
 			}
 			return err
 		}
-	}, site(rules, randomAgents, faults, offertest.WithSeed(seed), offertest.WithRuns(1))...)
+	}, site(rules, randomAgents, append(options, offertest.WithSeed(seed), offertest.WithRuns(1))...)...)
 
 	if t.Failed() {
 		t.FailNow()
@@ -205,7 +223,7 @@ func (o *observer) StatusUpdate(d framework.Driver, s msg.TaskStatus) {
 	if l := o.launches[s.Task]; l != nil {
 		l.state = s.State
 		l.wasLost = l.wasLost || s.State.Terminal() || s.State == msg.TaskUnreachable || s.State == msg.TaskUnknown
-		if s.State == msg.TaskRunning && l.Command.Value == o.cfg.Version {
+		if s.State == msg.TaskRunning && commandOf(l.TaskInfo) == o.cfg.Version {
 			delete(o.upgrading, indexOf(l.TaskInfo))
 		}
 	}
@@ -245,7 +263,7 @@ func (o *observer) checkLaunch(t msg.TaskInfo) {
 	o.require(bytes.Contains(o.saved, []byte(t.ID)), "launches %s before it is saved", t.ID)
 
 	size := t.Resources.Filter(isResizable).Quantities()
-	o.require(size.Equal(o.sizes[t.Command.Value].Quantities()), "launches version %s with %s", t.Command.Value, size)
+	o.require(size.Equal(o.sizes[commandOf(t)].Quantities()), "launches version %s with %s", commandOf(t), size)
 	o.checkPeers(t)
 
 	old := o.data[index]
@@ -315,7 +333,7 @@ func (o *observer) checkKill(l *launch) {
 		return
 	}
 
-	o.require(l.Command.Value != o.cfg.Version, "kills %s without a reason", l.ID)
+	o.require(commandOf(l.TaskInfo) != o.cfg.Version, "kills %s without a reason", l.ID)
 	if l.state == msg.TaskRunning {
 		o.checkGrown(l)
 		o.upgrading[indexOf(l.TaskInfo)] = true
@@ -371,7 +389,7 @@ func (o *observer) checkTasks() error {
 	for _, t := range o.tasks() {
 		hosts = append(hosts, string(t.Agent))
 		r := status.Replicas[indexOf(t.Info)]
-		if r.Task != t.Info.ID || r.Host != string(t.Agent) || t.Info.Command.Value != o.cfg.Version {
+		if r.Task != t.Info.ID || r.Host != string(t.Agent) || commandOf(t.Info) != o.cfg.Version {
 			return fmt.Errorf("%s runs on %s, with the status %+v", t.Info.ID, t.Agent, status)
 		}
 	}

@@ -128,7 +128,28 @@ func (p *program) want() error {
 
 // Under random faults every job ends exactly once, no cancelled job starts, and no task is left.
 func TestRandomFaults(t *testing.T) {
-	for seed := range uint64(long.OrMore(t, 400, long.Or(t, 40, 1))) {
+	checkRandomJobs(t, long.OrMore(t, 400, long.Or(t, 40, 1)), func(*msg.TaskInfo) {})
+}
+
+func TestRandomFaultsInProduction(t *testing.T) {
+	long.Only(t, "repeats TestRandomFaults twice")
+	seeds := long.OrMore(t, 100, 8)
+
+	t.Run("daemons", func(t *testing.T) {
+		checkRandomJobs(t, seeds, func(*msg.TaskInfo) {}, offertest.WithDeployment(offertest.DeployDaemons))
+	})
+	t.Run("embedded", func(t *testing.T) {
+		asFunction := func(task *msg.TaskInfo) {
+			if task.Executor == nil {
+				task.Command, task.Executor = nil, &msg.ExecutorInfo{ID: "work"}
+			}
+		}
+		checkRandomJobs(t, seeds, asFunction, offertest.WithDeployment(offertest.DeployEmbedded))
+	})
+}
+
+func checkRandomJobs(t *testing.T, seeds int, adapt func(*msg.TaskInfo), more ...offertest.Option) {
+	for seed := range uint64(seeds) {
 		var programs []*program
 		play := func(k *offertest.Task) {
 			runs, _ := time.ParseDuration(string(k.Info.Data))
@@ -140,6 +161,10 @@ func TestRandomFaults(t *testing.T) {
 				}
 			}
 		}
+		options := append([]offertest.Option{
+			offertest.WithAgents(3, "cpus:3;mem:1024;ports:[1-4]"), offertest.WithTasks(play), offertest.WithSeed(1 + seed*10), offertest.WithRuns(long.Or(t, 4, 3)),
+		}, more...)
+
 		offertest.CheckScheduler(t, func(c *offertest.Cluster) func() error {
 			rng := rand.New(rand.NewPCG(seed, 1))
 			programs = nil
@@ -154,6 +179,9 @@ func TestRandomFaults(t *testing.T) {
 					c.AllowRestart(name, p.start)
 				}
 				p.plan(rng, name)
+				for _, r := range p.records {
+					adapt(&r.task)
+				}
 				programs = append(programs, p)
 			}
 			return func() (err error) {
@@ -165,7 +193,7 @@ func TestRandomFaults(t *testing.T) {
 				}
 				return err
 			}
-		}, offertest.WithAgents(3, "cpus:3;mem:1024;ports:[1-4]"), offertest.WithTasks(play), offertest.WithSeed(1+seed*10), offertest.WithRuns(long.Or(t, 4, 3)))
+		}, options...)
 		if t.Failed() {
 			t.Fatalf("with the jobs of seed %d", seed)
 		}

@@ -88,5 +88,5 @@ func ExampleCheckSchedulerLive() {
 			}
 			return nil
 		}
-	})
+	}, offertest.WithDeployment(offertest.DeployDaemons))
 }

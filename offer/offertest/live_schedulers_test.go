@@ -34,7 +34,8 @@ var liveStyles = []liveStyle{
 
 func (s liveStyle) check(t *testing.T, bug string, opts ...offertest.Option) {
 	start := func(t *testing.T, c *offertest.Cluster) func() error { return s.start(t, c, bug) }
-	offertest.CheckSchedulerLive(t, start, slices.Concat(s.opts, opts)...)
+	daemons := []offertest.Option{offertest.WithDeployment(offertest.DeployDaemons)}
+	offertest.CheckSchedulerLive(t, start, slices.Concat(daemons, s.opts, opts)...)
 }
 
 func smallCommand(id msg.TaskID) msg.TaskInfo {

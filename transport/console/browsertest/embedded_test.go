@@ -99,7 +99,7 @@ func TestEmbeddedPageWithManyTenants(t *testing.T) {
 	pool.Call("zoe", 30)
 	shows(t, ctx, "2,030 tasks waiting")
 	shows(t, ctx, "100 of 2,00")
-	require.Equal(t, "zoe", ask[string](t, ctx, "document.querySelector('tbody tr').dataset.key"))
+	holds(t, ctx, "document.querySelector('tbody tr').dataset.key === 'zoe'") // the rows can be one update behind the total
 	photograph(t, ctx, "tenants")
 
 	for _, view := range []string{"frameworks", "why", "offers", "tasks", "overview"} {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
@@ -18,6 +19,7 @@ type use struct {
 }
 
 type sharedVolume struct {
+	agent offer.AgentID // equal volumes on two agents are not the same
 	owner role.Name
 	id    string
 	size  resource.Scalar
@@ -25,13 +27,13 @@ type sharedVolume struct {
 
 func newUse() *use { return &use{all: amounts{}, reserved: amounts{}} }
 
-// add adds r (n = 1), or removes it (n = -1). All copies of a shared volume count as one.
-func (u *use) add(r resource.Resources, n resource.Scalar) {
+// add adds resources of an agent (n = 1), or removes them (n = -1). All copies of a shared volume count as one.
+func (u *use) add(agent offer.AgentID, r resource.Resources, n resource.Scalar) {
 	for x := range r.Items() {
 		if x.Kind() != resource.KindScalar {
 			continue
 		}
-		if x.IsShared() && !u.countCopies(x, int(n)) {
+		if x.IsShared() && !u.countCopies(agent, x, int(n)) {
 			continue
 		}
 
@@ -44,12 +46,12 @@ func (u *use) add(r resource.Resources, n resource.Scalar) {
 }
 
 // countCopies reports whether the first copy of a shared volume has come, or the last one has gone.
-func (u *use) countCopies(x resource.Item, sign int) bool {
+func (u *use) countCopies(agent offer.AgentID, x resource.Item, sign int) bool {
 	if u.copies == nil {
 		u.copies = map[sharedVolume]int{}
 	}
 
-	volume := sharedVolume{x.Owner(), x.VolumeID(), x.Quantity()}
+	volume := sharedVolume{agent, x.Owner(), x.VolumeID(), x.Quantity()}
 	before := u.copies[volume]
 	after := before + sign*x.Count()
 

@@ -1,9 +1,8 @@
 package console
 
 import (
-	"slices"
-
 	"cmp"
+	"slices"
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
@@ -48,13 +47,12 @@ func newBooks(s master.StateResult) *books {
 		held: map[offer.FrameworkID]*use{}, running: map[offer.AgentID]int{}}
 	for _, a := range s.Agents.Agents {
 		b.agents[a.Info.ID] = a.AgentReport
-		at(b.used, a.Info.ID).add(a.Allocated, 1)
-		at(b.offered, a.Info.ID).add(a.Offered, 1)
+		at(b.used, a.Info.ID).add(a.Info.ID, a.Allocated, 1)
+		at(b.offered, a.Info.ID).add(a.Info.ID, a.Offered, 1)
 	}
 	b.setAway(s.Agents.Recovered, s.Agents.Unreachable, s.Agents.Gone)
 	for _, f := range s.Frameworks.Frameworks {
 		b.frameworks[f.Info.ID] = f.FrameworkReport
-		at(b.held, f.Info.ID).add(f.Allocated, 1)
 		for _, o := range f.Offers {
 			b.offers[o.ID] = o
 		}
@@ -74,7 +72,39 @@ func newBooks(s master.StateResult) *books {
 	for i := max(0, len(ended)-maxEnded); i < len(ended); i++ {
 		b.ended = append(b.ended, new(ended[i]))
 	}
+
+	b.countHeld(s.Frameworks.Frameworks)
 	return b
+}
+
+// countHeld fills b.held. The sum in a framework's row does not say on which agents its shared volumes are, so these come from its
+// tasks and executors, as far as the viewer may see them.
+func (b *books) countHeld(frameworks []master.FrameworkRow) {
+	located := map[offer.FrameworkID]*resource.Sum{}
+	for _, f := range frameworks {
+		located[f.Info.ID] = &resource.Sum{}
+	}
+
+	locate := func(f offer.FrameworkID, a offer.AgentID, r resource.Resources) {
+		if volumes := r.Shared(); !volumes.IsEmpty() && located[f] != nil {
+			located[f].Add(volumes)
+			at(b.held, f).add(a, volumes, 1)
+		}
+	}
+	for _, t := range b.tasks {
+		if holds(t) {
+			locate(owner(t), t.Agent, t.Resources)
+		}
+	}
+	for _, e := range b.executors {
+		locate(e.Info.Framework, e.Agent, e.Info.Resources)
+	}
+
+	for _, f := range frameworks {
+		counted := located[f.Info.ID].Resources()
+		rest := f.Allocated.Filter(func(r resource.Resource) bool { return !r.Shared || !counted.ContainsResource(r) })
+		at(b.held, f.Info.ID).add("", rest, 1)
+	}
 }
 
 func (b *books) setAway(recovered []master.RecoveredRow, unreachable []master.UnreachableRow, gone []master.GoneRow) {
@@ -164,12 +194,12 @@ func (b *books) apply(e master.Event) {
 		b.changeLeftover(e)
 	case master.OfferMade:
 		b.offers[e.Offer.ID] = e.Offer
-		at(b.offered, e.Offer.Agent).add(e.Offer.Resources, 1)
+		at(b.offered, e.Offer.Agent).add(e.Offer.Agent, e.Offer.Resources, 1)
 	case master.OfferEnded:
 		if o, known := b.offers[e.Offer]; known {
 			delete(b.offers, e.Offer)
 			if u := b.offered[o.Agent]; u != nil {
-				u.add(o.Resources, -1)
+				u.add(o.Agent, o.Resources, -1)
 			}
 		}
 	}
@@ -244,8 +274,8 @@ func (b *books) drop(k taskKey) {
 
 // hold records that a framework starts (n = 1) or stops (n = -1) to use resources of an agent.
 func (b *books) hold(f offer.FrameworkID, a offer.AgentID, r resource.Resources, n resource.Scalar) {
-	at(b.used, a).add(r, n)
+	at(b.used, a).add(a, r, n)
 	if f != "" {
-		at(b.held, f).add(r, n)
+		at(b.held, f).add(a, r, n)
 	}
 }

@@ -32,9 +32,7 @@ func newFollowedCluster(t *testing.T) *followedCluster {
 	t.Cleanup(c.Close)
 
 	node := c.AddMaster(master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
-	c.AddAgent("agent", msg.AgentInfo{Hostname: "node1", Resources: resource.MustParse("cpus:8;mem:1024;disk(lab):1000")},
-		host.Executors{"": func(host.StartInfo) framework.Executor { return endless{} }})
-	c.Advance(5 * time.Second)
+	c.addAgent("agent", "node1")
 
 	node.SubmitSubscribe("", eventQueue, func(s *host.EventStream, err error) {
 		require.NoError(t, err)
@@ -43,6 +41,12 @@ func newFollowedCluster(t *testing.T) *followedCluster {
 	c.Settle()
 	c.books = newBooks(c.stream.State)
 	return c
+}
+
+func (c *followedCluster) addAgent(node msg.Node, hostname string) {
+	c.AddAgent(node, msg.AgentInfo{Hostname: hostname, Resources: resource.MustParse("cpus:8;mem:1024;disk(lab):1000")},
+		host.Executors{"": func(host.StartInfo) framework.Executor { return endless{} }})
+	c.Advance(5 * time.Second)
 }
 
 func (c *followedCluster) run(name string, needs resource.Resources, capabilities msg.Capabilities) {
@@ -67,15 +71,20 @@ func (c *followedCluster) bothBooks() []*books {
 	return []*books{c.books, newBooks(state.(master.StateResult))}
 }
 
-func TestSharedVolumeCountsOnce(t *testing.T) {
+func (c *followedCluster) createSharedVolume(agent offer.AgentID) resource.Resources {
 	volume, err := resource.New(resource.Resource{
 		Name: "disk", Scalar: resource.Whole(400), Shared: true, Reservations: []resource.Reservation{{Type: resource.Static, Role: "lab"}},
 		Disk: &resource.Disk{Persistence: &resource.Persistence{ID: "v"}, Volume: &resource.Volume{ContainerPath: "v", Mode: resource.ReadWrite}},
 	})
-	require.NoError(t, err)
+	require.NoError(c.t, err)
 
+	require.NoError(c.t, c.Operate(msg.ChangeAgent{Agent: agent, Op: reservation.Create{Volumes: volume}}))
+	return volume
+}
+
+func TestSharedVolumeCountsOnce(t *testing.T) {
 	c := newFollowedCluster(t)
-	require.NoError(t, c.Operate(msg.ChangeAgent{Agent: "node1", Op: reservation.Create{Volumes: volume}}))
+	volume := c.createSharedVolume("node1")
 	for i := range 4 {
 		c.run(fmt.Sprint("reader", i), resource.MustParse("cpus:1;mem:32").Add(volume), msg.Capabilities{SharedResources: true})
 	}
@@ -97,6 +106,56 @@ func TestSharedVolumeCountsOnce(t *testing.T) {
 
 	for _, b := range c.bothBooks() {
 		require.Empty(t, b.sums(agent).used.all)
+	}
+}
+
+// volumeReaders launches one task on each offer that has room for it.
+type volumeReaders struct {
+	framework.NopScheduler
+	needs    resource.Resources
+	launched int
+}
+
+func (s *volumeReaders) ResourceOffers(d framework.Driver, offers []msg.Offer) {
+	for _, o := range offers {
+		var reply framework.Reply
+		if o.Resources.Contains(s.needs) {
+			s.launched++
+			id := msg.TaskID(fmt.Sprint("reader", s.launched))
+			reply.Tasks = []msg.TaskInfo{{ID: id, Resources: s.needs, Command: &msg.CommandInfo{Value: "work"}}}
+		}
+		_ = framework.Answer(d, reply, o)
+	}
+}
+
+// A data set often has the same id and size on each agent.
+func TestEqualVolumesOfTwoAgentsBothCount(t *testing.T) {
+	for cpus, tasks := range map[string]int{"cpus:8": 2, "cpus:4": 4} {
+		c := newFollowedCluster(t)
+		c.addAgent("second", "node2")
+		c.createSharedVolume("node1")
+		volume := c.createSharedVolume("node2")
+
+		info := msg.FrameworkInfo{Roles: []role.Name{"lab"}, Capabilities: msg.Capabilities{SharedResources: true}}
+		c.AddScheduler(info, &volumeReaders{needs: resource.MustParse(cpus).Add(volume)})
+		c.Advance(time.Minute)
+		require.Len(t, c.Master().Snapshot().Tasks, tasks)
+
+		first := c.Master().Snapshot().Tasks[0]
+		for _, b := range c.bothBooks() {
+			require.Equal(t, resource.Whole(800), b.held[first.Framework].all["disk"], cpus)
+			c.books = b
+		}
+
+		require.NoError(t, c.Operate(msg.MarkAgentGone{Agent: first.Agent}))
+		for _, b := range c.bothBooks() {
+			require.Equal(t, resource.Whole(400), b.held[first.Framework].all["disk"], cpus)
+		}
+
+		state, err := c.Ask(msg.GetState{})
+		require.NoError(t, err)
+		withoutTasks := newBooks(master.StateResult{Frameworks: state.(master.StateResult).Frameworks})
+		require.Equal(t, resource.Whole(400), withoutTasks.held[first.Framework].all["disk"], "the viewer may not see tasks")
 	}
 }
 

@@ -201,3 +201,17 @@ func TestInvalidFiles(t *testing.T) {
 		require.ErrorContains(t, err, want, text)
 	}
 }
+
+// A read asks this for each role, inside the master's loop.
+func BenchmarkRuleForEachUser(b *testing.B) {
+	var list strings.Builder
+	for i := range 2000 {
+		fmt.Fprintf(&list, `{"principals":{"values":["user%d"]},"roles":{"values":["team%d"]}},`, i, i)
+	}
+	rules := parse(b, `{"view_roles":[`+list.String()+`{"principals":{"type":"ANY"},"roles":{"type":"NONE"}}]}`)
+
+	foreignRole := master.Request{Action: master.View, Call: msg.GetRoles{}, Principal: "user1", Role: "team2"}
+	for b.Loop() {
+		require.Error(b, rules.Authorize(foreignRole))
+	}
+}

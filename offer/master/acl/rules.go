@@ -12,7 +12,43 @@ import (
 // Rules are the contents of a file. [Parse] returns them, and [Rules.Authorize] applies them. They are read-only.
 type Rules struct {
 	permissive bool
-	lists      map[string][]rule // by kind.list
+	lists      map[string]ruleList // by kind.list
+}
+
+// ruleList is indexed by principal. A site may have a rule for each user, and one read asks about thousands of roles.
+type ruleList struct {
+	rules   []rule
+	named   map[string][]int // indexes of the rules that name a principal
+	general []int            // indexes of those that match every principal
+}
+
+func newRuleList(rules []rule) ruleList {
+	list := ruleList{rules: rules, named: map[string][]int{}}
+	for i, r := range rules {
+		if r.Principals.hasAll() {
+			list.general = append(list.general, i)
+		}
+		for _, name := range r.Principals.Values {
+			list.named[name] = append(list.named[name], i)
+		}
+	}
+	return list
+}
+
+// firstMatch returns the index of the rule that decides, or -1.
+func (l ruleList) firstMatch(principal, object string) int {
+	first := -1
+	for _, candidates := range [][]int{l.named[principal], l.general} {
+		for _, i := range candidates {
+			if first >= 0 && i >= first {
+				break
+			}
+			if l.rules[i].Objects.has(object) {
+				first = i
+			}
+		}
+	}
+	return first
 }
 
 // rule allows or refuses requests of some principals about some objects.
@@ -33,13 +69,10 @@ const (
 
 // has reports whether s matches a name. "" is an unauthenticated principal; only ANY and NONE match it.
 func (s set) has(name string) bool {
-	return s.Type == every || s.Type == none || slices.Contains(s.Values, name) ||
-		slices.ContainsFunc(s.subtrees, role.Name(name).IsStrictSubroleOf)
+	return s.hasAll() || slices.Contains(s.Values, name) || slices.ContainsFunc(s.subtrees, role.Name(name).IsStrictSubroleOf)
 }
 
-func (r rule) matches(principal, object string) bool {
-	return r.Principals.has(principal) && r.Objects.has(object)
-}
+func (s set) hasAll() bool { return s.Type == every || s.Type == none }
 
 func (r rule) allows() bool { return r.Principals.Type != none && r.Objects.Type != none }
 
@@ -65,9 +98,9 @@ func (r *Rules) Authorize(q master.Request) error {
 		}
 		return fmt.Errorf("its user is not known, and %s does not allow all users", k.list)
 	}
-	n := slices.IndexFunc(list, func(x rule) bool { return x.matches(q.Principal, object) })
+	n := list.firstMatch(q.Principal, object)
 	switch {
-	case n < 0 && r.permissive, n >= 0 && list[n].allows():
+	case n < 0 && r.permissive, n >= 0 && list.rules[n].allows():
 		return nil
 	case n < 0:
 		return fmt.Errorf("no rule of %s allows it%s", k.list, about)
@@ -86,8 +119,8 @@ func (r *Rules) seesAll(principal string) error {
 }
 
 // allowsAll reports whether list allows a principal all objects.
-func (r *Rules) allowsAll(list []rule, principal string) bool {
-	for _, x := range list {
+func (r *Rules) allowsAll(list ruleList, principal string) bool {
+	for _, x := range list.rules {
 		switch {
 		case !x.Principals.has(principal):
 		case !x.allows():

@@ -256,3 +256,17 @@ func TestScriptLinesAreReadLikeTheCommandLine(t *testing.T) {
 		require.Equal(t, 1, strings.Count(told, "\n"), told)
 	}
 }
+
+func TestArgumentsOfAScriptMayFollowASwitch(t *testing.T) {
+	script := fileWithText(t, "echo $1 $2\n")
+	for _, name := range []string{"run", "submit"} {
+		command := unchecked(commandNamed(name))
+
+		got := dryRun(command, "--script", script, "--here", "false", "5")
+		require.Equal(t, []string{"false", "5"}, got.args, got.told)
+
+		got = dryRun(command, "--script", script, "--here", "false", "--", "5")
+		require.Equal(t, cli.ExitUsage, got.status)
+		require.Contains(t, got.told, "--here takes no separate value")
+	}
+}

@@ -356,7 +356,8 @@ func (w *server) drain() {
 
 func TestHoldersOfStarts(t *testing.T) {
 	seen := map[string]int{}
-	for seed := range uint64(long.Or(t, 1000, 5)) {
+	seeds := long.Or(t, 1000, 5)
+	for seed := range uint64(seeds) {
 		synctest.Test(t, func(t *testing.T) {
 			w := &server{t: t, rng: rand.New(rand.NewPCG(seed, 2)), seen: seen,
 				present: map[offer.AgentID]bool{}, asks: map[offer.AgentID]int{}, requests: map[queue.JobID]*request{}}
@@ -384,5 +385,8 @@ func TestHoldersOfStarts(t *testing.T) {
 		})
 		require.False(t, t.Failed())
 	}
-	require.Len(t, seen, 6, "%v", seen)
+
+	if seeds >= 100 { // a history depends on the order of goroutines, so a few can miss a rare case
+		require.Len(t, seen, 6, "%v", seen)
+	}
 }

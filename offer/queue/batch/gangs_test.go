@@ -2,6 +2,7 @@ package batch_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -133,4 +134,103 @@ func TestGangIsWholeAgainAfterALimitEnds(t *testing.T) {
 
 	c.setQuota("", "")
 	lab.requireStart("gang", 4*time.Minute)
+}
+
+// The later job needs kept room, so it must have its turn without a break.
+func TestImpossibleGangDoesNotTakeItsKeyBack(t *testing.T) {
+	for limit, why := range map[string]string{"": "too few workers", "cpus:5": "exceeds the limit"} {
+		t.Run(why, func(t *testing.T) {
+			c := newGangSite(t, 2)
+			c.setQuota(limit, "")
+			c.plainTeam("rival").stream(100, 20*time.Second)
+			c.Advance(time.Second)
+
+			lab := c.plainTeam("lab")
+			lab.submitGang(gangSpec{id: "first", key: "model", members: 3, needs: threeCPUs, executor: smallExecutor})
+			lab.submitGang(gangSpec{id: "later", key: "model", members: 1, needs: threeCPUs, executor: smallExecutor})
+			lab.requireStart("later", 2*time.Minute)
+
+			c.Advance(10 * time.Second)
+			require.Contains(t, lab.Explain("first"), why)
+		})
+	}
+}
+
+// A member of each gang has 3 cpus with its executor, but only two of the later gang can share an agent.
+func TestGangIsJudgedByItsOwnExecutor(t *testing.T) {
+	for name, first := range map[string]gangSpec{
+		"smaller executor": {id: "first", members: 4, needs: "cpus:2.5;mem:128", executor: "cpus:0.5"},
+		"command":          {id: "first", members: 4, needs: threeCPUs},
+	} {
+		t.Run(name, func(t *testing.T) {
+			lab := newGangSite(t, 2).plainTeam("lab")
+			lab.submitGang(first)
+			lab.submitGang(gangSpec{id: "later", members: 4, needs: one, executor: "cpus:2", executorID: "large"})
+			lab.requireStart("later", time.Minute)
+		})
+	}
+}
+
+// The queue has seen both agents, so it would keep all offers for the first gang.
+func TestCommandsAboveQuotaBlockNoPreemptingTeam(t *testing.T) {
+	for name, quota := range map[string]struct{ limit, guarantee string }{"limit": {"cpus:5", ""}, "guarantee": {"", "cpus:3"}} {
+		t.Run(name, func(t *testing.T) {
+			c := newGangSite(t, 2)
+			lab := c.preemptingTeam("lab")
+			lab.submitGang(gangSpec{id: "earlier", members: 2, needs: threeCPUs, runs: 10 * time.Second})
+			lab.requireStart("earlier", time.Minute)
+
+			c.setQuota(quota.limit, quota.guarantee)
+			lab.submitGang(gangSpec{id: "first", members: 2, needs: threeCPUs})
+			lab.submitGang(gangSpec{id: "later", members: 2, needs: two})
+			lab.requireStart("later", time.Minute)
+
+			lab.submitGang(gangSpec{id: "urgent", members: 2, needs: two, priority: 1})
+			lab.requireStart("urgent", time.Minute)
+		})
+	}
+}
+
+// The queue knows no limits, so it would preempt the job after each of its starts.
+func TestNoJobIsPreemptedForAGangAboveTheLimit(t *testing.T) {
+	for name, executor := range map[string]string{"command": "", "executor": smallExecutor} {
+		t.Run(name, func(t *testing.T) {
+			c := newGangSite(t, 2)
+			lab := c.preemptingTeam("lab")
+			lab.submitGang(gangSpec{id: "low", members: 2, needs: "cpus:4;mem:4096"})
+			lab.requireStart("low", time.Minute)
+
+			c.setQuota("cpus:5", "")
+			lab.submitGang(gangSpec{id: "high", members: 2, needs: threeCPUs, executor: executor, priority: 2})
+			c.Advance(time.Minute)
+			require.Equal(t, []string{"low", "low"}, c.running())
+
+			if executor == "" {
+				lab.submitGang(gangSpec{id: "middle", members: 2, needs: two, priority: 1})
+				lab.requireStart("middle", 10*time.Second)
+				c.Advance(time.Minute)
+				require.Len(t, c.starts["middle"], 2, "each member starts once")
+			}
+
+			c.setQuota("", "")
+			lab.requireStart("high", 10*time.Second)
+		})
+	}
+}
+
+// A Revive makes the master offer all agents again.
+func TestImpossibleGangGetsFewOffers(t *testing.T) {
+	const agents = 4
+	c := newGangSite(t, agents)
+	c.plainTeam("lab").submitGang(gangSpec{id: "gang", members: agents + 1, needs: threeCPUs, executor: smallExecutor})
+	c.Advance(time.Minute)
+
+	declined := 0
+	for _, event := range c.Events() {
+		if strings.HasSuffix(fmt.Sprint(event), " declined") {
+			declined++
+		}
+	}
+	require.Positive(t, declined)
+	require.Less(t, declined, 20*agents)
 }

@@ -155,7 +155,8 @@ func (d *daemons) startMaster() {
 }
 
 func (d *daemons) runAgent(ready string) {
-	d.run(&d.agent, ready, "agent", "--master", d.url(), "--work-dir", filepath.Join(d.dir, "agent"), "--resources", machine, "--limits=false")
+	d.run(&d.agent, ready, "agent", "--master", d.url(), "--work-dir", filepath.Join(d.dir, "agent"), "--resources", machine,
+		"--limits=false", "--apptainer=")
 }
 
 func (d *daemons) restartMaster() {

@@ -20,6 +20,7 @@ type play struct {
 	t            *testing.T
 	info         msg.FrameworkInfo
 	runsCommands bool
+	groupGrace   time.Duration // of each task in a group
 
 	// syncAfter ends a step. The harness lets this time pass, and production waits for the callbacks that the harness has made by then.
 	syncAfter func(time.Duration)
@@ -135,7 +136,7 @@ func (p *play) launchGroup(e msg.ExecutorInfo, ids ...msg.TaskID) {
 		group.Executor.Framework = o.Framework
 		for _, id := range ids {
 			t := p.task(id)
-			t.Executor, t.Agent = nil, o.Agent
+			t.Executor, t.Agent, t.Kill.Grace = nil, o.Agent, p.groupGrace
 			group.Tasks = append(group.Tasks, t)
 		}
 		return framework.Answer(d, framework.Reply{Operations: []msg.Operation{{Do: group}}}, o) == nil

@@ -205,6 +205,15 @@ var scenes = []scene{
 			p.sync()
 		})
 	}},
+	{name: "SIGTERM cuts a long grace period short", needsDaemons: true, withCommands: "TERMINATED by the agent (late)", steps: func(p *play) {
+		p.groupGrace = 50 * time.Second
+		p.startGroup("group", "a")
+		p.markLate(5*time.Second, func() {
+			p.stopAgent()
+			p.startAgent()
+			p.sync()
+		})
+	}},
 	{name: "a drain", withCommands: "TASK_KILLED AGENT_DRAINING", steps: func(p *play) {
 		p.start()
 		p.call(p.operate(msg.DrainAgent{Agent: p.current().agent}))

@@ -93,11 +93,9 @@ func TestSoakFlags(t *testing.T) {
 		"--agents 10001":     "--agents 10001: want at most 10000",
 		"--frameworks 10001": "want at most 10000",
 		"--masters 10001":    "want at most 10000",
-		"--jobs 10001":       "want at most 10000",
 		"--faults 1000001":   "want at most 1000000",
 		"--work 1000001":     "want at most 1000000",
 		"--pauses 1000001":   "want at most 1000000",
-		"--simulated 366d":   "want at most 365d",
 	} {
 		status, out, errs := soaked(t.Context(), strings.Fields(args)...)
 		require.Equal(t, cli.ExitUsage, status, args)
@@ -109,6 +107,15 @@ func TestSoakFlags(t *testing.T) {
 	require.Equal(t, cli.ExitOK, status)
 	require.Contains(t, out, "usage: proffer soak")
 	require.Empty(t, errs)
+}
+
+// With few seeds, little work and few faults, these need little memory.
+func TestSoakAcceptsManyJobsAndYears(t *testing.T) {
+	var o soakOptions
+	f := &cli.Flags{FlagSet: flag.NewFlagSet("", flag.ContinueOnError)}
+	check, _ := o.flags(f)
+	require.NoError(t, f.Parse(strings.Fields("--seeds 2 --work 10 --faults 10 --jobs 20000 --simulated 9000h")))
+	require.NoError(t, check(nil))
 }
 
 // The command that repeats a seed names what decides its plan, and nothing else.

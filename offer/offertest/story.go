@@ -21,7 +21,8 @@ type story struct {
 	routine int     // number of routine events at the end of list
 	fold    *folded // the last entry of list, if it is a fold
 	actions []event // of the test: faults
-	changes []event // of tasks, as schedulers heard them
+	changes []event // of tasks on their way to success, as schedulers heard them
+	trouble []event // their other changes, which many healthy tasks must not displace
 	calls   []event // launches and first kills
 	killed  map[heardBy]bool
 	heard   map[heardBy]msg.TaskState
@@ -154,10 +155,20 @@ func (s *story) isRoutine(x event) bool {
 			if was, ok := s.heard[key]; ok && was == call.Status.State {
 				return call.Status.Reason == msg.ReasonReconciliation
 			}
-			s.heard[key], s.changes = call.Status.State, keep(s.changes, x)
+			s.heard[key] = call.Status.State
+			s.noteChange(x, call.Status.State)
 		}
 	}
 	return false
+}
+
+func (s *story) noteChange(x event, to msg.TaskState) {
+	switch to {
+	case msg.TaskStaging, msg.TaskStarting, msg.TaskRunning, msg.TaskFinished:
+		s.changes = keep(s.changes, x)
+	default:
+		s.trouble = keep(s.trouble, x)
+	}
 }
 
 var normalStart = []agent.EventKind{agent.EventExecutorStarted, agent.EventExecutorSubscribed, agent.EventTaskDelivered}
@@ -194,7 +205,7 @@ func (e *events) noteCall(at offer.Time, scheduler msg.Node, call msg.Message) {
 	}
 }
 
-// tell returns the last n entries of the story. Before them come older faults, calls and changes of tasks: the last n of each.
+// tell returns the last n entries of the story. Before them come older faults, calls, changes and trouble: the last n of each.
 func (e *events) tell(n int) string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -208,7 +219,7 @@ func (e *events) tell(n int) string {
 		shown++
 	}
 	var earlier []event
-	for _, list := range [][]event{s.actions, s.calls, s.changes} {
+	for _, list := range [][]event{s.actions, s.calls, s.changes, s.trouble} {
 		end, _ := slices.BinarySearchFunc(list, s.total-shown+1, func(x event, number int) int { return x.number - number })
 		earlier = append(earlier, list[max(end-n, 0):end]...)
 	}

@@ -52,3 +52,19 @@ func TestOnlyADumpFoldsStartsAndShowsCalls(t *testing.T) {
 	require.Contains(t, dump, "scheduler-1: launches worker-1")
 	require.NotContains(t, events, "scheduler-1: launches")
 }
+
+func TestOrdinaryUpdatesDoNotDisplaceALoss(t *testing.T) {
+	c := offertest.New(t, offertest.WithEvents(5))
+	fleetOf(func(f *fleet) { f.size = 1 })(c)
+	c.Advance(time.Second)
+	c.ReplaceAgent("agent-1")
+	c.Advance(5 * time.Minute)
+
+	for range 10 {
+		c.Tasks()[0].Finish()
+		c.Advance(time.Minute)
+	}
+
+	require.Contains(t, c.Dump(), "StatusUpdate worker-1 TASK_LOST")
+	require.NotContains(t, c.Dump(), "StatusUpdate worker-2 TASK_FINISHED")
+}

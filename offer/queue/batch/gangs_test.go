@@ -218,6 +218,40 @@ func TestNoJobIsPreemptedForAGangAboveTheLimit(t *testing.T) {
 	}
 }
 
+// The urgent gang needs its victim's room and the open offers, which the queue would keep for the impossible one.
+func TestImpossibleGangDelaysNoPreemption(t *testing.T) {
+	const executor = "mem:32"
+	c := newGangSite(t, 2)
+	lab := c.preemptingTeam("lab")
+	lab.submitGang(gangSpec{id: "earlier", members: 2, needs: "cpus:4;mem:4096", runs: time.Second})
+	lab.submitGang(gangSpec{id: "low", members: 2, needs: one, executor: executor})
+	c.Advance(3 * time.Second)
+
+	c.setQuota("", "cpus:1")
+	lab.submitGang(gangSpec{id: "impossible", members: 2, needs: "cpus:4;mem:128", executor: executor, priority: 1})
+	c.Advance(10 * time.Second)
+
+	lab.submitGang(gangSpec{id: "urgent", members: 3, needs: "cpus:2;mem:128", executor: executor, priority: 1})
+	lab.submitGang(gangSpec{id: "later", members: 2, needs: one, executor: executor})
+	lab.requireStart("urgent", 10*time.Second)
+}
+
+// The first victims restart, so the gang needs a second try. Meanwhile the scheduler asks the master where it could start. The obstacles
+// of these questions come and go, but they bar no job.
+func TestUrgentGangStartsWithinItsLimit(t *testing.T) {
+	c := newGangSite(t, 3)
+	lab := c.preemptingTeam("lab")
+	lab.submitGang(gangSpec{id: "earlier", members: 3, needs: "cpus:4;mem:4096", runs: 4 * time.Second})
+	c.Advance(3 * time.Second)
+
+	c.setQuota("cpus:10", "")
+	lab.stream(5, 0)
+	c.Advance(13 * time.Second)
+
+	lab.submitGang(gangSpec{id: "urgent", members: 2, needs: "cpus:4;mem:128", priority: 1})
+	lab.requireStart("urgent", 3*time.Minute)
+}
+
 // A Revive makes the master offer all agents again.
 func TestImpossibleGangGetsFewOffers(t *testing.T) {
 	const agents = 4

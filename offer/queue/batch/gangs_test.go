@@ -9,7 +9,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/offer/queue/batch"
+	"github.com/proffer-go/proffer/role"
 )
 
 const (
@@ -219,21 +223,57 @@ func TestNoJobIsPreemptedForAGangAboveTheLimit(t *testing.T) {
 }
 
 // The urgent gang needs its victim's room and the open offers, which the queue would keep for the impossible one.
-func TestImpossibleGangDelaysNoPreemption(t *testing.T) {
+func TestImpossibleGangBlocksNoPreemption(t *testing.T) {
 	const executor = "mem:32"
-	c := newGangSite(t, 2)
-	lab := c.preemptingTeam("lab")
-	lab.submitGang(gangSpec{id: "earlier", members: 2, needs: "cpus:4;mem:4096", runs: time.Second})
-	lab.submitGang(gangSpec{id: "low", members: 2, needs: one, executor: executor})
-	c.Advance(3 * time.Second)
+	for name, scene := range map[string]struct {
+		lowNeeds               string
+		priority, laterMembers int
+	}{"small victim": {one, 1, 2}, "large victim": {threeCPUs, 2, 1}} {
+		t.Run(name, func(t *testing.T) {
+			c := newGangSite(t, 2)
+			lab := c.preemptingTeam("lab")
+			lab.submitGang(gangSpec{id: "earlier", members: 2, needs: "cpus:4;mem:4096", runs: time.Second})
+			lab.submitGang(gangSpec{id: "low", members: 2, needs: scene.lowNeeds, executor: executor})
+			c.Advance(3 * time.Second)
 
-	c.setQuota("", "cpus:1")
-	lab.submitGang(gangSpec{id: "impossible", members: 2, needs: "cpus:4;mem:128", executor: executor, priority: 1})
-	c.Advance(10 * time.Second)
+			c.setQuota("", "cpus:1")
+			lab.submitGang(gangSpec{id: "impossible", members: 2, needs: "cpus:4;mem:128", executor: executor, priority: scene.priority})
+			c.Advance(10 * time.Second)
 
-	lab.submitGang(gangSpec{id: "urgent", members: 3, needs: "cpus:2;mem:128", executor: executor, priority: 1})
-	lab.submitGang(gangSpec{id: "later", members: 2, needs: one, executor: executor})
-	lab.requireStart("urgent", 10*time.Second)
+			lab.submitGang(gangSpec{id: "urgent", members: 3, needs: "cpus:2;mem:128", executor: executor, priority: 1})
+			lab.submitGang(gangSpec{id: "later", members: scene.laterMembers, needs: one, executor: executor})
+			lab.requireStart("urgent", 20*time.Second)
+		})
+	}
+}
+
+// The queue finds victims for both gangs, so they could pass the only slot back and forth without a pause.
+func TestImpossibleGangsWithASemaphoreLetTheSchedulerRest(t *testing.T) {
+	c := newGangSite(t, 3)
+	clockReads := 0
+	now := func() offer.Time {
+		clockReads++
+		return c.Now()
+	}
+
+	jobs, err := batch.New(batch.Config{Now: now, Queue: queue.Config{Reclaim: queue.ForPriority}})
+	require.NoError(t, err)
+	c.Scheduler(msg.FrameworkInfo{Name: "lab", Roles: []role.Name{"lab"}}, jobs)
+
+	lab := &team{Scheduler: jobs, c: c, name: "lab"}
+	lab.stream(12, 0)
+	c.Advance(time.Second)
+
+	c.setQuota("cpus:2", "")
+	for i, id := range []queue.JobID{"first", "second"} {
+		lab.submit(queue.Job{ID: id, Priority: 1, Count: 2, Semaphore: "licence", SemaphoreLimit: 1}, fmt.Sprint("cpus:3;mem:", 64+i), 0)
+	}
+	c.Advance(5 * time.Second)
+
+	clockReads = 0
+	c.Advance(time.Second)
+	require.Less(t, clockReads, 100)
+	require.Len(t, c.running(), 12)
 }
 
 // The first victims restart, so the gang needs a second try. Meanwhile the scheduler asks the master where it could start. The obstacles

@@ -308,3 +308,19 @@ func TestImpossibleGangGetsFewOffers(t *testing.T) {
 	require.Positive(t, declined)
 	require.Less(t, declined, 20*agents)
 }
+
+// With Reclaim the master judges commands too, but only the queue knows why they stop no job.
+func TestAWaitingCommandSaysWhyItDoesNotPreempt(t *testing.T) {
+	c := newGangSite(t, 1)
+	lab := c.preemptingTeam("lab")
+	lab.submit(queue.Job{ID: "running", Protected: true}, threeCPUs, 0)
+	c.Advance(time.Second)
+
+	lab.submit(queue.Job{ID: "equal"}, threeCPUs, 0)
+	lab.submit(queue.Job{ID: "urgent", Priority: 1}, threeCPUs, 0)
+	c.Advance(time.Minute)
+
+	require.Equal(t, queue.NotEntitled, lab.Why("equal").NoStop, lab.Explain("equal"))
+	require.Equal(t, queue.VictimsProtected, lab.Why("urgent").NoStop, lab.Explain("urgent"))
+	require.Contains(t, lab.Explain("urgent"), "it would have to stop protected jobs")
+}

@@ -355,9 +355,15 @@ func (w *server) drain() {
 }
 
 func TestHoldersOfStarts(t *testing.T) {
+	const cases, mostSeeds = 6, 1000
+	leastSeeds := uint64(long.Or(t, mostSeeds, 5))
+
 	seen := map[string]int{}
-	seeds := long.Or(t, 1000, 5)
-	for seed := range uint64(seeds) {
+	for seed := range uint64(mostSeeds) {
+		if seed >= leastSeeds && len(seen) == cases { // a history depends on the order of goroutines, so a few can miss a rare case
+			break
+		}
+
 		synctest.Test(t, func(t *testing.T) {
 			w := &server{t: t, rng: rand.New(rand.NewPCG(seed, 2)), seen: seen,
 				present: map[offer.AgentID]bool{}, asks: map[offer.AgentID]int{}, requests: map[queue.JobID]*request{}}
@@ -385,8 +391,5 @@ func TestHoldersOfStarts(t *testing.T) {
 		})
 		require.False(t, t.Failed())
 	}
-
-	if seeds >= 100 { // a history depends on the order of goroutines, so a few can miss a rare case
-		require.Len(t, seen, 6, "%v", seen)
-	}
+	require.Len(t, seen, cases, "%v", seen)
 }

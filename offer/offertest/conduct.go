@@ -53,6 +53,7 @@ type belief struct {
 	returned bool       // the task ran after it was lost or unreachable
 	refused  bool       // the master has refused its launch
 	killed   offer.Time // when it first asked to kill the task; 0: never
+	lastKill offer.Time // when it last asked for that
 }
 
 // launchRefusals counts the launches that the master has refused since it last accepted one.
@@ -188,7 +189,10 @@ func (k *conduct) killed(id msg.TaskID) {
 	if k.tasks[id] == nil {
 		k.tasks[id] = &belief{state: msg.TaskUnknown}
 	}
-	if b := k.tasks[id]; b.killed == 0 {
+
+	b := k.tasks[id]
+	b.lastKill = k.now()
+	if b.killed == 0 {
 		b.killed = k.now()
 		k.rest.waste++
 		k.r.kills++

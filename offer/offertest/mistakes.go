@@ -163,20 +163,50 @@ func (k *conduct) beginRest() { k.rest, k.r.resting = k.newTally(), true }
 
 // judgeEnd looks for the mistakes that show when the cluster is calm.
 func (k *conduct) judgeEnd() {
-	k.findOmissions(k.fail)
+	for _, o := range k.omissions() {
+		o.blame()
+	}
+
 	if !k.stopped {
 		k.judgeRest()
 	}
 }
 
-// findOmissions looks for the mistakes that a later call of the scheduler would mend.
-func (k *conduct) findOmissions(found func(m Mistake, format string, args ...any)) {
+// omission is a mistake that a later call of the scheduler would mend.
+type omission struct {
+	by       *conduct
+	mistake  Mistake
+	text     string
+	found    offer.Time
+	liveTask msg.TaskID // empty unless the mistake is about a task that runs
+}
+
+func (o omission) blame() { o.by.fail(o.mistake, "%s", o.text) }
+
+// hasLostItsTask reports whether the task has ended since the omission was found, without a Kill of the scheduler.
+func (o omission) hasLostItsTask() bool {
+	if o.liveTask == "" {
+		return false
+	}
+
+	_, runs := o.by.liveTasks()[o.liveTask]
+	b := o.by.tasks[o.liveTask]
+	wasKilled := b != nil && b.lastKill >= o.found
+	return !runs && !wasKilled
+}
+
+// omissions returns the calls that the scheduler owes.
+func (k *conduct) omissions() (all []omission) {
 	if k.stopped {
-		return
+		return nil
+	}
+
+	add := func(m Mistake, liveTask msg.TaskID, format string, args ...any) {
+		all = append(all, omission{by: k, mistake: m, text: fmt.Sprintf(format, args...), found: k.now(), liveTask: liveTask})
 	}
 
 	if late := k.overdueUpdates(); len(late) > 0 {
-		found(UnacknowledgedUpdate, "never acknowledges an update of %s, so it gets no later ones; "+
+		add(UnacknowledgedUpdate, "", "never acknowledges an update of %s, so it gets no later ones; "+
 			"acknowledge every status with a uuid, also a repeated one", slices.Min(late))
 	}
 
@@ -184,16 +214,19 @@ func (k *conduct) findOmissions(found func(m Mistake, format string, args ...any
 	for _, id := range slices.Sorted(maps.Keys(live)) {
 		switch b := k.tasks[id]; {
 		case b == nil:
-			found(UnknownTask, "was never told about task %s, which runs on %s; "+
+			add(UnknownTask, id, "was never told about task %s, which runs on %s; "+
 				"call Reconcile after each subscription, and again when agents had time to return", id, live[id])
 		case b.killed != 0 && k.now().Sub(b.killed) >= longestDebt && !k.masterKills(id):
-			found(ForgottenKill, "asked to kill task %s, but the call was lost and the task still runs; repeat Kill until the task has ended", id)
+			add(ForgottenKill, id, "asked to kill task %s, but the call was lost and the task still runs; repeat Kill until the task has ended", id)
 		}
 	}
 
-	if wrong := k.wrongBeliefs(live, k.lostAgents); k.mustReconcile && len(wrong) > 0 {
-		found(NoReconciliation, "%s; %s", wrong[0], reconcileAdvice)
+	if k.mustReconcile {
+		for _, wrong := range k.wrongBeliefs(live, k.lostAgents) {
+			add(NoReconciliation, wrong.liveTask, "%s; %s", wrong.text, reconcileAdvice)
+		}
 	}
+	return all
 }
 
 func (k *conduct) judgeRest() {
@@ -235,18 +268,26 @@ func (k *conduct) masterKills(id msg.TaskID) (kills bool) {
 	return kills
 }
 
+// wrongBelief describes a task whose state the scheduler has missed.
+type wrongBelief struct {
+	text     string
+	liveTask msg.TaskID // empty if the task has ended
+}
+
 // wrongBeliefs describes the tasks whose end or return the scheduler has missed. Tasks of lost agents count as
 // ended.
-func (k *conduct) wrongBeliefs(live map[msg.TaskID]msg.Node, lost map[offer.AgentID]bool) (wrong []string) {
+func (k *conduct) wrongBeliefs(live map[msg.TaskID]msg.Node, lost map[offer.AgentID]bool) (wrong []wrongBelief) {
 	for _, id := range slices.Sorted(maps.Keys(k.tasks)) {
 		b := k.tasks[id]
 		alive := isAlive(b.state)
 		switch on, runs := live[id]; {
 		case k.now().Sub(b.changed) < time.Minute: // the next update may be on its way
 		case runs && !alive:
-			wrong = append(wrong, fmt.Sprintf("last heard that task %s is %s, but it runs on %s", id, b.state, on))
+			text := fmt.Sprintf("last heard that task %s is %s, but it runs on %s", id, b.state, on)
+			wrong = append(wrong, wrongBelief{text: text, liveTask: id})
 		case !runs && alive && !lost[b.agent] && !k.endsSoon(id):
-			wrong = append(wrong, fmt.Sprintf("last heard that task %s is %s, but it does not run", id, b.state))
+			text := fmt.Sprintf("last heard that task %s is %s, but it does not run", id, b.state)
+			wrong = append(wrong, wrongBelief{text: text})
 		}
 	}
 	return wrong
@@ -287,8 +328,8 @@ func (k *conduct) notes(f *failure) (notes []string) {
 		}
 	}
 	wrong := k.wrongBeliefs(live, nil)
-	for _, text := range wrong[:min(len(wrong), mostNotes)] {
-		notes = append(notes, k.sentence("%s; %s", text, reconcileAdvice))
+	for _, belief := range wrong[:min(len(wrong), mostNotes)] {
+		notes = append(notes, k.sentence("%s; %s", belief.text, reconcileAdvice))
 	}
 	if k.suppressed && len(notes) == 0 {
 		notes = append(notes, k.sentence("has suppressed offers; it gets none until it calls Revive"))

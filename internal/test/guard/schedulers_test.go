@@ -33,7 +33,7 @@ var (
 	// In a scheduler that ignores failures, a Reconcile only looks safe. The other subjects are about failures.
 	needsCare = regexp.MustCompile(`\.(Reconcile\w*|Acknowledge(Operation)?|\w+InverseOffers|LaunchReserved|Release)\(|\bframework\.Volume\b`)
 
-	schedulerCheck = regexp.MustCompile(`^(exampletest\.Check|offertest\.CheckScheduler(Live)?)\((t|yourTest),`)
+	schedulerCheck = regexp.MustCompile(`^(exampletest\.Check|offertest\.CheckScheduler(Live)?|mesosv1test\.CheckSchedulerLive)\((t|yourTest),`)
 	policyCheck    = regexp.MustCompile(`^offertest\.Check(Policy|PolicyOn|Config|Fairness)\(t,`)
 	commentCode    = regexp.MustCompile(`(?m)^\s*//\t.*\n`)
 )

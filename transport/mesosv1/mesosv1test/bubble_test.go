@@ -200,6 +200,7 @@ func TestSearchInABubbleNoticesLeaks(t *testing.T) {
 			return nil
 		})
 		require.Contains(t, f.text, "end them when the ctx of start is done")
+		require.Contains(t, f.text, "mesosv1test.CheckSchedulerLive")
 	})
 }
 

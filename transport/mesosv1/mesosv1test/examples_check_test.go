@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/proffer-go/proffer/internal/test/exampletest"
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/offertest"
 )
 
@@ -12,4 +13,10 @@ func TestRestarterUnderFaults(t *testing.T) {
 		c.Scheduler(exampletest.Info, &restarter{})
 		return exampletest.Running(c, 1)
 	})
+}
+
+func TestLiveSearchOfTheExample(t *testing.T) {
+	long.Only(t, "makes a hundred runs over HTTP")
+	yourTest = t
+	ExampleCheckSchedulerLive()
 }

@@ -34,14 +34,13 @@ func servicesBlock(rooms []room, unit resource.Quantities) bool {
 	return !slices.ContainsFunc(rooms, func(r room) bool { return r.besideServices.Contains(unit) })
 }
 
-// addBesideServices counts a worker on which so many members would fit if nothing ran.
-func (found *survey) addBesideServices(w *inspected, owner role.Name, s offer.Shape, usable int) {
+// addBesideServices counts a worker on which so many members would fit if nothing ran. Its services leave left.
+func (found *survey) addBesideServices(w *inspected, left resource.Quantities, s offer.Shape, usable int) {
 	if w.Services.IsEmpty() {
 		found.besideServices += usable
 		return
 	}
 
-	left := w.Spec.Total.AllocatableTo(owner).Quantities().Sub(servicesInReach(w.Services, w.usedResources, owner))
 	members := membersIn(left, s)
 	found.besideServices += members
 

@@ -137,6 +137,31 @@ func TestASmallTaskIsToldThatRoomIsKept(t *testing.T) {
 	require.Regexp(t, "^all suitable agents are busy, ", rows[0].Reason, "the plain cause comes first")
 }
 
+// Each waiting run asks again and again, and Authorize runs in the master's loop.
+func TestTheQuestionsAboutOneFrameworkDoNotGrowWithTheOthers(t *testing.T) {
+	questionsBeside := func(others int) (asked int) {
+		r := newRig(t, func(c *master.Config) {
+			c.Authorize = func(master.Request) error { asked++; return nil }
+		})
+		r.agent("a", "cpus:1;mem:1024")
+
+		var f frameworkID
+		for i := range others + 1 {
+			team := fmt.Sprint("team", i)
+			f = r.scheduler(team, info(role.Name(team)))
+			r.say(team, msg.SetHint{Role: role.Name(team), Hint: &offer.Hint{Unit: cpus(2), Count: 1}})
+		}
+		r.settle()
+
+		asked = 0
+		require.NoError(t, r.step(msg.Operate{Principal: "op", Call: msg.GetWaiting{Framework: f}, Draft: true}))
+		return asked
+	}
+
+	require.Positive(t, questionsBeside(2))
+	require.Equal(t, questionsBeside(2), questionsBeside(20))
+}
+
 func TestTheReasonIsAboutAnAgentThatTheTaskCanUse(t *testing.T) {
 	r := newRig(t)
 	r.agent("a", "cpus:4;mem:1024")

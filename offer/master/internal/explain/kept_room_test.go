@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/internal/redact"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
@@ -70,9 +71,9 @@ func (s *keptSite) wait() {
 }
 
 func (s *keptSite) why(name role.Name, cpus int) string {
-	c := Cluster{Allocator: s.Allocator, Agents: s.agents, AllHere: true}
-	for _, k := range s.KeptRoom() {
-		c.Kept = append(c.Kept, KeptRoom{KeptRoom: k})
+	c := Cluster{Allocator: s.Fork(), Agents: s.agents, AllHere: true}
+	for _, k := range ReasonsFor(s.Allocator, redact.Reader{}).KeptRoom() {
+		c.Kept = append(c.Kept, KeptRoom{KeptRoom: k, First: withCPUs(cpus).Quantities()})
 	}
 
 	reason, never := New(c, 1).Explain(Task{Framework: offer.FrameworkID(name), Role: name, Unit: withCPUs(cpus).Quantities(), HasUser: true})
@@ -179,4 +180,25 @@ func TestAKeptAgentIsReportedWithItsOwnJob(t *testing.T) {
 	s.wait()
 
 	require.Contains(t, s.why("large", 8), "Room is kept on a1 for another task of its user, of cpus:4")
+}
+
+// A backfill limit takes a look at all agents. So the master's loop leaves it out, and the Explainer computes it on the copy of the allocator.
+func TestAShorterTimeLimitIsComputedOutsideTheMaster(t *testing.T) {
+	s := newKeptSite(t, "long", "large", "small")
+	s.addAgent(8, map[role.Name]int{"long": 6})
+	ofLong := offer.Allocation{Framework: "long", Role: "long", Agent: "a0"}
+	require.NoError(t, s.DescribeTask(0, offer.Task{Allocation: ofLong, Resources: withCPUs(6), TimeLimit: 110 * time.Second}))
+
+	s.ask("large", 1, 8)
+	s.wait()
+	small := offer.Shape{Unit: withCPUs(1).Quantities(), Count: 1}
+	require.NoError(t, s.SetHint(s.now, "small", "small", &offer.Hint{Shapes: []offer.Shape{small}}))
+	s.wait()
+
+	for _, k := range ReasonsFor(s.Allocator, redact.Reader{}).KeptRoom() {
+		require.Zero(t, k.BackfillLimit)
+	}
+
+	// 100 s of the long task are left, and the margin is a twentieth.
+	require.Contains(t, s.why("small", 1), "It would start now with a time limit (--time plus --grace) of at most 1m35s")
 }

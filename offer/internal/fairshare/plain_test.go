@@ -51,6 +51,7 @@ func newSample(seed uint64, plain bool) *sample {
 	} else {
 		s.Cluster = New(dominantShare, agents)
 		s.Monotonic = !plain
+		s.Special.Add(int32(s.gpus))
 	}
 
 	s.roles = []*Node{s.Root}
@@ -74,7 +75,10 @@ func newSample(seed uint64, plain bool) *sample {
 	return s
 }
 
-func dominantShare(v *amount.Vec) float64 { return float64(max(4*v.Get(0), v.Get(1))) }
+// dominantShare is not divided by a total, so one GPU uses up the part of any parent.
+func dominantShare(v *amount.Vec) float64 {
+	return float64(max(4*v.Get(0), v.Get(1), 16*v.Get(2), 16*v.Get(9)))
+}
 
 // sawtoothShare often falls back to 0, as a user's own function may.
 func sawtoothShare(v *amount.Vec) float64 { return float64(v.Get(0) % 3) }
@@ -99,6 +103,7 @@ func (s *sample) addRole(agents int) *Node {
 	}
 
 	role := s.roles[s.pick(len(s.roles))].AddRole(float64(1+s.pick(3)), guarantee, limit)
+	role.Up.HasSubRoles = true
 	s.roles = append(s.roles, role)
 	return role
 }

@@ -97,7 +97,7 @@ func (s *Spec) Check() error {
 	if err := s.CheckPreemptible(); err != nil {
 		return err
 	}
-	r := &Run{Spec: s}
+	r := &Run{Spec: s, Unique: "check"} // a name without ASCII letters adds nothing to the id
 	return NewScheduler(func() offer.Time { return 0 }, nil).Submit(r.describe(&Command{}))
 }
 

@@ -270,3 +270,47 @@ func TestArgumentsOfAScriptMayFollowASwitch(t *testing.T) {
 		require.Contains(t, got.told, "--here takes no separate value")
 	}
 }
+
+const unexpandedWarning = "which only a shell expands"
+
+func TestEveryPathThatNeedsAShellGetsAWarning(t *testing.T) {
+	forEveryFlag(t, commands, func(t *testing.T, command cli.Command, g *flag.Flag) {
+		for _, got := range readFromEverySource(t, command, g.Name, "~/secret") {
+			isAliasInFile := strings.Contains(got.told, "has no flag") || strings.Contains(got.told, "sets no flag")
+			if g.Usage == "" && (isAliasInFile || got.told == "") { // only the command line can set an alias
+				continue
+			}
+			require.Equal(t, 1, strings.Count(got.told, unexpandedWarning), got.told)
+		}
+	})
+}
+
+func TestFormsOfPathsThatNeedAShell(t *testing.T) {
+	for path, prefix := range map[string]string{
+		"~": "~", "~/a": "~", "~ann/a": "~ann", "$HOME": "$HOME", "$HOME/a": "$HOME", "${STATE}/a": "${STATE}", "file://~/a": "~",
+		"./~": "", "a/~/b": "", "/$HOME": "", "~a": "", "$a": "",
+	} {
+		got := dryRun(commandNamed("local"), "--work_dir", path)
+		require.Equal(t, cli.ExitOK, got.status, got.told)
+		require.Equal(t, strings.TrimPrefix(path, "file://"), got.flags.Lookup("work-dir").Value.String(), "it is not expanded")
+
+		if prefix == "" {
+			require.Empty(t, got.told)
+			continue
+		}
+		require.Contains(t, got.told, "--work_dir begins with "+prefix+", ")
+		require.Equal(t, 1, strings.Count(got.told, "\n"), got.told)
+	}
+}
+
+func TestOtherSourcesOfPathsThatNeedAShell(t *testing.T) {
+	require.Contains(t, dryRun(unchecked(commandNamed("init")), "~/lab").told, "an argument begins with ~")
+	require.Contains(t, dryRun(commandNamed("backup"), "--config", fileWithText(t, "registry = ~/state"), "out").told, "--registry begins with ~")
+
+	script := fileWithText(t, "#PROFFER --image ~/lab.sif\ntrue\n")
+	require.Contains(t, dryRun(commandNamed("submit"), "--master", "127.0.0.1:1", "--script", script).told, "--image begins with ~")
+	require.Empty(t, dryRun(commandNamed("submit"), "--master", "127.0.0.1:1", "--", "sh", "-c", "~/train").told)
+
+	t.Setenv("PROFFER_CREDENTIALS", "~/users")
+	require.Contains(t, dryRun(commandNamed("ps"), "--master", "127.0.0.1:1").told, "PROFFER_CREDENTIALS begins with ~")
+}

@@ -32,3 +32,19 @@ jobs:
           check-latest: true
           cache: false # the jobs build different things, and would share one key
       - run: bash .ci/run ${{ matrix.step }}
+
+  # Users build with newer releases of Go than go.mod names.
+  stable:
+    name: test with the latest Go
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          check-latest: true
+          cache: false
+      - run: bash .ci/run test

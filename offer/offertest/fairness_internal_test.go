@@ -12,7 +12,9 @@ import (
 )
 
 func searchOf(cfg offer.Config) *search {
-	return newSearch(func(m market) (taskCounts, error) { return m.play(cfg) })
+	return newSearch(func(m market) (taskCounts, error) {
+		return m.play(withHintsForPlans(func() offer.Config { return cfg }))
+	})
 }
 
 func sumOfShares(held, total resource.Quantities) (sum float64) {

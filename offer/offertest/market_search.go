@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// This file searches for the counterexamples of CheckFairness.
+// This file searches for the counterexamples of CheckFairness and CheckDivision.
 //
 // In a small cluster, whole tasks can explain a loss, so it proves nothing. But what they explain does not grow with the cluster, and
 // an unfair share does. So the search plays many small cases, and enlarges those with the worst losses.
@@ -144,12 +144,5 @@ func enlarge(m market, check func(market) loss) (large market, grows bool) {
 // shrink makes a counterexample smaller, step by step.
 func (s *search) shrink(m market, check func(market) loss) market {
 	limit := s.started + shrinkingTasks
-	for {
-		steps := m.smaller()
-		at := slices.IndexFunc(steps, func(x market) bool { return s.started < limit && check(x).counts() })
-		if at < 0 {
-			return m
-		}
-		m = steps[at]
-	}
+	return m.shrink(func(x market) bool { return s.started < limit && check(x).counts() })
 }

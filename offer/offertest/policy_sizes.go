@@ -35,7 +35,8 @@ func (s *site) sizeContests(machines Script, teams []role.Name) (list []Script) 
 
 // withJobs gives endless hinted tasks to the frameworks of a stage, and checks their shares.
 func withJobs(stage Script, first, others resource.Quantities) Script {
-	script, task := slices.Clone(stage), first
+	script := slices.Clone(stage)
+	task := first
 	for _, c := range stage {
 		if c.Do == "add-framework" {
 			script = append(script, Call{Do: "jobs", Framework: c.Framework, Unit: amountsText(task)})

@@ -177,13 +177,12 @@ type omission struct {
 	by       *conduct
 	mistake  Mistake
 	text     string
-	found    offer.Time
 	liveTask msg.TaskID // empty unless the mistake is about a task that runs
 }
 
 func (o omission) blame() { o.by.fail(o.mistake, "%s", o.text) }
 
-// hasLostItsTask reports whether the task has ended since the omission was found, without a Kill of the scheduler.
+// hasLostItsTask reports whether the task has ended since the omission was found, without a recent Kill of the scheduler.
 func (o omission) hasLostItsTask() bool {
 	if o.liveTask == "" {
 		return false
@@ -191,7 +190,7 @@ func (o omission) hasLostItsTask() bool {
 
 	_, runs := o.by.liveTasks()[o.liveTask]
 	b := o.by.tasks[o.liveTask]
-	wasKilled := b != nil && b.lastKill >= o.found
+	wasKilled := b != nil && o.by.now().Sub(b.lastKill) < longestDebt
 	return !runs && !wasKilled
 }
 
@@ -202,7 +201,7 @@ func (k *conduct) omissions() (all []omission) {
 	}
 
 	add := func(m Mistake, liveTask msg.TaskID, format string, args ...any) {
-		all = append(all, omission{by: k, mistake: m, text: fmt.Sprintf(format, args...), found: k.now(), liveTask: liveTask})
+		all = append(all, omission{by: k, mistake: m, text: fmt.Sprintf(format, args...), liveTask: liveTask})
 	}
 
 	if late := k.overdueUpdates(); len(late) > 0 {

@@ -83,7 +83,8 @@ func (c *Cluster) FailCommits() {
 	c.Do(func(o *offertest.Cluster) { o.FailCommits() })
 }
 
-// SlowCommits makes every commit to the masters' registry take d longer, until HealCommits.
+// SlowCommits makes every commit to the masters' registry take d longer, until HealCommits. The answer to an operator's change waits
+// for its commit.
 func (c *Cluster) SlowCommits(d time.Duration) {
 	c.t.Helper()
 	c.Do(func(o *offertest.Cluster) { o.SlowCommits(d) })

@@ -40,9 +40,18 @@ type cluster interface {
 // A restartable cluster has a master that can end without its schedulers.
 type restartable interface{ restartMaster() }
 
+// An inspected cluster has its state read at the end of each step.
+type inspected interface{ endStep() }
+
+func endStep(c cluster) {
+	if c, ok := c.(inspected); ok {
+		c.endStep()
+	}
+}
+
 const (
 	agentName = "agent-1"
-	machine   = "cpus:4;mem:1024;disk:1024"
+	machine   = "cpus:4;mem:1024;disk:1024;ports:[31000-32000]"
 	stopTime  = 10 * time.Second // is enough for an agent's end in virtual time
 )
 

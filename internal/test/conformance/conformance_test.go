@@ -1,5 +1,5 @@
 // These tests keep offertest.WithDeployment true. Each scene of scenes_test.go is played in the harness, and then in production, which must
-// give its scheduler the same callbacks after each step.
+// give its scheduler the same callbacks after each step. Over HTTP, the harness must also set all fields that the daemons set.
 package conformance_test
 
 import (
@@ -76,6 +76,7 @@ func recordIn(t *testing.T, s scene, d offertest.Deployment, c cluster) (steps [
 	p.syncAfter = func(wait time.Duration) {
 		c.wait(wait, nil)
 		steps = append(steps, p.transcript())
+		endStep(c)
 	}
 
 	p.perform(s)
@@ -94,6 +95,7 @@ func compare(t *testing.T, s scene, d offertest.Deployment, c cluster, steps []t
 
 		c.wait(wait, func() bool { return p.transcript().hasReached(want) })
 		require.Equal(t, want.String(), p.transcript().String(), "the harness is expected, and production is actual")
+		endStep(c)
 	}
 
 	if known != nil {

@@ -3,6 +3,7 @@ package conformance_test
 import (
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -29,6 +30,8 @@ func TestDaemonsActLikeTheHarness(t *testing.T) {
 	output, err := exec.Command("go", "build", "-buildvcs=false", "-o", program, "../../../cmd/proffer").CombinedOutput()
 	require.NoError(t, err, "%s", output)
 
+	inProduction, inHarness := newFields(), newFields()
+
 	// The scenes mostly wait, so more run at once than t.Parallel would allow.
 	var running sync.WaitGroup
 	slots := make(chan struct{}, 5)
@@ -39,11 +42,19 @@ func TestDaemonsActLikeTheHarness(t *testing.T) {
 
 			t.Run(s.name, func(t *testing.T) {
 				steps := record(t, s, offertest.DeployDaemons)
-				compare(t, s, offertest.DeployDaemons, newDaemons(t, program, i), steps)
+				collectInHarness(t, s, inHarness)
+
+				collected := inProduction
+				if knownDifferences[offertest.DeployDaemons][s.name] != nil {
+					collected = newFields() // its task takes another course
+				}
+				compare(t, s, offertest.DeployDaemons, newDaemons(t, program, i, collected), steps)
 			})
 		})
 	}
 	running.Wait()
+
+	compareFields(t, inProduction, inHarness)
 }
 
 const timeout = time.Minute
@@ -53,6 +64,8 @@ type daemons struct {
 	t             *testing.T
 	program, dir  string
 	master, agent daemon
+	client        *http.Client
+	fields        *fields
 }
 
 type daemon struct {
@@ -62,9 +75,9 @@ type daemon struct {
 	ended   chan struct{}
 }
 
-func newDaemons(t *testing.T, program string, number int) *daemons {
+func newDaemons(t *testing.T, program string, number int, f *fields) *daemons {
 	// Each daemon has its own address on loopback, so that no other test takes its port during a restart.
-	d := &daemons{t: t, program: program, dir: t.TempDir()}
+	d := &daemons{t: t, program: program, dir: t.TempDir(), client: &http.Client{Transport: &http.Transport{}}, fields: f}
 	d.master.address = freeAddress(t, fmt.Sprint("127.0.71.", number+1))
 	d.agent.address = freeAddress(t, fmt.Sprint("127.0.72.", number+1))
 	t.Cleanup(d.close)
@@ -182,8 +195,11 @@ func (d *daemons) wait(expected time.Duration, done func() bool) {
 }
 
 func (d *daemons) addScheduler(info msg.FrameworkInfo, s framework.Scheduler) {
-	go func() { _ = host.RunScheduler(d.t.Context(), &mesosv1.Client{URL: d.url()}, info, s, quiet) }()
+	client := &mesosv1.Client{URL: d.url(), HTTP: tap{d.client, d.fields.addEvent}}
+	go func() { _ = host.RunScheduler(d.t.Context(), client, info, s, quiet) }()
 }
+
+func (d *daemons) endStep() { require.NoError(d.t, d.fields.addState(d.client, d.url())) }
 
 func (d *daemons) operate(call msg.OperatorCall) error {
 	_, err := (&mesosv1.Client{URL: d.url()}).Ask(d.t.Context(), call)

@@ -1,0 +1,63 @@
+package offertest
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/proffer-go/proffer/internal/test/pace"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+)
+
+// This file has what mesosv1test needs to serve a cluster as Mesos would. Frameworks read a field without a check if Mesos always sets it.
+
+func init() {
+	pace.WithMesosFields = func(version string) any { return Option(func(c *config) { c.mesosVersion = version }) }
+	pace.AddressOf = func(c any, hostname string) string { return c.(*Cluster).addressOf(hostname) }
+	pace.SubmitAsk = func(c, call any, answered func(any)) bool {
+		return c.(*Cluster).submitAsk(call.(msg.OperatorCall), func(a master.Answer) { answered(a) })
+	}
+}
+
+func (c *config) servesHTTP() bool { return c.mesosVersion != "" }
+
+func (s agentSpec) hostname() string { return cmp.Or(s.info.Hostname, string(s.name)) }
+
+// addressOf returns the address of a machine, or a loopback address if it has none. That must not become the address in its AgentInfo,
+// because a maintenance schedule that names the machine with another one would then miss the agent.
+func (c *Cluster) addressOf(hostname string) string {
+	index := slices.IndexFunc(c.agents, func(a agentSpec) bool { return a.hostname() == hostname })
+	if index < 0 {
+		return ""
+	}
+
+	number := index + 1
+	loopback := fmt.Sprintf("127.0.%d.%d", number/256, number%256)
+	return cmp.Or(c.agents[index].info.IP, loopback)
+}
+
+// networksOn returns the networks of a task on an agent.
+func (c *Cluster) networksOn(name msg.Node) []msg.NetworkInfo {
+	index := slices.IndexFunc(c.agents, func(a agentSpec) bool { return a.name == name })
+	spec := c.agents[index]
+
+	address := cmp.Or(spec.info.IP, c.addressOf(spec.hostname()))
+	return []msg.NetworkInfo{{IPs: []string{address}}}
+}
+
+// submitAsk is Ask for a caller that lets time pass by itself. It reports whether the master has taken the call.
+func (c *Cluster) submitAsk(call msg.OperatorCall, answered func(master.Answer)) (taken bool) {
+	c.Settle()
+	c.always.asks++
+
+	e := c.engine.(*byHand)
+	if c.trial == nil { // only faults of a trial pause a master
+		e.submitAsk(c.withAgentID(call), answered)
+		return true
+	}
+
+	before := c.trial.steps
+	e.submitAsk(c.withAgentID(call), answered)
+	return c.trial.steps > before
+}

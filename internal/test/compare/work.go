@@ -33,6 +33,7 @@ type scene struct {
 	threeSizes      bool // the tasks of a tenant have 1, 4 or 2 cpus; else all have 2
 	noHints         bool // only the allocator and the master take hints
 	changing        bool // of two tenants, the first has no backlog, so the fair shares follow its demand
+	random          bool // each new task belongs to a random tenant, so backlogs come and go
 }
 
 // lightPart is the first tenant's part of all new tasks if demand changes. It is below its half, so its tasks hardly wait.
@@ -59,6 +60,9 @@ func (s scene) String() string {
 	}
 	if s.changing {
 		text += ", changing demand"
+	}
+	if s.random {
+		text += ", random arrivals"
 	}
 	return text
 }
@@ -99,16 +103,23 @@ type work struct {
 	engine           engine
 	running          []task
 	held             []int // cpus of each tenant
+	waiting          []int // tasks of each tenant
 	used, placements int
 }
 
 func newWork(s scene, start func(*work) engine) *work {
-	w := &work{scene: s, held: make([]int, s.tenants)}
+	w := &work{scene: s, held: make([]int, s.tenants), waiting: make([]int, s.tenants)}
 	w.engine = start(w)
 	return w
 }
 
+func (w *work) submit(tenant, tasks int) {
+	w.waiting[tenant] += tasks
+	w.engine.submit(tenant, tasks)
+}
+
 func (w *work) placed(t task) {
+	w.waiting[t.tenant]--
 	w.running = append(w.running, t)
 	w.held[t.tenant] += w.cpus(t.tenant)
 	w.used += w.cpus(t.tenant)
@@ -119,16 +130,40 @@ func (w *work) placed(t task) {
 }
 
 func (w *work) isFull() bool {
-	if w.threeSizes { // they leave gaps
+	switch {
+	case w.random: // at times, no small task waits for the gaps
+		return w.used >= w.capacity()*90/100
+	case w.threeSizes: // they leave gaps
 		return w.used >= w.capacity()*98/100
 	}
 	return w.used == w.capacity()
 }
 
-// firstDemand returns the cpus that a tenant asks for at first: a quarter more than it is due, unless demand changes.
+// leastUse returns the cpus that must be in use after a phase, because it would be fast to place little.
+func (s scene) leastUse() int {
+	if s.random {
+		return s.capacity() * 3 / 4
+	}
+	return s.capacity() * 9 / 10
+}
+
+// hasWaitingTaskFor reports whether a waiting task fits into so many cpus.
+func (w *work) hasWaitingTaskFor(cpus int) bool {
+	for tenant, tasks := range w.waiting {
+		if tasks > 0 && w.cpus(tenant) <= cpus {
+			return true
+		}
+	}
+	return false
+}
+
+// firstDemand returns the cpus that a tenant asks for at first: a quarter more than it is due, unless demand varies.
 func (s scene) firstDemand(tenant int) int {
 	_, _, due := s.bounds()
 	switch {
+	case s.random: // all tenants have equally many tasks, as they do later on average
+		const meanCPUs = 7.0 / 3
+		return int(float64(due)/meanCPUs) * s.cpus(tenant)
 	case !s.changing:
 		return due + due/4
 	case tenant == 0:
@@ -141,7 +176,7 @@ func (s scene) firstDemand(tenant int) int {
 func (w *work) fill() (rate float64) {
 	return w.measure(func() {
 		for i := range w.tenants {
-			w.engine.submit(i, w.firstDemand(i)/w.cpus(i)+1)
+			w.submit(i, w.firstDemand(i)/w.cpus(i)+1)
 		}
 		w.engine.run(0)
 	})
@@ -168,13 +203,15 @@ func (w *work) replace(random *rand.Rand) {
 	w.held[t.tenant] -= w.cpus(t.tenant)
 	w.used -= w.cpus(t.tenant)
 
-	w.engine.submit(w.nextTenant(t, random), 1)
+	w.submit(w.nextTenant(t, random), 1)
 	w.engine.end(t)
 }
 
 // nextTenant returns who submits the task that replaces an ended one.
 func (s scene) nextTenant(ended task, random *rand.Rand) int {
 	switch {
+	case s.random:
+		return random.IntN(s.tenants)
 	case !s.changing:
 		return ended.tenant
 	case random.Float64() < lightPart:
@@ -189,7 +226,7 @@ func (w *work) measure(phase func()) (rate float64) {
 	runtime.GC()
 	began, before := processorTime(), w.placements
 	phase()
-	if w.used < w.capacity()*9/10 { // it would be fast to place little
+	if w.used < w.leastUse() {
 		log.Fatalf("only %d of %d cpus are in use", w.used, w.capacity())
 	}
 	return float64(w.placements-before) / (processorTime() - began).Seconds()

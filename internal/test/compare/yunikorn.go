@@ -28,6 +28,7 @@ type yuniKorn struct {
 	joined   chan int
 	placed   chan *si.Allocation
 	tenantOf map[string]int // by application
+	usedOn   map[string]int // cpus, by node
 	app      []string       // by tenant
 	count    []int
 	apps     []*si.AddApplicationRequest
@@ -76,7 +77,7 @@ func newYuniKorn(w *work) engine {
 	log.InitializeLogger(zap.NewNop(), new(zap.NewProductionConfig()))
 	configs.SetConfigMap(settings)
 	y := &yuniKorn{w: w, joined: make(chan int, w.agents), placed: make(chan *si.Allocation, w.agents*agentCPUs), tenantOf: map[string]int{},
-		app: make([]string, w.tenants), count: make([]int, w.tenants), asks: make([][]*si.Allocation, w.tenants)}
+		usedOn: map[string]int{}, app: make([]string, w.tenants), count: make([]int, w.tenants), asks: make([][]*si.Allocation, w.tenants)}
 	const scheduleByHand, webServer = false, false
 	y.rm = entrypoint.StartAllServicesWithParams(scheduleByHand, webServer).RMProxy
 	must(y.rm.RegisterResourceManager(&si.RegisterResourceManagerRequest{RmID: "rm", PolicyGroup: "p", Config: yuniKornConfig(w), ExtraConfig: settings}, y))
@@ -125,6 +126,7 @@ func (y *yuniKorn) submit(tenant, tasks int) {
 
 func (y *yuniKorn) end(t task) {
 	a := t.handle.(*si.Allocation)
+	y.usedOn[a.NodeID] -= y.w.cpus(t.tenant)
 	y.releases = append(y.releases, &si.AllocationRelease{ApplicationID: a.ApplicationID, AllocationKey: a.AllocationKey, TerminationType: si.TerminationType_STOPPED_BY_RM})
 }
 
@@ -144,12 +146,30 @@ func (y *yuniKorn) run(time.Duration) {
 	check(y.rm.UpdateAllocation(&si.AllocationRequest{RmID: "rm", Allocations: asks, Releases: &si.AllocationReleasesRequest{AllocationsToRelease: y.releases}}))
 	y.apps, y.releases = nil, nil
 	const patience = 30 * time.Second
-	for quiet := time.NewTimer(patience); !y.w.isFull() || len(y.placed) > 0; quiet.Reset(patience) {
+	for quiet := time.NewTimer(patience); !y.isDone() || len(y.placed) > 0; quiet.Reset(patience) {
 		select {
 		case a := <-y.placed:
-			y.w.placed(task{y.tenantOf[a.ApplicationID], a})
+			tenant := y.tenantOf[a.ApplicationID]
+			y.usedOn[a.NodeID] += y.w.cpus(tenant)
+			y.w.placed(task{tenant, a})
 		case <-quiet.C:
 			check(fmt.Errorf("nothing was placed for %v", patience))
 		}
 	}
+}
+
+// isDone reports whether there is nothing more to place. With random arrivals, the cluster need not be full then.
+func (y *yuniKorn) isDone() bool {
+	if !y.w.random {
+		return y.w.isFull()
+	}
+
+	mostFree := 0
+	if len(y.usedOn) < y.w.agents {
+		mostFree = agentCPUs
+	}
+	for _, used := range y.usedOn { // any order: this is a maximum
+		mostFree = max(mostFree, agentCPUs-used)
+	}
+	return !y.w.hasWaitingTaskFor(mostFree)
 }

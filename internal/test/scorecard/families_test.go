@@ -59,6 +59,11 @@ var families = []family{
 	{name: "victim-beside-framework", onCluster: 1, change: victimBesideServer(hinted)},
 	{name: "gang-after-maintenance", onCluster: 2, change: gangAfterMaintenance},
 	{name: "gang-above-limit", onCluster: 2, change: gangAboveLimit},
+	{name: "gang-before-array", onCluster: 1, change: gangBeforeArray},
+	{name: "gpu-holder", onCluster: 2, change: siblingHoldsGPUs},
+	{name: "gpu-backlog", onCluster: 2, change: siblingRunsGPUJobs},
+	{name: "gpu-waiter", onQueue: 3, onCluster: 2, change: siblingWaitsForGPUs},
+	{name: "split-team", onQueue: 3, change: splitTeam},
 }
 
 // An entry is one line of the scorecard: a workload on an engine.

@@ -137,6 +137,13 @@ func resources(cpus, gib int) resource.Resources {
 	return resource.MustParse(fmt.Sprintf("cpus:%d;mem:%d", cpus, max(1024*gib, 64)))
 }
 
+func withGPUs(others resource.Resources, gpus int) resource.Resources {
+	if gpus == 0 {
+		return others
+	}
+	return others.Add(resource.MustParse(fmt.Sprint("gpus:", gpus)))
+}
+
 func (r *run) addAgents() {
 	for i := range r.agents {
 		var attributes resource.Attributes
@@ -163,6 +170,9 @@ func (w *workload) resourcesOf(agent int) resource.Resources {
 		}
 	}
 
+	if agent == w.agents-1 {
+		total = withGPUs(total, w.gpus)
+	}
 	if w.has(stateful) {
 		total = total.Add(resource.MustParse("disk:1000"))
 	}
@@ -188,7 +198,7 @@ func (r *run) startCallers(seed uint64) {
 
 // describe returns what all jobs of a stream have in common.
 func (w *workload) describe(t *tenant, s stream) queue.Job {
-	j := queue.Job{Role: t.role(), Needs: resources(s.cpus, s.gib), Count: s.members, Priority: s.priority}
+	j := queue.Job{Role: t.role(), Needs: withGPUs(resources(s.cpus, s.gib), s.gpus), Count: s.members, Priority: s.priority}
 	if s.needsSlot {
 		j.Semaphore = "licence"
 		j.SemaphoreLimit = w.slots
@@ -208,6 +218,9 @@ func (w *workload) describe(t *tenant, s stream) queue.Job {
 func (r *run) call(s *tally) {
 	j := &job{Job: s.pattern, tally: s, lasts: s.dice.around(s.takes)}
 	j.ID = queue.JobID(strconv.Itoa(len(r.jobs)))
+	if s.isExact {
+		j.lasts = duration(s.takes)
+	}
 	r.jobs[j.ID] = j
 
 	r.wait(j)

@@ -222,3 +222,65 @@ func gangAboveLimit(w *workload, d dice) {
 	t.add(stream{callers: 1, cpus: 2, gib: 12, members: w.agents, begins: 10, takes: d.seconds(15, 30, 60)})
 	t.limit = 3*w.agents - 1
 }
+
+// gangBeforeArray has a gang between two arrays of its tenant, whose limit has room for the gang and one small job. The small jobs end
+// together. The later ones must not overtake the gang.
+func gangBeforeArray(w *workload, _ dice) {
+	w.empty(3, 4, 10*minute)
+	const limit = 9
+
+	t := w.add(1, stream{callers: limit, cpus: 1, takes: 30, isExact: true, isOnce: true})
+	t.add(stream{callers: 1, cpus: w.cpus, members: 2, begins: 5, takes: minute, isOnce: true})
+	t.add(stream{callers: 200, cpus: 1, begins: 6, takes: 30, isExact: true, isOnce: true})
+	t.limit = limit
+}
+
+// addBacklog adds a member of a team, with jobs that need no GPU. They come when the GPUs are taken.
+func addBacklog(w *workload, d dice, team string, cpus, gib int) {
+	t := w.add(1, stream{callers: w.totalCPUs()/cpus + 4, cpus: cpus, gib: gib, begins: 20, takes: d.seconds(90, 120)})
+	t.team = team
+}
+
+// besideGPUs has a team with two members: one with these GPU jobs, and one that needs only CPUs. The others are rival teams.
+func besideGPUs(w *workload, d dice, gpuJobs stream, cpus int, rivals ...string) {
+	w.empty(4, 8, 30*minute)
+	w.gpus = 4
+
+	trainer := w.add(1, gpuJobs)
+	trainer.team = "research"
+
+	addBacklog(w, d, "research", cpus, cpus)
+	for _, team := range rivals {
+		addBacklog(w, d, team, cpus, cpus)
+	}
+}
+
+// siblingHoldsGPUs has long jobs on all GPUs. They must not cost their sibling its CPUs.
+func siblingHoldsGPUs(w *workload, d dice) {
+	besideGPUs(w, d, stream{callers: 4, cpus: 1, gpus: 1, takes: forever}, d.pick(1, 2), "product")
+}
+
+// siblingRunsGPUJobs has a backlog of short GPU jobs. Only the next of them fits into the room that one frees, so the team keeps all GPUs.
+func siblingRunsGPUJobs(w *workload, d dice) {
+	besideGPUs(w, d, stream{callers: 8, cpus: 1, gpus: 1, takes: d.seconds(150)}, 2, "product")
+}
+
+// siblingWaitsForGPUs adds a third member, which holds nothing and waits in vain for a GPU. So it is always the first of its team.
+func siblingWaitsForGPUs(w *workload, d dice) {
+	besideGPUs(w, d, stream{callers: 4, cpus: 1, gpus: 1, takes: forever}, d.pick(1, 2), "product", "ops")
+
+	waiter := w.add(1, stream{callers: 1, cpus: 1, gpus: 1, begins: 10, takes: forever})
+	waiter.team = "research"
+}
+
+// splitTeam has a team with many members, half of which need slightly more memory than CPUs. Its rival must keep half of the cluster.
+func splitTeam(w *workload, d dice) {
+	w.empty(4, 8, 30*minute)
+	const cpus, littleGiB, muchGiB = 2, 4, 2*gibPerCPU + 1
+	addBacklog(w, d, "product", cpus, littleGiB)
+
+	for range d.pick(8, 10, 12) {
+		addBacklog(w, d, "research", cpus, littleGiB)
+		addBacklog(w, d, "research", cpus, muchGiB)
+	}
+}

@@ -22,6 +22,7 @@ type workload struct {
 	agents, cpus int
 	smallAgents  int // so many of the first agents have one CPU less
 	racks        int // the agents are divided evenly among them; 0: none
+	gpus         int // of the last agent
 	lateCPUs     int // of an agent that joins after a minute
 	maintenance  int // seconds, at the start, for the first agent; only on a cluster
 	slots        int // of the one semaphore
@@ -57,13 +58,14 @@ const (
 // A stream has callers that each submit a job, wait for its end, and pause. Times are mean seconds.
 type stream struct {
 	callers              int
-	cpus, gib            int // of each member
+	cpus, gib, gpus      int // of each member
 	members              int // of a gang; 0: one
 	priority             int
 	executorGiB          int
 	begins, takes, pause float64
 	needsSlot, isService bool
 	isOnce               bool // each caller submits only one job
+	isExact              bool // each job takes just the mean, so jobs that start together end together
 }
 
 func (w *workload) add(weight int, first stream) *tenant {
@@ -88,15 +90,19 @@ func (w *workload) has(kind frameworkKind) bool {
 	return slices.ContainsFunc(w.tenants, func(t *tenant) bool { return t.framework == kind })
 }
 
-// size returns the dominant resource of one member, in CPUs.
+// size returns the dominant resource of one member, in CPUs. GPUs do not count: fair shares divide only what all tenants need.
 func (s stream) size() float64 { return max(float64(s.cpus), float64(s.gib)/gibPerCPU) }
 
 func (s stream) memberCount() int { return max(s.members, 1) }
 
-// demand returns the CPUs that t would use on average if its jobs never waited, within its limit and its rack.
+// demand returns the CPUs that t would use on average if its jobs never waited, within its limit, its rack and the GPUs.
 func (w *workload) demand(t *tenant) (cpus float64) {
 	for _, s := range t.streams {
-		cpus += float64(s.callers*s.memberCount()) * s.size() * s.takes / (s.takes + s.pause)
+		members := s.callers * s.memberCount()
+		if s.gpus > 0 {
+			members = min(members, w.gpus/s.gpus)
+		}
+		cpus += float64(members) * s.size() * s.takes / (s.takes + s.pause)
 	}
 
 	if t.limit > 0 {

@@ -139,8 +139,8 @@ func WhyWaiting(ask Ask, id offer.FrameworkID, spec *Spec, queued string) (reaso
 	return "", false
 }
 
-// shareInReason matches the end of the master's reason: what the user is due and holds, and where room is kept.
-var shareInReason = regexp.MustCompile(`\. (It|Its user) is due .*`)
+// shareInReason matches the end of the master's reason: what the user is due and holds, where room is kept, and what a sibling holds.
+var shareInReason = regexp.MustCompile(`\. (It is due|Its user is due|Others come first,) .*`)
 
 // hasEnoughWorkingAgents reports whether the command could start if other tasks ended.
 func (s *Spec) hasEnoughWorkingAgents(all master.AgentsResult) bool {

@@ -14,8 +14,8 @@ import (
 // A role competes with its dominant share, which includes its sub-roles and all its users. So a job that needs CPUs can wait because a
 // sibling holds memory (docs/roles.md §3). This file finds that cause. It has three parts:
 //
-//   - A role above the job has a waiting rival, which holds clearly more than the job's side would without the siblings.
-//   - Another resource than the job's dominant one still puts that role behind the rival.
+//   - A role above the job has a waiting rival, which holds clearly more than that role holds of the job's dominant resource.
+//   - Another resource makes up that difference.
 //   - Siblings, or other users of the job's role, hold most of it.
 
 const (
@@ -168,6 +168,9 @@ func (s *siblingFinder) resourceAgainst(w waiter, side competitor) (name int, fo
 	a, held := s.a, s.heldBy(side)
 	ofUser := a.order.HeldByUser(w.index).View()
 	alone := max(a.shareOfName(&held, w.dominant), a.order.Fraction(&ofUser))
+	if !ofUser.IsZero() { // a first job has its turn whatever its size, but a later one may lack only because shares are rounded
+		alone += a.order.Fraction(&w.unit)
+	}
 
 	for name := range amount.Width(&held) {
 		if w.isSpared && a.isSpecial(name) && w.unit.Get(name) == 0 {
@@ -183,8 +186,8 @@ func (s *siblingFinder) resourceAgainst(w waiter, side competitor) (name int, fo
 
 func (a *allocState) isSpecial(name int) bool { return name != cpus && a.sizes.Name(name) != "mem" }
 
-// hasRivalBetween reports whether a rival comes before side with the higher of two shares, but clearly after it with the lower one. Of
-// the rival it counts only resources that w needs, because the others cannot help w.
+// hasRivalBetween reports whether side is clearly poorer than a rival with the lower of two shares, but not with the higher one. Of the
+// rival it counts only resources that w needs, because the others cannot help w.
 func (s *siblingFinder) hasRivalBetween(w waiter, side competitor, lower, higher float64) bool {
 	if s.isWithinGuarantee(side, w.dominant, w.unit.Get(w.dominant)) {
 		return false
@@ -203,9 +206,8 @@ func (s *siblingFinder) hasRivalBetween(w waiter, side competitor, lower, higher
 			}
 		}
 
-		const tiny = 1e-9
 		share := s.a.order.Fraction(&needed) / r.weight * weight
-		return lower < clearlyLess*share && share < higher+tiny
+		return lower < clearlyLess*share && clearlyLess*share < higher
 	})
 }
 

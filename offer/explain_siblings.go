@@ -165,7 +165,8 @@ func (a *allocState) shareOfName(v *amount.Vec, name int) float64 {
 
 // resourceAgainst returns a resource, other than the dominant one of w, but for which side would come before a rival.
 func (s *siblingFinder) resourceAgainst(w waiter, side competitor) (name int, found bool) {
-	a, held := s.a, s.heldBy(side)
+	a := s.a
+	held := s.heldBy(side)
 	ofUser := a.order.HeldByUser(w.index).View()
 	alone := max(a.shareOfName(&held, w.dominant), a.order.Fraction(&ofUser))
 	if !ofUser.IsZero() { // a first job has its turn whatever its size, but a later one may lack only because shares are rounded
@@ -349,7 +350,8 @@ func (s *siblingFinder) holdersBelow(parent *node, name int) holders {
 
 // sentence names the cause and the remedies. Package internal/jobs/runner looks for its first words.
 func (s *siblingFinder) sentence(w waiter, side competitor, name int, holder competitor) string {
-	held, wanted := s.a.sizes.Name(name), s.a.sizes.Name(w.dominant)
+	held := s.a.sizes.Name(name)
+	wanted := s.a.sizes.Name(w.dominant)
 
 	remedy := fmt.Sprintf("guarantee %s to role %q", wanted, side.name)
 	switch {

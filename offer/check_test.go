@@ -138,6 +138,8 @@ func TestCheckNamesWhatIsWrong(t *testing.T) {
 		{"a window that is not listed", `agent "refused" has the window`, func(b busy) { private.Set(b.refused, "window.Start", 1) }},
 		{"an ask without a window", `agent "used" has`, func(b busy) { private.Set(b.used, "window", offer.Window{}) }},
 		{"an ask with the id of an offer", `agent "used" has`, func(b busy) { private.Set(b.used, "pairs.0.ask", 2) }},
+		{"a filter whose end is not listed", `of agent "used" ends at 1`, func(b busy) { private.Set(b.used, "pairs.0.until", 1) }},
+		{"an end of an agent without pairs", `of agent "refused" ends at 0`, func(b busy) { private.Set(b.Allocator, "leaving.ends.slots.0", 1) }},
 	} {
 		t.Run(test.what, func(t *testing.T) {
 			b := newBusy(t)

@@ -2,35 +2,37 @@ package explain
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"pgregory.net/rapid"
 
-	_ "github.com/proffer-go/proffer/internal/test/long" // fixes the seed
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
 
 var reachRoles = []role.Name{role.Default, "lab", "lab/ml", "lab/ml/ann", "lab/db", "labs", "web"}
 
-func drawReservations(rt *rapid.T, label string) (sum resource.Resources) {
-	for _, owner := range rapid.SliceOfN(rapid.SampledFrom(reachRoles), 0, 4).Draw(rt, label) {
-		sum = sum.Add(resource.MustParse(fmt.Sprintf("cpus(%s):%d", owner, rapid.IntRange(1, 4).Draw(rt, "cpus"))))
+func randomReservations(random *rand.Rand) (sum resource.Resources) {
+	for range random.IntN(4) {
+		owner := reachRoles[random.IntN(len(reachRoles))]
+		sum = sum.Add(resource.MustParse(fmt.Sprintf("cpus(%s):%d", owner, 1+random.IntN(4))))
 	}
 	return sum
 }
 
 // Roles share a cached reach. In whatever order they ask, each must get what it may use itself.
 func TestACachedReachIsThatOfItsRole(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
-		w := inspected{freeResources: drawReservations(rt, "free"), usedResources: drawReservations(rt, "used")}
-		w.Spec.Total = w.freeResources.Add(drawReservations(rt, "rest")) // it may lack what is used
-		w.Services = drawReservations(rt, "services").Quantities()
+	for seed := range uint64(300) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		w := inspected{freeResources: randomReservations(random), usedResources: randomReservations(random)}
+		w.Spec.Total = w.freeResources.Add(randomReservations(random)) // it may lack what is used
+		w.Services = randomReservations(random).Quantities()
 		w.prepareReaches()
 
-		for _, r := range rapid.Permutation(reachRoles).Draw(rt, "order") {
-			require.Equal(rt, w.computeReach(r), *w.reachOf(r), "role %s", r)
+		for _, i := range random.Perm(len(reachRoles)) {
+			r := reachRoles[i]
+			require.Equal(t, w.computeReach(r), *w.reachOf(r), "seed %d, role %s", seed, r)
 		}
-	})
+	}
 }

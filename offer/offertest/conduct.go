@@ -26,6 +26,7 @@ type conduct struct {
 
 	removed   offer.FrameworkID // the latest id that the scheduler knows to be void: it got an error, or it tore the framework down
 	abandoned offer.FrameworkID // an id with tasks that a later subscription left out without such a reason
+	withoutID int               // the subscriptions that left out a valid id
 
 	// What the scheduler knows. It forgets this in a crash.
 	tasks      map[msg.TaskID]*belief

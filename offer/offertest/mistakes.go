@@ -314,6 +314,10 @@ func (k *conduct) notes(f *failure) (notes []string) {
 		notes = append(notes, k.sentence("subscribed again without its id %s, so it became a new framework without its earlier tasks; "+
 			"store the id, and send it with each later subscription", k.abandoned))
 	}
+	if k.withoutID > 1 {
+		notes = append(notes, k.sentence("subscribed again %d times without its id, so each time it became a new framework; "+
+			"find out why its subscriptions end, and whether it stores the id", k.withoutID))
+	}
 	if k.refusal != "" {
 		notes = append(notes, k.sentence("was ended by the master: %s. Its FailoverTimeout is %v", k.refusal, k.cfg.Framework.FailoverTimeout))
 	}

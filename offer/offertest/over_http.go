@@ -15,6 +15,7 @@ import (
 func init() {
 	pace.WithMesosFields = func(version string) any { return Option(func(c *config) { c.mesosVersion = version }) }
 	pace.AddressOf = func(c any, hostname string) string { return c.(*Cluster).addressOf(hostname) }
+	pace.NoteClosed = func(c any, node string, answered bool) { c.(*Cluster).noteClosed(msg.Node(node), answered) }
 	pace.SubmitAsk = func(c, call any, answered func(any)) bool {
 		return c.(*Cluster).submitAsk(call.(msg.OperatorCall), func(a master.Answer) { answered(a) })
 	}
@@ -60,4 +61,28 @@ func (c *Cluster) submitAsk(call msg.OperatorCall, answered func(master.Answer))
 	before := c.trial.steps
 	e.submitAsk(c.withAgentID(call), answered)
 	return c.trial.steps > before
+}
+
+// subscriptionEvent is what a framework does with its subscription over HTTP. Unlike a plain event, it is no action of the test.
+type subscriptionEvent string
+
+func (e subscriptionEvent) String() string { return string(e) }
+
+func (c *Cluster) noteSubscription(node msg.Node, info msg.FrameworkInfo) {
+	with := "without an id"
+	if info.ID != "" {
+		with = "with the id " + string(info.ID)
+	}
+
+	text := fmt.Sprintf("subscribes as %s, %s", info.Name, with)
+	c.events.put(event{at: c.engine.now(), node: node, what: subscriptionEvent(text)})
+}
+
+// noteClosed records that a framework has closed its subscription, and drops one that the master has not answered yet.
+func (c *Cluster) noteClosed(node msg.Node, answered bool) {
+	c.events.put(event{at: c.engine.now(), node: node, what: subscriptionEvent("closes its subscription")})
+
+	if leader := c.engine.leader(); !answered && leader != "" {
+		c.engine.network().Break(node, leader)
+	}
 }

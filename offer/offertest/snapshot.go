@@ -3,6 +3,7 @@ package offertest
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -199,6 +200,35 @@ func nodes(agents []master.AgentReport) string {
 
 func orNone(s string) string { return cmp.Or(s, "none") }
 
+// mostDeserted limits the frameworks of one name that a dump lists, if they have neither a scheduler nor a task. A scheduler that keeps
+// subscribing without its id leaves hundreds.
+const mostDeserted = 3
+
+// foldedString is String with a count in place of the further deserted frameworks.
+func (s Snapshot) foldedString() string {
+	hasTasks := map[offer.FrameworkID]bool{}
+	for _, t := range s.Master.Tasks {
+		hasTasks[t.Framework] = true
+	}
+
+	deserted := map[string]int{} // by name
+	s.Master.Frameworks = slices.DeleteFunc(slices.Clone(s.Master.Frameworks), func(f master.FrameworkReport) bool {
+		if f.State != master.FrameworkDisconnected || hasTasks[f.Info.ID] {
+			return false
+		}
+		deserted[f.Info.Name]++
+		return deserted[f.Info.Name] > mostDeserted
+	})
+
+	text := s.String()
+	for _, name := range slices.Sorted(maps.Keys(deserted)) {
+		if more := deserted[name] - mostDeserted; more > 0 {
+			text += fmt.Sprintf("%-10s %d more frameworks named %s are disconnected, and have no task\n", "note", more, name)
+		}
+	}
+	return text
+}
+
 // Dump returns the text that a failing test logs: the snapshot and the last events, one line each, in a fixed order. They include each
 // launch and Kill at the time of the call, also if it was lost. Routine events, such as declined offers, a repeated Kill and the normal
 // start of an executor, are folded into one line. Earlier faults, calls and changes of tasks are shown, too. Ids that were assigned by
@@ -208,7 +238,7 @@ func orNone(s string) string { return cmp.Or(s, "none") }
 func (c *Cluster) Dump() string {
 	c.t.Helper()
 	s := c.Snapshot()
-	state := s.String()
+	state := s.foldedString()
 
 	if c.trial == nil { // CheckScheduler has its own notes
 		for _, note := range c.events.missedUpdates(s) {

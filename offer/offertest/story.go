@@ -24,6 +24,7 @@ type story struct {
 	changes []event // of tasks on their way to success, as schedulers heard them
 	trouble []event // their other changes, which many healthy tasks must not displace
 	calls   []event // launches and first kills
+	joins   []event // subscriptions over HTTP, and their ends
 	killed  map[heardBy]bool
 	heard   map[heardBy]msg.TaskState
 	refused map[[2]msg.Node]bool // the latest dial between these nodes failed
@@ -115,6 +116,8 @@ func (s *story) isRoutine(x event) bool {
 	switch w := x.what.(type) {
 	case plain:
 		s.actions = keep(s.actions, x)
+	case subscriptionEvent:
+		s.joins = keep(s.joins, x)
 	case launchCall:
 		s.calls = keep(s.calls, x)
 		delete(s.killed, heardBy{x.node, w.task})
@@ -205,7 +208,7 @@ func (e *events) noteCall(at offer.Time, scheduler msg.Node, call msg.Message) {
 	}
 }
 
-// tell returns the last n entries of the story. Before them come older faults, calls, changes and trouble: the last n of each.
+// tell returns the last n entries of the story. Before them come older faults, subscriptions, calls, changes and trouble: the last n of each.
 func (e *events) tell(n int) string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -219,7 +222,7 @@ func (e *events) tell(n int) string {
 		shown++
 	}
 	var earlier []event
-	for _, list := range [][]event{s.actions, s.calls, s.changes, s.trouble} {
+	for _, list := range [][]event{s.actions, s.joins, s.calls, s.changes, s.trouble} {
 		end, _ := slices.BinarySearchFunc(list, s.total-shown+1, func(x event, number int) int { return x.number - number })
 		earlier = append(earlier, list[max(end-n, 0):end]...)
 	}

@@ -2,13 +2,10 @@ package steps_test
 
 import (
 	"fmt"
-	"os"
 	"runtime"
 	"testing"
-	"text/tabwriter"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 )
 
@@ -21,17 +18,22 @@ func BenchmarkSteps(b *testing.B) {
 	defer runtime.UnlockOSThread()
 
 	for b.Loop() {
-		small, large := measure(b, 200), measure(b, 2000)
-		printRows(b, small, large)
-	}
-}
+		small, large := newSite(b, 200, threadTime), newSite(b, 2000, threadTime)
+		fmt.Printf("\n%-62s%28s%28s\n", "steps, and their mean and longest time in ms", "200 agents", "2,000 agents")
 
-func measure(b *testing.B, agents int) table {
-	s := newSite(b, agents, threadTime)
-	for _, sc := range scenes {
-		s.play(sc)
+		var longest time.Duration
+		for _, sc := range scenes {
+			printed := len(large.rows.names)
+			small.play(sc)
+			large.play(sc)
+
+			for _, name := range large.rows.names[printed:] {
+				fmt.Printf("%-30s%-32s%s%s\n", name.scene, name.input, cellsOf(small.rows.byName[name]), cellsOf(large.rows.byName[name]))
+				longest = max(longest, large.rows.byName[name].longest)
+			}
+		}
+		b.ReportMetric(longest.Seconds(), "s/longest-step")
 	}
-	return s.rows
 }
 
 // threadTime leaves out the threads of the garbage collector, and other work on the machine.
@@ -41,21 +43,7 @@ func threadTime() time.Duration {
 	return time.Duration(now.Nano())
 }
 
-func printRows(b *testing.B, small, large table) {
-	out := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(out, "scene\tinput\t200 agents: steps\tmean ms\tlongest ms\t2,000 agents: steps\tmean ms\tlongest ms")
-
-	var longest time.Duration
-	for _, name := range large.names {
-		fmt.Fprintf(out, "%s\t%s\t%s\t%s\n", name.scene, name.input, cellsOf(small.byName[name]), cellsOf(large.byName[name]))
-		longest = max(longest, large.byName[name].longest)
-	}
-
-	require.NoError(b, out.Flush())
-	b.ReportMetric(longest.Seconds(), "s/longest-step")
-}
-
 func cellsOf(r row) string {
 	mean := r.sum / time.Duration(max(r.steps, 1))
-	return fmt.Sprintf("%d\t%.3f\t%.1f", r.steps, 1000*mean.Seconds(), 1000*r.longest.Seconds())
+	return fmt.Sprintf("%8d%10.3f%10.1f", r.steps, 1000*mean.Seconds(), 1000*r.longest.Seconds())
 }

@@ -31,8 +31,8 @@ func TestLiveSearchHasOneClockDuringASlowCommit(t *testing.T) {
 		c.SlowCommits(5 * time.Second)
 		begin := time.Now()
 
-		var fired []time.Duration
-		fire := func() { fired = append(fired, time.Since(begin)) }
+		fired := make(chan time.Duration, 4) // time.AfterFunc has its own goroutine
+		fire := func() { fired <- time.Since(begin) }
 		c.After(2*time.Second, fire)
 		time.AfterFunc(3*time.Second, fire)
 		c.After(7*time.Second, fire)
@@ -41,7 +41,10 @@ func TestLiveSearchHasOneClockDuringASlowCommit(t *testing.T) {
 		fire()
 
 		return func() error {
-			assert.Equal(t, []time.Duration{2 * time.Second, 3 * time.Second, 5 * time.Second, 7 * time.Second}, fired)
+			require.Len(t, fired, 4)
+			for _, seconds := range []time.Duration{2, 3, 5, 7} {
+				assert.Equal(t, seconds*time.Second, <-fired)
+			}
 			return nil
 		}
 	}, oneCalmRun...)

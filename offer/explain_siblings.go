@@ -72,7 +72,7 @@ type waiter struct {
 	isSpared bool // special resources that it does not need count only in its own role
 }
 
-// explain returns a reason if f waits in role r because of what a sibling holds of another resource, and else "". unit is the size of its
+// explain returns a reason if f waits in role r because a sibling holds another resource, and else "". unit is the size of its
 // next task; it may be empty.
 func (s *siblingFinder) explain(f FrameworkID, r role.Name, unit resource.Quantities) string {
 	books, c, _ := s.a.explainClient(f, r)
@@ -156,14 +156,15 @@ func (a *allocState) nextUnit(c *client, stated resource.Quantities) amount.Vec 
 	return unit
 }
 
-// shareOfName returns the share of what v has of one resource.
+// shareOfName returns the share of v in one resource.
 func (a *allocState) shareOfName(v *amount.Vec, name int) float64 {
 	var only amount.Vec
 	only.Set(name, v.Get(name))
 	return a.order.Fraction(&only)
 }
 
-// resourceAgainst returns a resource, other than the dominant one of w, but for which side would come before a rival.
+// resourceAgainst returns a resource that puts side behind a rival: without it, side would come first. It is never the dominant resource
+// of w.
 func (s *siblingFinder) resourceAgainst(w waiter, side competitor) (name int, found bool) {
 	a := s.a
 	held := s.heldBy(side)
@@ -222,7 +223,7 @@ func (s *siblingFinder) weightOf(x competitor) float64 {
 	return s.a.weightOf(branchName{x.name, x.own})
 }
 
-// heldBy returns a copy of what counts in the share of x.
+// heldBy returns a copy of the holdings that count in the share of x.
 func (s *siblingFinder) heldBy(x competitor) amount.Vec {
 	if x.own {
 		return s.a.order.HeldBy(x.index).Vec()
@@ -294,8 +295,8 @@ func (s *siblingFinder) asRival(x competitor) (_ rival, is bool) {
 	return rival{}, false
 }
 
-// holderOf reports whether siblings and other users hold most of what side has of a resource. It returns the largest of them. Other users
-// of the role of w count as its own competitor.
+// holderOf reports whether siblings and other users hold at least half of the amount that side has of a resource. It returns the
+// largest of them. Other users of the role of w count as its own competitor.
 func (s *siblingFinder) holderOf(w waiter, side competitor, name int) (_ competitor, found bool) {
 	a, own := s.a, competitor{w.role, true}
 	largest := holding{own, a.order.HeldBy(w.role.index).Get(name) - a.order.HeldByUser(w.index).Get(name)}

@@ -11,7 +11,7 @@ import (
 var shellPrefix = regexp.MustCompile(`^(?:(~|\$HOME|\$\{HOME\})$|(~[\w.-]*|\$\w+|\$\{\w+\})/)`)
 
 // unexpandedPath is a path that has not passed through a shell, as in a file of settings or in --work-dir=~/state.
-// It is used as it is, because expanding it would abandon the state of those who already have a directory with such a name.
+// It is used as it is, because expanding it would abandon the state in an existing directory with such a name.
 type unexpandedPath struct{ source, path string }
 
 // NoteUnexpanded makes the command warn if a path begins with ~ or a variable. source says where the user wrote it.

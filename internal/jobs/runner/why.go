@@ -139,7 +139,7 @@ func WhyWaiting(ask Ask, id offer.FrameworkID, spec *Spec, queued string) (reaso
 	return "", false
 }
 
-// shareInReason matches the end of the master's reason: what the user is due and holds, where room is kept, and what a sibling holds.
+// shareInReason matches the end of the master's reason: the user's fair share and use, the kept room, and a sibling's holdings.
 var shareInReason = regexp.MustCompile(`\. (It is due|Its user is due|Others come first,) .*`)
 
 // hasEnoughWorkingAgents reports whether the command could start if other tasks ended.

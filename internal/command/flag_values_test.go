@@ -275,6 +275,10 @@ const unexpandedWarning = "which only a shell expands"
 
 func TestEveryPathThatNeedsAShellGetsAWarning(t *testing.T) {
 	forEveryFlag(t, commands, func(t *testing.T, command cli.Command, g *flag.Flag) {
+		if wants, _ := flag.UnquoteUsage(g); wants == "ROLE" || wants == "NAME" || wants == "USER" {
+			return
+		}
+
 		for _, got := range readFromEverySource(t, command, g.Name, "~/secret") {
 			isAliasInFile := strings.Contains(got.told, "has no flag") || strings.Contains(got.told, "sets no flag")
 			if g.Usage == "" && (isAliasInFile || got.told == "") { // only the command line can set an alias
@@ -313,4 +317,13 @@ func TestOtherSourcesOfPathsThatNeedAShell(t *testing.T) {
 
 	t.Setenv("PROFFER_CREDENTIALS", "~/users")
 	require.Contains(t, dryRun(commandNamed("ps"), "--master", "127.0.0.1:1").told, "PROFFER_CREDENTIALS begins with ~")
+}
+
+func TestNamesAreNotTakenForPaths(t *testing.T) {
+	for _, line := range []string{"submit --role ~ann/dev --name ~/train -- true", "ps --role ~ann/dev", "weight ~ann/dev 2", "logs ~/train"} {
+		words := strings.Fields(line)
+		got := dryRun(commandNamed(words[0]), append([]string{"--master", "127.0.0.1:1"}, words[1:]...)...)
+		require.Equal(t, cli.ExitOK, got.status, got.told)
+		require.Empty(t, got.told, line)
+	}
 }

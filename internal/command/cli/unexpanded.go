@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"flag"
 	"fmt"
 	"regexp"
 	"slices"
@@ -22,6 +23,12 @@ func (f *Flags) NoteUnexpanded(source, path string) {
 	if !isNoted && shellPrefix.MatchString(path) {
 		f.unexpanded = append(f.unexpanded, unexpandedPath{source, path})
 	}
+}
+
+// takesName reports whether the value of a flag is a name. That may look like a path, as the role ~ann/dev does.
+func takesName(g *flag.Flag) bool {
+	wants, _ := flag.UnquoteUsage(g)
+	return wants == "ROLE" || wants == "NAME" || wants == "USER"
 }
 
 // warning shows only the prefix, because no message may show a value of the environment.

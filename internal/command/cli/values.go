@@ -26,7 +26,9 @@ func (v checkedValue) Set(text string) (err error) {
 		f.replaced = append(f.replaced, name)
 	}
 
-	f.NoteUnexpanded("--"+name, text)
+	if !takesName(v.flag) {
+		f.NoteUnexpanded("--"+name, text)
+	}
 
 	if f.Rewrite != nil && !v.IsBoolFlag() {
 		if text, err = f.Rewrite(v.flag, text); err != nil {

@@ -49,7 +49,7 @@ func noFlags(run func(*operator) error) func(*cli.Flags) func(*operator) error {
 func (c operatorCommand) command() cli.Command {
 	form := strings.TrimSpace("proffer " + c.name + " [flags] " + c.args)
 	return cli.Command{Name: c.name[strings.LastIndexByte(c.name, ' ')+1:], Summary: c.summary, Usage: "usage: " + form + "\n\n" + c.help + "\n\n",
-		Args: cli.ArgsAnywhere, Flags: func(f *cli.Flags) (check, run cli.Action) {
+		Args: cli.ArgsAnywhere, NoPaths: true, Flags: func(f *cli.Flags) (check, run cli.Action) {
 			var o operator
 			do, reach := c.flags(f), o.remote.Flags(f, "")
 			if c.prints {

@@ -62,6 +62,7 @@ type siblingFinder struct {
 
 	rivals  map[*node][]rival // by parent; nil is the root
 	holders map[holdersKey]holders
+	held    map[*node]amount.Vec // by each role with the roles below it
 }
 
 // waiter is a client with its next job.
@@ -228,7 +229,16 @@ func (s *siblingFinder) heldBy(x competitor) amount.Vec {
 	if x.own {
 		return s.a.order.HeldBy(x.index).Vec()
 	}
-	return s.a.weighs(x.node)
+
+	held, known := s.held[x.node]
+	if !known {
+		held = s.a.weighs(x.node) // it may read each task below the role
+		if s.held == nil {
+			s.held = map[*node]amount.Vec{}
+		}
+		s.held[x.node] = held
+	}
+	return held.Clone()
 }
 
 // competitorsBelow yields the competitors directly below a role, or below the root if it is nil.

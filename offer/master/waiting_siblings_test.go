@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -103,4 +104,15 @@ func TestOnlyAReasonThatNamesASiblingAsksAboutIt(t *testing.T) {
 
 	s.why(s.etl)
 	require.Equal(t, 2, s.askedAbout["research/web"], "once for the direct answer, and once for the draft")
+}
+
+// The web page shows only the reasons for single agents, and asks for many of them in the master's loop.
+func TestTheReasonForOneAgentOfThePageLooksForNoSibling(t *testing.T) {
+	s := newSiblingSite(t, offer.DefaultRules(offer.V2), "")
+
+	clear(s.askedAbout)
+	verdict := taskmeta.ExplainTo(s.m, "op", s.etl, "research/etl", s.only)
+
+	require.Equal(t, s.m.Explain(s.etl, "research/etl", s.only).Reason, verdict.Reason)
+	require.Zero(t, s.askedAbout["research/web"])
 }

@@ -71,5 +71,5 @@ func ReasonForUsers(reason string, own offer.FrameworkID, agent offer.AgentID, o
 }
 
 // ExplainTo is the method Explain of a *master.Machine, but its sentences omit the roles and the quota that a principal may not see.
-// Package master sets it once, in an init function, so that the web page needs no exported name.
+// It also omits the reason from siblings. Package master sets it once, in an init function, so that the web page needs no exported name.
 var ExplainTo func(machine any, principal string, f offer.FrameworkID, r role.Name, a offer.AgentID) offer.Verdict

@@ -85,6 +85,32 @@ func TestLargeJobStartsWhenItsRoomUnderAnyQuotaIsFree(t *testing.T) {
 	}
 }
 
+// The quota has room for both gangs, but small jobs take all that is not kept for the first one. That gang needs three of the four agents.
+// So the second one, which waits for the quota, must not keep two of them.
+func TestTwoGangsOfOneSchedulerDoNotWaitForEachOther(t *testing.T) {
+	const runs = 20 * time.Second
+
+	for _, quota := range []struct{ limit, guarantee string }{{limit: "cpus:13"}, {guarantee: "cpus:2"}} {
+		for early := range 8 {
+			t.Run(fmt.Sprintf("%+v, %d early jobs", quota, early), func(t *testing.T) {
+				c := newGangSite(t, 4)
+				c.setQuota(quota.limit, quota.guarantee)
+				lab := c.plainTeam("lab")
+				lab.runOneJob()
+				lab.submitArray(early, gangSpec{id: "early", needs: one, runs: runs})
+				c.Advance(5 * time.Second)
+
+				lab.submitGang(gangSpec{id: "first", needs: "cpus:3;mem:128", members: 3, runs: runs})
+				lab.submitGang(gangSpec{id: "second", needs: two, members: 2, runs: runs})
+				lab.submitArray(40, gangSpec{id: "late", needs: one, runs: runs})
+
+				lab.awaitStart("first", 3*runs)
+				lab.awaitStart("second", 3*runs)
+			})
+		}
+	}
+}
+
 func TestVictimsDoNotRestartBeforeAnUrgentGangUnderALimit(t *testing.T) {
 	c := newGangSite(t, 3)
 	lab := c.preemptingTeam("lab")

@@ -109,8 +109,8 @@ func (q *Queue) checkRoles() error {
 	}
 	for i, t := range q.teams {
 		u := f.teams[i]
-		have, want := append([]vec{t.taken, t.stopping, t.promised, t.bound, t.reserved}, t.unmet[:]...),
-			append([]vec{u.taken, u.stopping, u.promised, u.bound, u.reserved}, u.unmet[:]...)
+		have := append([]vec{t.taken, t.stopping, t.promised, t.bound, t.reserved, t.waitersFor}, t.unmet[:]...)
+		want := append([]vec{u.taken, u.stopping, u.promised, u.bound, u.reserved, u.waitersFor}, u.unmet[:]...)
 		if !slices.EqualFunc(have, want, vector.Equal) || t.needy != u.needy || t.waiting != u.waiting {
 			return fmt.Errorf("role %q has the sums %v, its jobs say %v", t.name, have, want)
 		}

@@ -57,12 +57,16 @@ func (q *Queue) rivalAhead(t *team, j *job, r, lacked int) *team {
 	// Past use is a single number, so take it to be as much lower as the present share.
 	keyWithout := t.orderKey(without - min(full-without, t.past.counted))
 	key := max(t.share, t.orderKey(q.shareFor(t, j)))
+
+	// All that t holds counts when it wants to stop the jobs of a rival.
 	stops := q.cfg.Reclaim&ForShares != 0
+	held.AddTimes(j.needs(), int64(j.count()))
+	withJob := q.shareOf(held) / t.weight
 
 	for _, rival := range t.parent.order.teams() {
 		startsFirst := isLess(keyWithout, rival.share) && rival.share <= key
-		takesBack := stops && isLess(without/t.weight, rival.plain) && isLess(rival.plain, t.plain)
-		if rival != t && rival.useForShare(lacked) > 0 && (startsFirst || takesBack) {
+		staysRunning := stops && isLess(withJob, rival.plain) && isLess(rival.plain, t.plain)
+		if rival != t && rival.useForShare(lacked) > 0 && (startsFirst || staysRunning) {
 			return rival
 		}
 	}

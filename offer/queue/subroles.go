@@ -13,8 +13,35 @@ type candidates struct {
 	other      *job
 	otherShare float64 // rank.share, if other were next
 
-	discounted bool  // rank.share counts less than the team holds
-	overtaker  *team // the leaf that comes first below the team, against the order of its children; or nil
+	discounted bool // rank.share counts less than the team holds
+
+	// overtaker is the leaf that comes first below the team, against the order of its children; or nil. It does so only while a role
+	// outside the team waits for the resource overtakenFor. Otherwise that resource would idle, and the overtaken job would starve.
+	overtaker    *team
+	overtakenFor int
+}
+
+// waitingNeeds counts the jobs in the lanes below a team that need some of each resource. It is empty in a leaf.
+type waitingNeeds struct {
+	waitersFor      vec
+	smallWaitersFor [knownNames]int64 // memory for waitersFor
+}
+
+func (w *waitingNeeds) countNeeds(j *job, n int) {
+	for r, need := range j.needs() {
+		if need > 0 {
+			w.waitersFor.Add(r, int64(n))
+		}
+	}
+}
+
+// hasRivalFor reports whether a job outside t waits for resource r.
+func (t *team) hasRivalFor(r int) bool {
+	root := t
+	for root.parent != nil {
+		root = root.parent
+	}
+	return root.waitersFor.At(r) > t.waitersFor.At(r)
 }
 
 // finding is what the searches of this Poll have learned of a leaf. Until then, its first job stands for it.
@@ -95,14 +122,15 @@ func (j *job) needsNone(r int) bool { return r >= 0 && j.needs().At(r) == 0 }
 func (q *Queue) discount(t *team, full float64) {
 	share := q.shareFor(t, t.next)
 
-	// A job that waits because t has too much of a resource must not hold up one that needs none of it. But stops for shares count all
-	// that t holds, so they would undo such a start.
+	// A job that waits because t has too much of a resource must not hold up one that needs none of it. But stops for shares count that
+	// resource against the jobs that hold it, so they would take the room of such a start from these.
 	if t.other != nil {
 		forOther := q.shareFor(t, t.other)
 		t.otherShare = t.orderKey(forOther)
 
 		if forOther < share && q.cfg.Reclaim&ForShares == 0 {
-			t.candidates = candidates{next: t.other, overtaker: t.other.leaf}
+			_, wanted := q.dominantOf(t.next.needs())
+			t.candidates = candidates{next: t.other, overtaker: t.other.leaf, overtakenFor: wanted}
 			share = forOther
 		}
 	}
@@ -129,6 +157,21 @@ func (q *Queue) shareFor(t *team, j *job) float64 {
 		q.scratch[r] = max(j.leaf.useForShare(r), int64(need*need*float64(amount)))
 	}
 	return q.shareOf(q.scratch)
+}
+
+// shareAfterStop returns the weighted share of t without victim, a job below it that a waiting job wants to stop. As in shareFor, a
+// resource that neither job needs counts only as far as the victim's own role holds it. Otherwise stops for shares would undo each start
+// that the order prefers.
+func (q *Queue) shareAfterStop(t *team, victim, waiting *job) float64 {
+	q.scratch = t.uses(q.scratch)
+	q.scratch.AddTimes(victim.needs(), -int64(victim.count()))
+
+	for r := range q.scratch {
+		if victim.needsNone(r) && waiting.needsNone(r) {
+			q.scratch[r] = victim.leaf.useForShare(r)
+		}
+	}
+	return q.shareOf(q.scratch) / t.weight
 }
 
 // eachLeafOvertaken is eachLeaf for a team with an overtaker.

@@ -140,7 +140,12 @@ func TestPropertyAHolderOfGPUsStarvesNobody(t *testing.T) {
 	eachSeed(t, 200, 8, func(seed uint64) {
 		r := rand.New(rand.NewPCG(seed, 61))
 		tree := drawGPUTree(r)
-		f := newInstitute(t, queue.Config{Weights: tree.weights})
+		cfg := queue.Config{Weights: tree.weights}
+		if seed%4 == 1 {
+			cfg.Reclaim = queue.ForShares
+			tree.waiters = nil // no job overtakes them under this rule
+		}
+		f := newInstitute(t, cfg)
 
 		gpuJob := backlog{role: "a/train", cpus: trainingCPUs / 4, gib: 4, gpus: 1}
 		f.hold(4, gpuJob)
@@ -156,7 +161,7 @@ func TestPropertyAHolderOfGPUsStarvesNobody(t *testing.T) {
 	})
 }
 
-// The neediest sub-role could start, but its parent has more than its share of the gpus.
+// The neediest sub-role could start, but its parent has more than its share of the gpus, and a rival waits for them.
 func TestAJobOvertakesASiblingThatWaitsForFreeGPUs(t *testing.T) {
 	f := newFloor(t, queue.Config{}, "cpus:32;mem:131072;gpus:4")
 	f.hold(3, trainers)
@@ -166,11 +171,48 @@ func TestAJobOvertakesASiblingThatWaitsForFreeGPUs(t *testing.T) {
 	waiter := f.add(1, vision.role, 0, 0, vision.needs)
 	f.add(2, etl.role, 0, 0, etl.needs)
 	f.add(2, ops.role, 0, 0, ops.needs)
+	f.add(1, ops.role, 0, 0, vision.needs)
 	require.Equal(t, []role.Name{etl.role, vision.role, ops.role}, f.Order())
 
 	f.settle()
 	require.Equal(t, 4, f.cpus(etl.role))
 	require.Contains(t, f.Explain(waiter), "the gpus:3 that role research/train holds: a guarantee of cpus for role research/vision")
+}
+
+// The parent holds its share of the gpus, but nobody else wants the rest.
+func TestNoJobOvertakesASiblingForGPUsThatWouldIdle(t *testing.T) {
+	f := newInstitute(t, queue.Config{})
+	f.hold(3, trainers)
+
+	cpus := f.compete(fixedDice(), vision, etl, product)
+	require.Greater(t, cpus[vision.role], 1.0) // the last gpu has use for 2
+	require.Greater(t, cpus[etl.role], 20.0)   // of 32 - 6 - 2
+	require.InDelta(t, 32, cpus[product.role], 2)
+}
+
+// A stop for shares must not undo a start that the order has just preferred.
+func TestTheGPUsOfASiblingGetNoJobStopped(t *testing.T) {
+	f := newInstitute(t, queue.Config{Reclaim: queue.ForShares})
+	f.hold(4, trainers)
+	f.add(28, etl.role, 0, 0, etl.needs)
+	f.settle()
+
+	f.add(28, product.role, 0, 0, product.needs)
+	f.settle()
+	require.Equal(t, 32, f.cpus(product.role))
+	require.Equal(t, 32-8, f.cpus(etl.role))
+	require.NotContains(t, f.Explain(f.add(1, etl.role, 0, 0, etl.needs)), "comes after")
+}
+
+func TestExplainNamesTheHolderThatPreventsAStop(t *testing.T) {
+	f := newInstitute(t, queue.Config{Reclaim: queue.ForShares})
+	f.hold(4, trainers)
+	f.add(40, product.role, 0, 0, product.needs)
+	f.settle()
+
+	waiter := f.add(1, etl.role, 0, 0, etl.needs)
+	f.settle()
+	require.Contains(t, f.Explain(waiter), "the gpus:4 that role research/train holds")
 }
 
 func subRoles(n int) (backlogs []backlog) {
@@ -223,7 +265,6 @@ func TestExplainNamesTheHolderOfAnotherResource(t *testing.T) {
 		holder, victim backlog
 		want           string
 	}{
-		{"stops for shares", queue.Config{Reclaim: queue.ForShares}, trainers, etl, byTrainers},
 		{"past use", queue.Config{HalfLife: 10 * time.Minute}, trainers, etl, byTrainers},
 		{"memory", queue.Config{}, cache, hungry, "the mem:163840 that role research/cache holds"},
 		{"its own role", queue.Config{}, ownTrainers, etl, "the gpus:4 that role research/etl holds"},

@@ -4,8 +4,6 @@ import (
 	"context"
 	"testing"
 
-	"github.com/stretchr/testify/require"
-
 	"github.com/proffer-go/proffer/internal/test/exampletest"
 	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -28,9 +26,9 @@ func TestDefaultSearch(t *testing.T) {
 		offertest.CheckSchedulerLive(t, func(_ *testing.T, c *offertest.Cluster) func() error { return start(c) })
 	})
 	t.Run("http", func(t *testing.T) {
-		require.Empty(t, searchInBubble(t, func(ctx context.Context, c *mesosv1test.Cluster) func() error {
+		mesosv1test.CheckSchedulerLive(t, func(ctx context.Context, c *mesosv1test.Cluster) func() error {
 			connect(ctx, c, &supervisor{})
 			return oneServer(c)
-		}))
+		})
 	})
 }

@@ -84,7 +84,7 @@ func (c *Cluster) FailCommits() {
 }
 
 // SlowCommits makes every commit to the masters' registry take d longer, until HealCommits. The answer to an operator's change waits
-// for its commit. In a bubble, the test hangs if the caller holds a mutex meanwhile for which another goroutine waits.
+// for its commit. In a bubble, hold no mutex during such a call. If another goroutine waits for it, the clock stops and the test hangs.
 func (c *Cluster) SlowCommits(d time.Duration) {
 	c.t.Helper()
 	c.Do(func(o *offertest.Cluster) { o.SlowCommits(d) })

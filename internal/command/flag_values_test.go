@@ -275,8 +275,9 @@ const unexpandedWarning = "which only a shell expands"
 
 func TestEveryPathThatNeedsAShellGetsAWarning(t *testing.T) {
 	forEveryFlag(t, commands, func(t *testing.T, command cli.Command, g *flag.Flag) {
+		warnings := 1
 		if wants, _ := flag.UnquoteUsage(g); wants == "ROLE" || wants == "NAME" || wants == "USER" {
-			return
+			warnings = 0
 		}
 
 		for _, got := range readFromEverySource(t, command, g.Name, "~/secret") {
@@ -284,7 +285,7 @@ func TestEveryPathThatNeedsAShellGetsAWarning(t *testing.T) {
 			if g.Usage == "" && (isAliasInFile || got.told == "") { // only the command line can set an alias
 				continue
 			}
-			require.Equal(t, 1, strings.Count(got.told, unexpandedWarning), got.told)
+			require.Equal(t, warnings, strings.Count(got.told, unexpandedWarning), got.told)
 		}
 	})
 }

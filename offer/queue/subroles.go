@@ -122,8 +122,8 @@ func (j *job) needsNone(r int) bool { return r >= 0 && j.needs().At(r) == 0 }
 func (q *Queue) discount(t *team, full float64) {
 	share := q.shareFor(t, t.next)
 
-	// A job that waits because t has too much of a resource must not hold up one that needs none of it. But stops for shares count that
-	// resource against the jobs that hold it, so they would take the room of such a start from these.
+	// If t has too many GPUs, its waiting GPU job must not block its CPU jobs (head-of-line blocking). So a CPU job may overtake.
+	// ForShares is the exception: each such start would raise the share of t, and get its running GPU jobs preempted.
 	if t.other != nil {
 		forOther := q.shareFor(t, t.other)
 		t.otherShare = t.orderKey(forOther)

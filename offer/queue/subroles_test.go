@@ -137,15 +137,13 @@ func (tree *gpuTree) addBelow(r *rand.Rand, parent role.Name, cpus float64) {
 func TestPropertyAHolderOfGPUsStarvesNobody(t *testing.T) {
 	const largestJob = 2
 
-	eachSeed(t, 200, 8, func(seed uint64) {
+	play := func(seed uint64, reclaim queue.Reclaim) {
 		r := rand.New(rand.NewPCG(seed, 61))
 		tree := drawGPUTree(r)
-		cfg := queue.Config{Weights: tree.weights}
-		if seed%4 == 1 {
-			cfg.Reclaim = queue.ForShares
+		if reclaim == queue.ForShares {
 			tree.waiters = nil // no job overtakes them under this rule
 		}
-		f := newInstitute(t, cfg)
+		f := newInstitute(t, queue.Config{Weights: tree.weights, Reclaim: reclaim})
 
 		gpuJob := backlog{role: "a/train", cpus: trainingCPUs / 4, gib: 4, gpus: 1}
 		f.hold(4, gpuJob)
@@ -157,6 +155,13 @@ func TestPropertyAHolderOfGPUsStarvesNobody(t *testing.T) {
 		for _, c := range tree.busy {
 			least := max(0.9*tree.due[c.role]-largestJob, 0.1)
 			require.Greater(t, cpus[c.role], least, "seed %d: role %s\nall hold %.1f\n%+v", seed, c.role, []any{cpus}, *tree)
+		}
+	}
+
+	eachSeed(t, 200, 8, func(seed uint64) {
+		play(seed, 0)
+		if seed%4 == 1 {
+			play(seed, queue.ForShares)
 		}
 	})
 }

@@ -85,29 +85,49 @@ func TestLargeJobStartsWhenItsRoomUnderAnyQuotaIsFree(t *testing.T) {
 	}
 }
 
-// The quota has room for both gangs, but small jobs take all that is not kept for the first one. That gang needs three of the four agents.
-// So the second one, which waits for the quota, must not keep two of them.
-func TestTwoGangsOfOneSchedulerDoNotWaitForEachOther(t *testing.T) {
+// requireBothGangsStart submits two gangs between early jobs and a backlog that outlasts the test. The quota has room for both gangs, but
+// small jobs take all that is not kept for the first one. That gang needs all agents but one, so the second one must not keep two of them.
+func requireBothGangsStart(t *testing.T, agents, early int, limit, guarantee string) {
 	const runs = 20 * time.Second
 
-	for _, quota := range []struct{ limit, guarantee string }{{limit: "cpus:13"}, {guarantee: "cpus:2"}} {
-		for early := range 8 {
-			t.Run(fmt.Sprintf("%+v, %d early jobs", quota, early), func(t *testing.T) {
-				c := newGangSite(t, 4)
-				c.setQuota(quota.limit, quota.guarantee)
-				lab := c.plainTeam("lab")
-				lab.runOneJob()
-				lab.submitArray(early, gangSpec{id: "early", needs: one, runs: runs})
-				c.Advance(5 * time.Second)
+	t.Run(fmt.Sprintf("%d agents, %d early jobs, limit %q, guarantee %q", agents, early, limit, guarantee), func(t *testing.T) {
+		c := newGangSite(t, agents)
+		c.setQuota(limit, guarantee)
+		lab := c.plainTeam("lab")
+		lab.runOneJob()
+		lab.submitArray(early, gangSpec{id: "early", needs: one, runs: runs})
+		c.Advance(5 * time.Second)
 
-				lab.submitGang(gangSpec{id: "first", needs: "cpus:3;mem:128", members: 3, runs: runs})
-				lab.submitGang(gangSpec{id: "second", needs: two, members: 2, runs: runs})
-				lab.submitArray(40, gangSpec{id: "late", needs: one, runs: runs})
+		lab.submitGang(gangSpec{id: "first", needs: "cpus:3;mem:128", members: agents - 1, runs: runs})
+		lab.submitGang(gangSpec{id: "second", needs: two, members: 2, runs: runs})
+		lab.submitArray(30*agents, gangSpec{id: "late", needs: one, runs: runs})
 
-				lab.awaitStart("first", 3*runs)
-				lab.awaitStart("second", 3*runs)
-			})
+		lab.awaitStart("first", 3*runs)
+		lab.awaitStart("second", 3*runs)
+	})
+}
+
+func TestTwoGangsOfOneSchedulerDoNotDeadlock(t *testing.T) {
+	for early := range 8 {
+		requireBothGangsStart(t, 4, early, "cpus:13", "")
+		requireBothGangsStart(t, 4, early, "", "cpus:2")
+	}
+}
+
+func TestTwoGangsStartUnderAnyQuotaThatHasRoomForBoth(t *testing.T) {
+	dice := long.Rand(t)
+
+	for range long.Or(t, 60, 2) {
+		members := 3 + dice.IntN(2)
+		agents := members + 1
+		allowed := 3*members + 4 + dice.IntN(members)
+		early := dice.IntN(allowed + 1)
+
+		limit, guarantee := fmt.Sprint("cpus:", allowed), ""
+		if dice.IntN(2) == 0 {
+			limit, guarantee = "", fmt.Sprint("cpus:", 4*agents-allowed)
 		}
+		requireBothGangsStart(t, agents, early, limit, guarantee)
 	}
 }
 

@@ -71,15 +71,25 @@ func TestLeaveOutACard(t *testing.T) {
 func TestHealthCheckOfTheManual(t *testing.T) {
 	t.Parallel()
 	script := blocksOfManual(t, "cluster/gpus.md", "A broken card")[0]
-	for answer, healthy := range map[string]bool{
-		`[ $1 = --id=0,2 ] && echo 0, 41`: true, "echo GPU is lost; exit 15": false,
-		"echo '0, [Unknown Error]'": false, "echo '2, [GPU requires reset]'": false,
+
+	const selectsNoMIG = `case $1 in *MIG-*) echo No devices were found; exit 6; esac; `
+	for _, x := range []struct {
+		visible, answer string
+		healthy         bool
+	}{
+		{"0,2", `[ $1 = --id=0,2 ] && echo 0, 41`, true},
+		{"0,2", "echo GPU is lost; exit 15", false},
+		{"0,2", "echo '0, [Unknown Error]'", false},
+		{"0,2", "echo '2, [GPU requires reset]'", false},
+		{"", "echo 0, 41; echo '1, [GPU is lost]'", false},
+		{"0,MIG-1a2b", selectsNoMIG + "echo 0, 41", true},
+		{"MIG-1a2b", selectsNoMIG + "echo '0, [GPU requires reset]'", false},
 	} {
-		dir := t.TempDir()
-		check := exec.Command("sh", "-c", `printf '#!/bin/sh\n%s\n' "$0" >nvidia-smi; chmod +x nvidia-smi; PATH=.:$PATH; `+script, answer)
-		check.Dir, check.Env = dir, append(os.Environ(), "CUDA_VISIBLE_DEVICES=0,2")
+		check := exec.Command("sh", "-c", `printf '#!/bin/sh\n%s\n' "$0" >nvidia-smi; chmod +x nvidia-smi; PATH=.:$PATH; `+script, x.answer)
+		check.Dir, check.Env = t.TempDir(), append(os.Environ(), "CUDA_VISIBLE_DEVICES="+x.visible)
+
 		out, err := check.Output()
-		require.Equal(t, healthy, err == nil, answer)
-		require.Equal(t, healthy, len(out) == 0, answer)
+		require.Equal(t, x.healthy, err == nil, x.answer)
+		require.Equal(t, x.healthy, len(out) == 0, x.answer)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -250,8 +251,12 @@ func (c *cells) role(name string) role.Name {
 // maxMachines limits the machines of a file.
 const maxMachines = 1_000_000
 
+// hostList matches Slurm's lists of hosts, such as node[01-40] and gpu[1,3], and the shell's node{01..40}.
+var hostList = regexp.MustCompile(`\[\d+([-,:]\d+)+\]|\{\d+\.\.\d+\}`)
+
 // ReadMachines reads agents from CSV, which may be compressed with gzip. Its header has some of the columns name, cpus, mem,
-// disk, gpus, model (of the gpus) and count (of such machines). The notes say which parts of the file were ignored.
+// disk, gpus, model (of the gpus) and count (of such machines). A name such as node[01-40] is not expanded, so it needs a count.
+// The notes say which parts of the file were ignored.
 func ReadMachines(r io.Reader) (machines []offer.AgentSpec, notes []string, err error) {
 	in, err := open(r)
 	if err != nil {
@@ -265,6 +270,9 @@ func ReadMachines(r io.Reader) (machines []offer.AgentSpec, notes []string, err 
 	for _, row := range table.rows {
 		c := &cells{table: table, row: row}
 		m, count := c.machine(), c.whole("count", 1, 0, maxMachines)
+		if !c.given("count") && hostList.MatchString(string(m.ID)) {
+			c.fail("name", "a list of hosts is not expanded; give the number of its machines in the column count")
+		}
 		if len(machines)+count > maxMachines {
 			return nil, nil, errorf("line %d: the maximum is %d machines", row.line, maxMachines)
 		}

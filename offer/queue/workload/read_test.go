@@ -103,6 +103,19 @@ func TestUnclearCSVIsRefused(t *testing.T) {
 	require.ErrorContains(t, err, "line 2 has this name, too")
 }
 
+func TestListOfHostsNeedsACount(t *testing.T) {
+	for _, name := range []string{"node[01-40]", "gpu[1,3]", "r[1-2]n[01-04,07]", "node{01..40}", "node[01:40].lab"} {
+		for _, file := range []string{"name,cpus\n\"NAME\",4\n", "name,cpus,count\n\"NAME\",4,\n"} {
+			_, _, err := workload.ReadMachines(strings.NewReader(strings.Replace(file, "NAME", name, 1)))
+			require.ErrorContains(t, err, "column count", name)
+		}
+	}
+
+	machines, _, err := workload.ReadMachines(strings.NewReader("name,cpus,count\nnode[01-40],4,40\nnode[7],4,\n[::1],4,\n"))
+	require.NoError(t, err)
+	require.Len(t, machines, 42)
+}
+
 func TestStoppedWorkIsLost(t *testing.T) {
 	trace := read(t, "submitted,ran,cpus,gpus,priority\n0,100,4,1,0\n30,10,4,0,1\n")
 	for minRun, lost := range map[time.Duration]float64{0: 30, 45 * time.Second: 45} {

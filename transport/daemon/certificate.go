@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/proffer-go/proffer/internal/base/pemfile"
 )
 
 // certificate is a server's TLS certificate. It is read again when its files change, so a renewal needs no restart.
@@ -55,7 +57,7 @@ func (c *certificate) read() error {
 		return nil
 	}
 	c.latest = now
-	pair, err := tls.LoadX509KeyPair(c.certFile, c.keyFile)
+	pair, err := pemfile.ReadKeyPair(c.certFile, c.keyFile)
 	if err != nil {
 		return fmt.Errorf("%s with %s: %w", c.certFile, c.keyFile, err)
 	}

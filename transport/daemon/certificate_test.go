@@ -60,3 +60,18 @@ func TestCertificateIsRenewed(t *testing.T) {
 	}
 	require.Equal(t, 1, strings.Count(told.String(), "the former one stays"), told.String())
 }
+
+func TestCertificateWithByteOrderMark(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "cert.pem")
+	WriteCertificate(t, file, "127.0.0.1")
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(file, append([]byte("\uFEFF"), text...), 0o600))
+
+	c, err := newCertificate(Server{CertFile: file})
+	require.NoError(t, err)
+
+	var watcher server
+	watcher.WatchedCertificates = []string{file}
+	require.Equal(t, c.current().Leaf.NotAfter, watcher.expiries()[file])
+}

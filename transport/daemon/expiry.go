@@ -7,10 +7,11 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/proffer-go/proffer/internal/base/pemfile"
 )
 
 const (
@@ -24,7 +25,7 @@ const (
 func (s *server) expiries() map[string]time.Time {
 	all := map[string]time.Time{}
 	for _, file := range s.WatchedCertificates {
-		text, _ := os.ReadFile(file) // whoever uses the file reports the error
+		text, _ := pemfile.Read(file) // whoever uses the file reports the error
 		if end := expiryOf(text); !end.IsZero() {
 			all[file] = end
 		}

@@ -56,3 +56,17 @@ func authorityFile(t *testing.T) string {
 	require.NoError(t, os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600))
 	return file
 }
+
+func TestAuthoritiesWithByteOrderMark(t *testing.T) {
+	file := authorityFile(t)
+	want, err := ReadAuthorities(file)
+	require.NoError(t, err)
+
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(file, append([]byte("\uFEFF"), text...), 0o600))
+
+	got, err := ReadAuthorities(file)
+	require.NoError(t, err)
+	require.True(t, want.Equal(got))
+}

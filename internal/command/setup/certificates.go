@@ -13,6 +13,8 @@ import (
 	"fmt"
 	"net"
 	"time"
+
+	"github.com/proffer-go/proffer/internal/base/pemfile"
 )
 
 const (
@@ -42,6 +44,13 @@ func (f *folder) key(name string, generate func() (crypto.Signer, error)) (text 
 		der, err := x509.MarshalPKCS8PrivateKey(key)
 		return f.encode("PRIVATE KEY", der, err)
 	})
+
+	text = pemfile.Decode(text)
+	if err := pemfile.CheckUnencrypted(text); err != nil {
+		f.fail(fmt.Errorf("%s: %w", f.path(name), err))
+		return text, nil
+	}
+
 	if block, _ := pem.Decode(text); block != nil {
 		parsed, _ := x509.ParsePKCS8PrivateKey(block.Bytes) // nil after an error
 		key, _ = parsed.(crypto.Signer)
@@ -50,6 +59,15 @@ func (f *folder) key(name string, generate func() (crypto.Signer, error)) (text 
 		f.fail(fmt.Errorf("%s has no private key in the form PKCS #8; put the right file back", f.path(name)))
 	}
 	return text, key
+}
+
+// readCertificate returns nil if the file is missing.
+func (f *folder) readCertificate(name string) []byte {
+	content := f.read(name)
+	if len(content) == 0 {
+		return content
+	}
+	return pemfile.Decode(content)
 }
 
 // newTLSKey makes a kind of key that all browsers accept.
@@ -67,7 +85,7 @@ func (f *folder) authority(name string) *authority {
 	f.keep(name + "-key.pem")
 	f.keep(name + ".pem")
 	keyText, key := f.key(name+"-key.pem", newTLSKey)
-	a := &authority{text: f.read(name + ".pem")}
+	a := &authority{text: f.readCertificate(name + ".pem")}
 	if f.failed != nil {
 		return a
 	}
@@ -92,7 +110,7 @@ func (f *folder) certify(by *authority, host, name string, renew bool) {
 		return
 	}
 	file, keyFile := onMachine(host, name+".pem"), onMachine(host, name+"-key.pem")
-	old := f.read(file)
+	old := f.readCertificate(file)
 	if old != nil && !by.hasSigned(old) {
 		f.warn("%s was edited, so it stays and is not renewed. Remove it to get a new one", f.path(file))
 		return

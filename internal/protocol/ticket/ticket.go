@@ -19,10 +19,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/proffer-go/proffer/internal/base/pemfile"
 )
 
 const (
@@ -53,10 +54,14 @@ func keyOf(c *x509.Certificate) string {
 
 // ReadKey reads the masters' private key, or its public key, from a PEM file.
 func ReadKey[K ed25519.PrivateKey | ed25519.PublicKey](file string) (key K, err error) {
-	text, err := os.ReadFile(file)
+	text, err := pemfile.Read(file)
 	if err != nil {
 		return nil, err
 	}
+	if err := pemfile.CheckUnencrypted(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+
 	kind, parse := "private", x509.ParsePKCS8PrivateKey
 	if _, public := any(key).(ed25519.PublicKey); public {
 		kind, parse = "public", x509.ParsePKIXPublicKey

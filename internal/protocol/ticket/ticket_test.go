@@ -4,9 +4,12 @@ import (
 	"crypto/ed25519"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -179,4 +182,24 @@ func TestAProxyThatPassesNoTickets(t *testing.T) {
 		w.routeLost = true
 		require.ErrorContains(t, call(t, s.For(s.HTTP), "a"), "--ticket-key")
 	})
+}
+
+func TestReadKey(t *testing.T) {
+	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	require.NoError(t, err)
+
+	read := func(mark, kind string) (ed25519.PrivateKey, error) {
+		file := filepath.Join(t.TempDir(), "key.pem")
+		text := mark + string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+		return ReadKey[ed25519.PrivateKey](file)
+	}
+
+	got, err := read("\uFEFF", "PRIVATE KEY")
+	require.NoError(t, err)
+	require.Equal(t, key, got)
+
+	_, err = read("", "ENCRYPTED PRIVATE KEY")
+	require.ErrorContains(t, err, "remove its password")
 }

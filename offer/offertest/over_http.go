@@ -16,6 +16,7 @@ func init() {
 	pace.WithMesosFields = func(version string) any { return Option(func(c *config) { c.mesosVersion = version }) }
 	pace.AddressOf = func(c any, hostname string) string { return c.(*Cluster).addressOf(hostname) }
 	pace.NoteClosed = func(c any, node string, answered bool) { c.(*Cluster).noteClosed(msg.Node(node), answered) }
+	pace.NoteRefused = func(c any, text string) { c.(*Cluster).noteRefused(text) }
 	pace.SubmitAsk = func(c, call any, answered func(any)) bool {
 		return c.(*Cluster).submitAsk(call.(msg.OperatorCall), func(a master.Answer) { answered(a) })
 	}
@@ -85,4 +86,18 @@ func (c *Cluster) noteClosed(node msg.Node, answered bool) {
 	if leader := c.engine.leader(); !answered && leader != "" {
 		c.engine.network().Break(node, leader)
 	}
+}
+
+// refusedCall is an HTTP call that got an error status.
+type refusedCall string
+
+func (r refusedCall) String() string { return string(r) }
+
+// noteRefused adds a refused call to the story. Cluster.Events does not have it, because tests compare that with stored text.
+func (c *Cluster) noteRefused(text string) {
+	now := c.engine.now()
+
+	c.events.mu.Lock()
+	defer c.events.mu.Unlock()
+	c.events.story.add(event{at: now, node: "http", what: refusedCall(text)})
 }

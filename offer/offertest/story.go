@@ -18,13 +18,15 @@ import (
 type story struct {
 	total   int
 	list    []event
-	routine int     // number of routine events at the end of list
-	fold    *folded // the last entry of list, if it is a fold
-	actions []event // of the test: faults
-	changes []event // of tasks on their way to success, as schedulers heard them
-	trouble []event // their other changes, which many healthy tasks must not displace
-	calls   []event // launches and first kills
-	joins   []event // subscriptions over HTTP, and their ends
+	routine int                  // number of routine events at the end of list
+	fold    *folded              // the last entry of list, if it is a fold
+	actions []event              // of the test: faults
+	changes []event              // of tasks on their way to success, as schedulers heard them
+	trouble []event              // their other changes, which many healthy tasks must not displace
+	calls   []event              // launches and first kills
+	joins   []event              // subscriptions over HTTP, and their ends
+	denials []event              // refused HTTP calls, without their repetitions
+	denied  map[refusedCall]bool // since the latest of the actions and joins
 	killed  map[heardBy]bool
 	heard   map[heardBy]msg.TaskState
 	refused map[[2]msg.Node]bool // the latest dial between these nodes failed
@@ -42,7 +44,7 @@ const unfolded = 3
 type folded struct {
 	first, last            offer.Time
 	offers, dials, repeats int
-	starts, kills          int
+	starts, kills, denials int
 	events                 int
 }
 
@@ -60,6 +62,8 @@ func (f *folded) add(x event) {
 		}
 	case killCall:
 		f.kills++
+	case refusedCall:
+		f.denials++
 	case host.LinkDown:
 		f.dials++
 	case callback:
@@ -76,7 +80,7 @@ func (f *folded) String() string {
 		n    int
 	}{
 		{"offers", f.offers}, {"failed dials", f.dials}, {"unchanged states of tasks", f.repeats},
-		{"started executors", f.starts}, {"repeated calls of Kill", f.kills},
+		{"started executors", f.starts}, {"repeated calls of Kill", f.kills}, {"repeated refusals of HTTP calls", f.denials},
 	} {
 		if part.n > 0 {
 			text += fmt.Sprintf("; %s: %d", part.what, part.n)
@@ -109,15 +113,24 @@ func (s *story) add(x event) {
 
 // isRoutine reports whether an event is no news. It also records faults, calls and changes of tasks.
 func (s *story) isRoutine(x event) bool {
-	if s.heard == nil || len(s.heard)+len(s.refused)+len(s.killed) > 10*keptEvents {
+	if s.heard == nil || len(s.heard)+len(s.refused)+len(s.killed)+len(s.denied) > 10*keptEvents {
 		s.heard, s.refused = map[heardBy]msg.TaskState{}, map[[2]msg.Node]bool{}
 		s.killed = map[heardBy]bool{}
+		s.denied = map[refusedCall]bool{}
 	}
 	switch w := x.what.(type) {
 	case plain:
 		s.actions = keep(s.actions, x)
+		clear(s.denied)
 	case subscriptionEvent:
 		s.joins = keep(s.joins, x)
+		clear(s.denied)
+	case refusedCall:
+		if s.denied[w] {
+			return true
+		}
+		s.denied[w] = true
+		s.denials = keep(s.denials, x)
 	case launchCall:
 		s.calls = keep(s.calls, x)
 		delete(s.killed, heardBy{x.node, w.task})
@@ -208,7 +221,8 @@ func (e *events) noteCall(at offer.Time, scheduler msg.Node, call msg.Message) {
 	}
 }
 
-// tell returns the last n entries of the story. Before them come older faults, subscriptions, calls, changes and trouble: the last n of each.
+// tell returns the last n entries of the story. Before them come older faults, subscriptions, calls, refusals, changes and
+// trouble: the last n of each.
 func (e *events) tell(n int) string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -222,7 +236,7 @@ func (e *events) tell(n int) string {
 		shown++
 	}
 	var earlier []event
-	for _, list := range [][]event{s.actions, s.joins, s.calls, s.changes, s.trouble} {
+	for _, list := range [][]event{s.actions, s.joins, s.calls, s.denials, s.changes, s.trouble} {
 		end, _ := slices.BinarySearchFunc(list, s.total-shown+1, func(x event, number int) int { return x.number - number })
 		earlier = append(earlier, list[max(end-n, 0):end]...)
 	}

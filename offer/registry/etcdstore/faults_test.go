@@ -149,6 +149,28 @@ func TestOverloadedEtcdIsAskedAgain(t *testing.T) {
 }
 
 // receive waits for a value, for a minute at most.
+// A new member is a learner until it is promoted, and refuses most requests. Other errors with the same code are final.
+func TestRefusalOfANewMemberIsRetried(t *testing.T) {
+	t.Parallel()
+	for refusal, isTemporary := range map[error]bool{
+		rpctypes.ErrGRPCNotSupportedForLearner:                 true,
+		rpctypes.Error(rpctypes.ErrGRPCNotSupportedForLearner): true,
+		rpctypes.ErrNotCapable:                                 true,
+		rpctypes.ErrAuthNotEnabled:                             false,
+	} {
+		c := client(t)
+		c.KV = &faulty{KV: c.KV, fault: func(n int) (error, bool) {
+			if n <= 2 {
+				return refusal, false
+			}
+			return nil, true
+		}}
+
+		_, err := etcdstore.New(c, prefix()).Commit(t.Context(), 0, numbered(1, "stored"))
+		require.Equal(t, isTemporary, err == nil, "%v: %v", refusal, err)
+	}
+}
+
 func receive[T any](t *testing.T, from <-chan T) (value T) {
 	t.Helper()
 	select {

@@ -12,7 +12,7 @@ import (
 
 // ownExpired returns an error if the certificate of --etcd-cert has expired.
 func (o *options) ownExpired() error {
-	pair, err := tls.LoadX509KeyPair(o.tls.CertFile, o.tls.KeyFile)
+	pair, err := o.ownCertificate()
 	if err != nil || time.Now().Before(pair.Leaf.NotAfter) {
 		return nil
 	}

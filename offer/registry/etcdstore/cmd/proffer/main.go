@@ -143,8 +143,8 @@ func (o *options) clientConfig(hosts []string) (cfg clientv3.Config, err error) 
 	scheme := "http://"
 	if !o.tls.Empty() || o.tls.TrustedCAFile != "" {
 		scheme = "https://"
-		if cfg.TLS, err = o.tls.ClientConfig(); err != nil {
-			return cfg, fmt.Errorf("--etcd-cacert, --etcd-cert, --etcd-key: %w", err)
+		if cfg.TLS, err = o.clientTLS(); err != nil {
+			return cfg, err
 		}
 	}
 	for _, host := range hosts {

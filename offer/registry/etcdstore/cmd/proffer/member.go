@@ -263,6 +263,9 @@ func (o *options) memberConfig(dir string, insecure bool) (*embed.Config, types.
 		if o.tls.CertFile == "" || o.tls.KeyFile == "" || o.tls.TrustedCAFile == "" {
 			return nil, nil, errors.New("--etcd-cluster has https URLs: they need --etcd-cacert, --etcd-cert and --etcd-key")
 		}
+		if err := o.checkMemberTLS(); err != nil {
+			return nil, nil, err
+		}
 	} else if ip := net.ParseIP(peer.Hostname()); !insecure && peer.Hostname() != "localhost" && !(ip != nil && ip.IsLoopback()) {
 		return nil, nil, fmt.Errorf("--etcd-cluster: other machines could write the registry at %s; use https URLs, or --insecure to allow this", peer.String())
 	}

@@ -25,7 +25,7 @@ func certificates(t *testing.T, dir string) (info transport.TLSInfo, flags []str
 	return info, []string{"--etcd-cacert", info.CertFile, "--etcd-cert", info.CertFile, "--etcd-key", info.KeyFile}
 }
 
-// A master uses an etcd that runs, with TLS and a user. A wrong password is told at once.
+// A master uses an etcd that runs, with TLS and a user. A wrong password is told at once. The files may have byte order marks.
 func TestRunningEtcd(t *testing.T) {
 	dir := t.TempDir()
 	info, flags := certificates(t, filepath.Join(dir, "tls"))
@@ -62,6 +62,9 @@ func TestRunningEtcd(t *testing.T) {
 	master("s3cret", "here").await(t, "msg=leading")
 	master("s3cret", "elsewhere").await(t, "permission denied")
 	master("wrong", "here").await(t, "authentication failed")
+
+	flags = []string{"--etcd-cacert", withMark(t, info.CertFile), "--etcd-cert", withMark(t, info.CertFile), "--etcd-key", withMark(t, info.KeyFile)}
+	master("s3cret", "here/marked").await(t, "msg=leading")
 }
 
 // Masters run etcd themselves, with TLS between them. One loses its disk: etcd is told, and the master joins again with the same flags.

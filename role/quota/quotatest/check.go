@@ -35,7 +35,7 @@ type (
 // amount is 0 for a leaf, and the sum of its children for a parent. divide may change its arguments, and use its maps again.
 //
 // Check calls divide six times for each of 3,000 clusters, one call at a time. The clusters are the same in every run, so the verdict
-// is too, unless divide itself is random. With a simple function, Check takes less than a second of CPU time.
+// is too, unless divide itself is random. With a simple function, Check takes about a second of CPU time.
 //
 // The check ends early if divide panics, returns NaN or a negative amount, calls t.Fatal, or takes more than five seconds for one call.
 // divide runs in another goroutine. Go cannot stop that goroutine, so a call that takes too long goes on after Check has returned.

@@ -33,7 +33,8 @@ type queue struct {
 }
 
 func newDivision(c cluster, resource string, got result, allResults []result) *division {
-	total, noise := c.total[resource], c.noise(resource)
+	total := c.total[resource]
+	noise := c.noise(resource)
 	root := &queue{name: "the cluster", guarantee: total, limit: total, got: total}
 	d := &division{
 		result:       got,
@@ -127,6 +128,16 @@ func (q *queue) sum(amount func(child *queue) float64) (sum float64) {
 		sum += amount(child)
 	}
 	return sum
+}
+
+// needsFromParent returns what q would still lack if it put all that it got to use. The rest is waste within q, and no fault of a sibling.
+func (q *queue) needsFromParent() float64 {
+	if q.isLeaf() {
+		return q.lacks
+	}
+
+	idle := max(q.got-q.childrenOccupy(), 0)
+	return q.lacks - idle
 }
 
 // lackingLeaf returns a leaf that could use what q lacks.

@@ -22,9 +22,9 @@
 //	fairness     a queue that could use more does not get less for its weight than a sibling
 //	repeatable   equal arguments give equal results, to within less than a unit
 //
-// Rounding to whole units is no excuse for exceeding the capacity, or for waste. But for fairness, each queue may be off by as many units
-// as it and its siblings are in number, because a function may round in each of its rounds. So with two equal queues, 6 units against 2
-// still pass. Floating-point errors of up to 10^-6 units, plus 10^-12 of the cluster, are ignored.
+// Rounding to whole units is no excuse for exceeding the capacity, or for waste. But for fairness, each of n siblings may be off by n
+// units, because a function may round once for each of them. So with two equal queues, 6 units against 2 still pass. Floating-point errors
+// of up to 10^-6 units, plus 10^-12 of the cluster, are ignored.
 //
 // # What your function may choose
 //

@@ -103,7 +103,7 @@ func checkFairness(d *division, q *queue, tolerated float64) string {
 	margin := rounding + tolerated + d.noise
 
 	for _, poor := range q.children {
-		if poor.lacks < d.unit+tolerated {
+		if poor.needsFromParent() < d.unit+tolerated {
 			continue
 		}
 
@@ -136,7 +136,8 @@ func checkRepeatable(d *division, q *queue, _ float64) string {
 		return ""
 	}
 
-	least, most := slices.Min(q.gotInEachCall), slices.Max(q.gotInEachCall)
+	least := slices.Min(q.gotInEachCall)
+	most := slices.Max(q.gotInEachCall)
 	if most-least < d.unit {
 		return ""
 	}

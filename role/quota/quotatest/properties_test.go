@@ -82,3 +82,14 @@ func TestAParentWithoutAnAmountGetsWhatItsChildrenGet(t *testing.T) {
 	require.Equal(t, []string{"limits"}, quotatest.Violated(cpus(9), claims, result{"a": cpus(5)}, 0))
 	require.Equal(t, []string{"capacity"}, quotatest.Violated(cpus(9), claims, result{"p": cpus(3), "a": cpus(4)}, 0))
 }
+
+func TestWasteWithinAParentIsNoUnfairnessOfItsSibling(t *testing.T) {
+	claims := []claim{
+		{Name: "rich", Weight: 1, Demand: cpus(20)},
+		{Name: "p", Weight: 1, Limit: cpus(4)},
+		{Name: "a", Parent: "p", Weight: 1, Demand: cpus(20)},
+	}
+
+	require.Equal(t, []string{"no waste"}, quotatest.Violated(cpus(20), claims, result{"rich": cpus(16), "p": cpus(4), "a": cpus(3)}, 0))
+	require.Equal(t, []string{"fairness"}, quotatest.Violated(cpus(20), claims, result{"rich": cpus(17), "p": cpus(3), "a": cpus(3)}, 0))
+}

@@ -43,9 +43,15 @@ func run(divide divideFunc, c cluster) outcome {
 		}
 
 		isEqual := func(earlier result) bool { return maps.EqualFunc(earlier, got, maps.Equal) }
-		if !slices.ContainsFunc(distinct, isEqual) {
-			distinct = append(distinct, got)
+		if slices.ContainsFunc(distinct, isEqual) {
+			continue
 		}
+
+		got = cloneResult(got)
+		if crashed := impossibleAmount(c, got); crashed != nil {
+			return outcome{cluster: c, crash: crashed}
+		}
+		distinct = append(distinct, got)
 	}
 
 	o := outcome{cluster: c}
@@ -71,8 +77,8 @@ func call(divide divideFunc, c cluster) (result, *crash) {
 		}()
 
 		arguments := c.clone()
-		got = cloneResult(divide(arguments.total, arguments.claims))
-		crashed = impossibleAmount(c, got)
+		got = divide(arguments.total, arguments.claims)
+		crashed = nil
 	}()
 
 	timeout := time.NewTimer(callTimeout)

@@ -42,7 +42,8 @@ func (s *scheduler) restart(quotas quota.Tree, machines map[string]resource.Reso
 	return lost
 }
 
-// start admits a task. Serve teams in the order of s.shares.Compare, and first try the machines with the team's reservations.
+// start admits a task. Serve teams below their guarantee first, and then in the order of s.shares.Compare, as the package's first Example
+// does. First try the machines with the team's reservations.
 func (s *scheduler) start(team role.Name, machine string, need resource.Quantities) (*task, error) {
 	taken, fits := s.unused[machine].Fit(team, need)
 	if !fits {
@@ -60,15 +61,21 @@ func (s *scheduler) start(team role.Name, machine string, need resource.Quantiti
 }
 
 func (s *scheduler) book(t *task) error {
-	if unused, isUp := s.unused[t.Machine]; !isUp || !unused.Contains(t.Taken) {
-		return fmt.Errorf("machine %s is gone, or lacks %v", t.Machine, t.Taken)
+	unused, isUp := s.unused[t.Machine]
+	if !isUp {
+		return fmt.Errorf("machine %s is gone", t.Machine)
+	}
+
+	left, err := unused.Sub(t.Taken)
+	if err != nil {
+		return fmt.Errorf("machine %s: %w", t.Machine, err)
 	}
 	if err := s.shares.Grant(t.Team, unreserved(t.Taken)); err != nil {
 		return err
 	}
 
 	s.running[t] = true
-	s.unused[t.Machine] = s.unused[t.Machine].SubSaturating(t.Taken)
+	s.unused[t.Machine] = left
 	s.free = s.free.Sub(unreserved(t.Taken))
 	return nil
 }

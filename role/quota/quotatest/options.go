@@ -83,7 +83,8 @@ func appendNew(names []string, name string) []string {
 // "fairness" and "no waste" by a part of the cluster, and no other property.
 //
 // With Tolerance(0.01) and 1,000 CPUs, 10 more CPUs may be wasted, and each queue may be 10 more CPUs above or below its fair amount.
-// If a tolerance of up to 0.05 would avoid a report in all clusters, the report names it.
+// If a tolerance of up to 0.05 would avoid a report in all clusters, the report names it. Understand the counterexample first, because a
+// rare bug can look small in these clusters, and be large in yours.
 //
 // The default is 0. A part that is negative, or not below 1, fails the test. Of several tolerances, the last one counts.
 func Tolerance(part float64) Option {

@@ -372,6 +372,14 @@ func TestShrink(t *testing.T) {
 	require.Equal(t, collect(t, v, v), collect(t, v, v).ShrinkTo(mustQuantities(t, "disk:64"), nil), "a shared volume counts once")
 }
 
+func TestMustParseQuantities(t *testing.T) {
+	require.Equal(t, "cpus:1; mem:2048; ports:2", resource.MustParseQuantities("ports:2;cpus:1;mem:2Gi").String())
+
+	_, err := resource.ParseQuantities("cpus(web):1")
+	require.Error(t, err)
+	require.PanicsWithValue(t, `resource.MustParseQuantities("cpus(web):1"): `+err.Error(), func() { resource.MustParseQuantities("cpus(web):1") })
+}
+
 // docs/resources.md §8
 func TestQuantitiesText(t *testing.T) {
 	for text, want := range map[string]string{

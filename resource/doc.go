@@ -3,8 +3,8 @@
 //
 // Begin with [Parse] or [MustParse], which read a text such as "cpus:4;mem:1024;ports:[31000-32000]" into [Resources]. [FromAmounts] builds
 // them from numbers. [Resources.Fit] chooses what a task takes from a machine, and [Resources.Sub] returns what is left. [Quantities] and
-// [Limits] are plain amounts by name, as in a task's need or a quota. [Attributes] describe a machine, like node labels in Kubernetes, and
-// are never consumed. [docs/resources.md] has the syntax.
+// [Limits] are plain amounts by name, as in a task's need or a quota; [ParseQuantities] and [MustParseQuantities] read the former.
+// [Attributes] describe a machine, like node labels in Kubernetes, and are never consumed. [docs/resources.md] has the syntax.
 //
 // # Terms
 //

@@ -14,14 +14,19 @@ import (
 // CheckDivision runs the checks of [CheckFairness] and [CheckWeights] on any allocator, such as your own scheduler or a paper's model.
 // It fails the test once for each violated property, with the smallest counterexample that it found.
 //
+// It is for a loop that starts tasks. If your function returns an amount for each queue instead, test it with
+// [github.com/proffer-go/proffer/role/quota/quotatest.Check]. Such a function leaves room for whole tasks unused, so CheckDivision would
+// wrongly report it for [ParetoEfficiency].
+//
 // divide gets the resources of an empty cluster, and the size of one task of each role. Each role has an unlimited backlog. divide starts
 // tasks until it would start no more, and returns their number for each role. It is called many times, and may change its arguments.
-// The resources are cpus, mem in MiB, and in some cases gpus. A role that is not in weights has the weight 1.
+// The resources are cpus, mem in MiB, and in some cases gpus. A role that is not in weights has the weight 1. Some weights are
+// fractional, such as 0.5 and 1.5. If your scheduler takes only whole numbers, double all weights, including that default.
 //
 // The check ends at a panic, and at an impossible result: more tasks than fit, a negative number, or tasks of an unknown role.
 //
-// It skips the properties in except. DRF itself lacks [ResourceMonotonicity]. To skip a group of cases, pass its name, such as
-// Property("gpus"):
+// It skips the properties in except. DRF itself lacks [ResourceMonotonicity], so most callers pass [Skip](ResourceMonotonicity). To skip a
+// group of cases, pass its name, such as Skip("gpus"):
 //
 //	gpus        the cluster has gpus, and some or all roles need them
 //	weights     the roles have weights; this includes sub-roles
@@ -58,6 +63,7 @@ func (c *divisionCheck) run() error {
 	if err := c.validate(); err != nil {
 		return err
 	}
+	logSkipped(c.t, c.excepted)
 
 	if err := c.checkFairness(randomMarkets(1), ""); err != nil {
 		return err
@@ -95,7 +101,7 @@ func (c *divisionCheck) skips(p Property) bool { return slices.Contains(c.except
 
 // howToSkip returns the end of a report about a group of cases.
 func howToSkip(group Property) string {
-	return fmt.Sprintf("\nTo leave out the cases with %s, add the argument offertest.Property(%q).", group, group)
+	return fmt.Sprintf("\nTo leave out the cases with %s, add the argument offertest.Skip(%q).", group, group)
 }
 
 // checkFairness searches from these markets. advice ends each report.

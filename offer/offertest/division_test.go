@@ -193,7 +193,7 @@ func TestGroupsOfCheckDivision(t *testing.T) {
 		reports := divisionReports(t, x.divide, except...)
 		require.NotEmpty(t, reports)
 		require.Regexp(t, x.shows, reports[0])
-		require.Contains(t, reports[0], `add the argument offertest.Property("`+string(x.group)+`")`)
+		require.Contains(t, reports[0], `add the argument offertest.Skip("`+string(x.group)+`")`)
 
 		require.Empty(t, divisionReports(t, x.divide, append(except, x.group)...))
 	}

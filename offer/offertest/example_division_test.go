@@ -29,7 +29,7 @@ func ExampleCheckDivision() {
 	}
 
 	t := &printing{}
-	offertest.CheckDivision(t, roundRobin, offertest.ResourceMonotonicity, offertest.Property("weights"))
+	offertest.CheckDivision(t, roundRobin, offertest.Skip(offertest.ResourceMonotonicity), offertest.Skip("weights"))
 	// Output:
 	// sharing incentive: on a cluster of 14 cpus and 12 GB
 	//   user A, with tasks of 2 cpus and 1 GB, runs 5 tasks (10 cpus and 5 GB)

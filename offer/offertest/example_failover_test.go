@@ -76,11 +76,11 @@ func ExampleCluster_KillLeader() {
 	t := &printing{}
 	defer t.end()
 
-	c := offertest.New(t)
+	c := offertest.New(t, offertest.WithDeployment(offertest.DeployDaemons))
 	info := msg.FrameworkInfo{Name: "batch", Roles: []role.Name{"batch"}, FailoverTimeout: time.Hour, Checkpoint: true}
 	disk := &saved{}
 	c.Scheduler(info, durable{disk: disk})
-	c.Settle()
+	c.Advance(time.Second)
 
 	c.KillLeader()
 	c.Advance(time.Minute)
@@ -98,6 +98,7 @@ func ExampleCluster_KillLeader() {
 	c.CheckBooks()
 	// Output:
 	// registered, as before: false
+	// job-1 TASK_STARTING
 	// job-1 TASK_RUNNING
 	// disconnected
 	// reregistered

@@ -37,7 +37,7 @@ var yourTest *testing.T // the parameter of your test function
 // Test a scheduler that has goroutines and reads the real clock. The hour takes no real time.
 func ExampleLive() {
 	synctest.Test(yourTest, func(t *testing.T) {
-		c := offertest.Live(t)
+		c := offertest.Live(t, offertest.WithDeployment(offertest.DeployDaemons))
 		c.Scheduler(msg.FrameworkInfo{Name: "nightly", Roles: []role.Name{"ops"}}, &nightly{})
 		c.Advance(59 * time.Minute)
 		c.CheckTask("backup", msg.TaskRunning)

@@ -43,10 +43,10 @@ func ExampleCluster_CheckOperation() {
 	t := &printing{}
 	defer t.end()
 
-	c := offertest.New(t, offertest.WithAgents(1, "cpus:2;disk:500"))
+	c := offertest.New(t, offertest.WithDeployment(offertest.DeployDaemons), offertest.WithAgents(1, "cpus:2;disk:500"))
 	info := msg.FrameworkInfo{Name: "db", Roles: []role.Name{"db"}, Capabilities: msg.Capabilities{ReservationRefinement: true}}
 	c.Scheduler(info, &reserver{})
-	c.Settle()
+	c.Advance(time.Second)
 	c.CheckOperation("keep-disk", msg.OperationFinished)
 	c.CheckOperation("keep-disk", msg.OperationFailed) // this check fails
 	// Output:

@@ -59,9 +59,9 @@ func ExampleNew() {
 	t := &printing{}
 	defer t.end()
 
-	c := offertest.New(t, offertest.WithAgents(3, "cpus:2;mem:1024"))
+	c := offertest.New(t, offertest.WithDeployment(offertest.DeployDaemons), offertest.WithAgents(3, "cpus:2;mem:1024"))
 	c.Scheduler(msg.FrameworkInfo{Name: "web", Roles: []role.Name{"web"}}, &pair{on: map[string]msg.TaskID{}})
-	c.Settle()
+	c.Advance(time.Second)
 	c.CheckTask("server-1", msg.TaskRunning)
 	c.CheckTask("server-2", msg.TaskRunning)
 	c.CheckAllocated("web", "web", "cpus:2;mem:1024")

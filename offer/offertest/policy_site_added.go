@@ -69,7 +69,7 @@ func (u *underTest) checkAdded(site *site) {
 
 // advice returns the end of a report.
 func (h *addedHistories) advice() string {
-	return fmt.Sprintf("\n\n%s\nTo leave such histories out, add the argument offertest.Property(%q).", h.why, h.name)
+	return fmt.Sprintf("\n\n%s\nTo leave such histories out, add the argument offertest.Skip(%q).", h.why, h.name)
 }
 
 const (

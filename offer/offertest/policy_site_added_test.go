@@ -133,7 +133,7 @@ func TestCheckPolicyOnAddsHistories(t *testing.T) {
 			reports := b.check(t, true)
 			require.Len(t, reports, 1)
 			require.Contains(t, reports[0], b.says)
-			require.Contains(t, reports[0], fmt.Sprintf("\nTo leave such histories out, add the argument offertest.Property(%q).", b.histories))
+			require.Contains(t, reports[0], fmt.Sprintf("\nTo leave such histories out, add the argument offertest.Skip(%q).", b.histories))
 
 			again := offertest.History(strings.Split(reports[0], "`")[1])
 			require.Len(t, b.check(t, true, again), 1)

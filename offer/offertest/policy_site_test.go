@@ -166,7 +166,7 @@ func TestCheckPolicyOnLeavesOutProperties(t *testing.T) {
 	machine, prod := offertest.Machines(1, "cpus:4"), offertest.Teams("prod")
 	require.Empty(t, checkOn(t, prodAt(-1), machine, prod, offertest.Fair).reports)
 	r := checkOn(t, prodAt(-1), machine, prod, offertest.Turns)
-	require.Contains(t, r.about(offertest.Fair), "`, offertest.Turns)\n")
+	require.Contains(t, r.about(offertest.Fair), "`, offertest.Skip(offertest.Turns))\n")
 }
 
 // A panic is reported once, with its place. Odd attributes survive in the printed code.

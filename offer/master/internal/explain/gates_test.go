@@ -34,7 +34,7 @@ func TestEveryGateIsCountedExplainedAndClassified(t *testing.T) {
 			var metrics offer.Metrics
 			key := offer.Figure{Name: "why_not", Gate: gate}.Key()
 			require.Less(t, int(gate), len(metrics.WhyNot)+len(metrics.Withheld), "it has no counter; see offer/figures.go")
-			require.NotEqual(t, fmt.Sprint("why_not/gate_", gate), key, "name its metric in offer/meter.go")
+			require.NotEqual(t, fmt.Sprintf("why_not/gate_%d", gate), key, "name its metric in offer/meter.go")
 			require.NotContains(t, keys, key, "two gates share a metric")
 			keys[key] = true
 
@@ -46,7 +46,7 @@ func TestEveryGateIsCountedExplainedAndClassified(t *testing.T) {
 			verdict := scenes[gate].play(t)
 			require.Equal(t, gate, verdict.Gate, verdict.Reason)
 			require.NotEmpty(t, verdict.Reason)
-			require.NotContains(t, verdict.Reason, fmt.Sprint("gate ", gate), "add its sentence to offer/explain.go")
+			require.NotContains(t, verdict.Reason, fmt.Sprintf("gate %d", gate), "add its sentence to offer/explain.go")
 		})
 	}
 }

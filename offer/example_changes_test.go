@@ -31,13 +31,15 @@ func ExampleNew() {
 	o := batch.Offers[0]
 	fmt.Println("offered:", o.Resources)
 
-	if _, err := a.Answer(now, offer.Reply{Used: needs}, o.ID); err != nil {
+	where, err := a.Answer(now, offer.Reply{Used: needs}, o.ID)
+	if err != nil {
 		log.Fatal(err)
 	}
 	agent, _ := a.Agent("a1")
 	fmt.Println("free while it runs:", agent.Free)
 
-	if err := a.Release(now.Add(time.Minute), offer.Allocation{Framework: o.Framework, Role: o.Role, Agent: o.Agent}, needs); err != nil {
+	task := offer.Task{Allocation: where, Resources: needs, Started: now}
+	if err := a.ReleaseTask(now.Add(time.Minute), task); err != nil {
 		log.Fatal(err)
 	}
 	agent, _ = a.Agent("a1")

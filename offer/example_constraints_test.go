@@ -49,7 +49,7 @@ func ExampleConstraint() {
 // A framework is offered what is reserved for it on any agent, and unreserved resources only by at least 4 cpus and 2 ports.
 func ExampleConstraintGroup() {
 	a, _ := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2), AgentOrder: offer.OrderByName})
-	need, _ := resource.ParseQuantities("cpus:4;ports:2")
+	need := resource.MustParseQuantities("cpus:4;ports:2")
 	_ = a.AddFramework(0, offer.FrameworkSpec{
 		ID: "f", Roles: []role.Name{"web"},
 		Constraints: map[role.Name][]offer.ConstraintGroup{"web": {{AtLeast: need}, {ReservedOnly: true}}},

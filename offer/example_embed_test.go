@@ -24,8 +24,7 @@ func ExampleAllocator_SetQuota() {
 		}
 	}
 	must(a.AddAgent(0, offer.AgentSpec{ID: "a1", Total: resource.MustParse("cpus:4;mem:1024")}))
-	least, err := resource.ParseQuantities("cpus:1;mem:512")
-	must(err)
+	least := resource.MustParseQuantities("cpus:1;mem:512")
 	most, err := resource.ParseLimits("cpus:2")
 	must(err)
 	must(a.SetQuota(0, []quota.Config{{Role: "night", Guarantees: least}, {Role: "burst", Limits: most}}, false))
@@ -39,8 +38,7 @@ func ExampleAllocator_SetQuota() {
 	}
 	fmt.Println(a.Explain("games", "burst", "a1"))
 
-	tooMuch, err := resource.ParseQuantities("cpus:100")
-	must(err)
+	tooMuch := resource.MustParseQuantities("cpus:100")
 	err = a.SetQuota(due, []quota.Config{{Role: "night", Guarantees: tooMuch}}, false)
 	fmt.Println(err)
 	// Output:
@@ -64,8 +62,8 @@ func ExampleAllocator_Charge() {
 	must(a.AddFramework(0, offer.FrameworkSpec{ID: "batch", Roles: []role.Name{"night"}}))
 	must(a.AddAgent(0, offer.AgentSpec{ID: "a1", Total: resource.MustParse("cpus:4;mem:1024")}))
 	where := offer.Allocation{Framework: "batch", Role: "night", Agent: "a1"}
-	task := resource.MustParse("cpus:3;mem:512")
-	must(a.Charge(0, where, task))
+	task := offer.Task{Allocation: where, Resources: resource.MustParse("cpus:3;mem:512"), Started: 0} // as you have stored it
+	must(a.Charge(0, where, task.Resources))
 
 	// One pass of the loop: sleep until the deadline or the next event, poll, and answer the offers.
 	now := offer.Time(0)
@@ -85,9 +83,9 @@ func ExampleAllocator_Charge() {
 		}
 	}
 	poll()
-	must(a.Release(now, where, task)) // it ended
+	must(a.ReleaseTask(now, task)) // it ended
 	poll()
-	fmt.Println("released twice:", errors.Is(a.Release(now, where, task), offer.ErrNotHeld))
+	fmt.Println("released twice:", errors.Is(a.ReleaseTask(now, task), offer.ErrNotHeld))
 	// Output:
 	// offered cpus:1; mem:512
 	// offered cpus:4; mem:1024

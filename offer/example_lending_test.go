@@ -37,12 +37,13 @@ func Example_lending() {
 		return where
 	}
 	borrower := launch("render", offer.Preemptible, "cpus:8;mem:4096") // four tasks
+	task := offer.Task{Allocation: borrower, Resources: resource.MustParse("cpus:2;mem:1024"), Started: now}
 	owner := launch("web", 0, "cpus:3;mem:1024")
 
 	g, _ := a.Agent(owner.Agent)
 	for ; !g.Overbooked.IsEmpty(); g, _ = a.Agent(owner.Agent) {
 		fmt.Println(g.Overbooked, "is overbooked: stop a task of", borrower.Framework)
-		check(a.Release(now, borrower, resource.MustParse("cpus:2;mem:1024"))) // when its processes are gone
+		check(a.ReleaseTask(now, task)) // when its processes are gone
 	}
 	fmt.Println("start web;", g.Borrowed.Quantities(), "is still borrowed")
 	// Output:

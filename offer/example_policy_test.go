@@ -33,7 +33,7 @@ func (wholeAgents) Plan(c *offer.Cycle) {
 
 // A policy with its own Plan decides a whole allocation cycle. Test yours with offertest.CheckPolicy.
 func ExamplePolicy() {
-	rules := offer.DefaultRules(offer.V1)
+	rules := offer.DefaultRules(offer.V2)
 	rules.CapOffers = false // the policy wants to offer whole agents
 	a, err := offer.New(offer.Config{Rules: rules, AgentOrder: offer.OrderByName, Policy: wholeAgents{}})
 	if err != nil {

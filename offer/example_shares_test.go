@@ -19,7 +19,7 @@ func sumOfShares(held, total resource.Quantities) (sum float64) {
 
 // Asset fairness in five lines. The role holds half of the cpus and a quarter of the memory.
 func ExampleConfig_share() {
-	a, _ := offer.New(offer.Config{Share: sumOfShares})
+	a, _ := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2), Share: sumOfShares})
 	_ = a.AddAgent(0, offer.AgentSpec{ID: "a1", Total: resource.MustParse("cpus:4;mem:4096"), Used: []offer.Use{
 		{Framework: "web", Role: "site", Resources: resource.MustParse("cpus:2;mem:1024")},
 	}})
@@ -27,15 +27,13 @@ func ExampleConfig_share() {
 	// Output: 0.75
 }
 
-// Ann starts three frameworks, and Bob one. Each of them gets half of the machine.
+// Ann starts three frameworks, and Bob one. V2 sets ByPrincipal, so Ann and Bob each get half of the machine.
 func ExampleRules_byPrincipal() {
-	rules := offer.DefaultRules(offer.V1)
-	rules.ByPrincipal = true
-	a, _ := offer.New(offer.Config{Rules: rules})
+	a, _ := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
 	_ = a.AddAgent(0, offer.AgentSpec{ID: "box", Total: resource.MustParse("cpus:6")})
 	for _, id := range []offer.FrameworkID{"ann-1", "ann-2", "ann-3", "bob-1"} {
 		_ = a.AddFramework(0, offer.FrameworkSpec{ID: id, Roles: []role.Name{"lab"}, Principal: string(id[:3])})
-		_ = a.SetHint(0, id, "lab", &offer.Hint{Unit: resource.MustParse("cpus:1").Quantities(), Count: 10})
+		_ = a.SetHint(0, id, "lab", &offer.Hint{Unit: resource.MustParseQuantities("cpus:1"), Count: 10})
 	}
 	var batch offer.Batch
 	a.Poll(offer.Time(time.Second), &batch)
@@ -51,7 +49,7 @@ func ExampleRules_byPrincipal() {
 
 // Ann's role has had half of the cluster of late. So Bob's role gets the free machine, although neither holds anything now.
 func ExampleRules_halfLife() {
-	rules := offer.DefaultRules(offer.V1)
+	rules := offer.DefaultRules(offer.V2)
 	rules.HalfLife = 7 * 24 * time.Hour
 	a, _ := offer.New(offer.Config{Rules: rules})
 	_ = a.SetPastUse(0, offer.PastUse{Role: "ann", Share: .5})
@@ -69,9 +67,7 @@ func ExampleRules_halfLife() {
 
 // Ann's tasks fill both machines. Bob is due one of them, and it is kept for him when her first task ends.
 func ExampleAllocator_KeptRoom() {
-	rules := offer.DefaultRules(offer.V1)
-	rules.KeepWhole = time.Hour
-	a, _ := offer.New(offer.Config{Rules: rules})
+	a, _ := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
 	machine := resource.MustParse("cpus:4")
 	for _, id := range []offer.AgentID{"a1", "a2"} {
 		_ = a.AddAgent(0, offer.AgentSpec{ID: id, Total: machine, Used: []offer.Use{{Framework: "ann", Role: "lab", Resources: machine}}})
@@ -79,8 +75,11 @@ func ExampleAllocator_KeptRoom() {
 	_ = a.AddFramework(0, offer.FrameworkSpec{ID: "ann", Roles: []role.Name{"lab"}})
 	_ = a.AddFramework(0, offer.FrameworkSpec{ID: "bob", Roles: []role.Name{"lab"}})
 	_ = a.SetHint(0, "bob", "lab", &offer.Hint{Unit: machine.Quantities(), Count: 10})
-	_ = a.Release(0, offer.Allocation{Framework: "ann", Role: "lab", Agent: "a2"}, resource.MustParse("cpus:1"))
-	a.Poll(offer.Time(time.Second), new(offer.Batch))
+
+	now := offer.Time(time.Minute)
+	where := offer.Allocation{Framework: "ann", Role: "lab", Agent: "a2"}
+	_ = a.ReleaseTask(now, offer.Task{Allocation: where, Resources: resource.MustParse("cpus:1"), Started: 0})
+	a.Poll(now.Add(time.Second), new(offer.Batch))
 	for _, k := range a.KeptRoom() {
 		fmt.Println(k.Framework, "is due", k.Due, "and holds", k.Holds, "- kept:", k.Agents)
 	}

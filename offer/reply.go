@@ -8,6 +8,8 @@ import (
 )
 
 // NoRefusal is a value of [Reply.RefuseFor] that sets no decline filter, so the unused resources may be offered again at once.
+//
+// Do not use it in a [Filter]. There, every negative duration sets a filter of 5 seconds, and the zero value sets none.
 const NoRefusal time.Duration = -1
 
 // Reply is a framework's answer to offers, for [Allocator.Answer]. The zero value declines them. A scheduler that connects to a master uses

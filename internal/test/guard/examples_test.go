@@ -86,8 +86,8 @@ func TestReadme(t *testing.T) {
 	require.Equal(t, []string{"go run ./cmd/proffer demo", "go test ./..."}, commands)
 	programs := block.FindAllStringSubmatch(string(readme), -1)
 	require.Len(t, programs, 4)
-	require.Contains(t, programs[1][1], "package main", "a whole program follows the first fragment")
-	for i, lines := range []int{18, 80, 24, 30} { // the whole program has 16 lines of imports
+	for i, lines := range []int{48, 86, 40, 12} {
+		require.True(t, strings.HasPrefix(programs[i][1], "package "), "each must be a whole file, with its imports")
 		require.LessOrEqual(t, strings.Count(programs[i][1], "\n"), lines)
 	}
 }

@@ -2,6 +2,7 @@ package guard_test
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +16,12 @@ import (
 	"github.com/proffer-go/proffer/internal/test/long"
 )
 
+// Sections of the README with a whole file of their own.
+const (
+	readmeCluster = "README.md#A master, agents and two frameworks"
+	readmeTests   = "README.md#In your tests"
+)
+
 // entryPages returns the pages at which users begin: the README, those of its first table, and those of the queue's products.
 func entryPages(t *testing.T) []string {
 	readme, err := os.ReadFile("README.md")
@@ -23,7 +30,7 @@ func entryPages(t *testing.T) []string {
 	_, table, _ := strings.Cut(string(readme), "\n| you want to |")
 	table, _, _ = strings.Cut(table, "\n\n")
 
-	pages := []string{"README.md", "docs/gate.md", "docs/queue/pool.md", "docs/queue/README.md"}
+	pages := []string{"README.md", readmeCluster, "docs/gate.md", "docs/queue/pool.md", "docs/queue/README.md"}
 	for _, l := range link.FindAllStringSubmatch(table, -1) {
 		require.Empty(t, l[2], "a row must lead to the top of %s", l[1])
 		pages = append(pages, l[1])
@@ -34,21 +41,31 @@ func entryPages(t *testing.T) []string {
 	return slices.DeleteFunc(pages, func(page string) bool { return page == "docs/README.md" || page == "docs/transport.md" })
 }
 
-// firstProgram returns the first Go code of a page, and the output that the page shows for it. It skips the README's opening fragment.
-func firstProgram(t *testing.T, page string) (code, prints string) {
-	text, err := os.ReadFile(page)
+// blocksOf returns the matches of block in a page. For PAGE#HEADING, it begins at that heading.
+func blocksOf(t *testing.T, page string) [][]string {
+	name, section, hasSection := strings.Cut(page, "#")
+	whole, err := os.ReadFile(name)
 	require.NoError(t, err)
 
-	found := block.FindAllStringSubmatch(string(text), -1)
-	require.NotEmpty(t, found, "%s has no Go code", page)
-	if page == "README.md" {
-		found = found[1:]
+	text := string(whole)
+	if hasSection {
+		_, text, _ = strings.Cut(text, "# "+section+"\n")
 	}
-	return found[0][1], found[0][2]
+
+	found := block.FindAllStringSubmatch(text, -1)
+	require.NotEmpty(t, found, "%s has no Go code", page)
+	return found
 }
 
-// runProgram builds a program or a file of tests outside the module, runs it, and returns its standard output and its log.
-func runProgram(t *testing.T, code string) (stdout, stderr string) {
+// firstProgram returns the first Go code of a page, and the output that the page shows for it.
+func firstProgram(t *testing.T, page string) (code, prints string) {
+	first := blocksOf(t, page)[0]
+	return first[1], first[2]
+}
+
+// runProgram builds a program or a file of tests outside the module, with other files of its package. It runs the result, and returns its
+// standard output and its log.
+func runProgram(t *testing.T, code string, others ...string) (stdout, stderr string) {
 	name, build := "main.go", []string{"build"}
 	if !strings.Contains(code, "\nfunc main() {") {
 		name, build = "main_test.go", []string{"test", "-c", "-vet=off"}
@@ -57,8 +74,15 @@ func runProgram(t *testing.T, code string) (stdout, stderr string) {
 	dir := t.TempDir()
 	source, binary := filepath.Join(dir, name), filepath.Join(dir, "program.exe")
 	require.NoError(t, os.WriteFile(source, []byte(code), 0o600))
+	build = append(build, "-ldflags=-s", "-o", binary, source)
 
-	out, err := exec.Command("go", append(build, "-ldflags=-s", "-o", binary, source)...).CombinedOutput()
+	for i, other := range others {
+		path := filepath.Join(dir, fmt.Sprintf("other%d.go", i))
+		require.NoError(t, os.WriteFile(path, []byte(other), 0o600))
+		build = append(build, path)
+	}
+
+	out, err := exec.Command("go", build...).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -106,6 +130,20 @@ func TestFirstProgramsRunAsPrinted(t *testing.T) {
 	}
 }
 
+func TestReadmeTestsPassAsPrinted(t *testing.T) {
+	long.Only(t, "builds two test binaries")
+	t.Chdir(projectRoot)
+	tests := blocksOf(t, readmeTests)
+	require.Len(t, tests, 2)
+
+	printed, _ := runProgram(t, tests[0][1])
+	require.Equal(t, "PASS\n", printed)
+
+	loop, _ := firstProgram(t, "README.md")
+	printed, _ = runProgram(t, tests[1][1], loop)
+	require.Equal(t, "PASS\n", printed)
+}
+
 // An edit replaces the only occurrence of a text in a program. In the new text, … stands for the old one.
 type edit struct{ old, with string }
 
@@ -127,7 +165,7 @@ var hardships = []struct {
 	edits  []edit
 	prints string // a part of the output
 }{
-	{"README.md", []edit{
+	{readmeCluster, []edit{
 		importQuota,
 		{"cpus:4;mem:4096", "cpus:3;cpus(sales):1;mem:4096"},
 		{"small :=", `c.Advance(time.Second)

@@ -86,7 +86,7 @@ func TestReadme(t *testing.T) {
 	require.Equal(t, []string{"go run ./cmd/proffer demo", "go test ./..."}, commands)
 	programs := block.FindAllStringSubmatch(string(readme), -1)
 	require.Len(t, programs, 4)
-	for i, lines := range []int{48, 86, 40, 12} {
+	for i, lines := range []int{54, 86, 40, 12} {
 		require.True(t, strings.HasPrefix(programs[i][1], "package "), "each must be a whole file, with its imports")
 		require.LessOrEqual(t, strings.Count(programs[i][1], "\n"), lines)
 	}

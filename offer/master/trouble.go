@@ -28,6 +28,20 @@ func (a *agent) noteTrouble(t *task, s msg.TaskStatus) {
 	}
 }
 
+// hideTrouble removes the causes that the caller may not see from the agents of b. Only the books know whose task has failed, so a reader
+// of events could not do that.
+func (v *viewer) hideTrouble(b *moment) {
+	if v == nil {
+		return
+	}
+
+	for _, a := range b.agents {
+		if a.row != nil {
+			a.row.Trouble = v.trouble(a.row)
+		}
+	}
+}
+
 // trouble returns the AgentRow.Trouble that the caller may see. The cause may quote a command.
 func (v *viewer) trouble(row *AgentRow) string {
 	if row.Trouble == "" {
@@ -39,7 +53,7 @@ func (v *viewer) trouble(row *AgentRow) string {
 	} else if c, ok := v.books.completed.get(t.framework); ok {
 		v.users[t.framework] = c.report.Info.User
 	}
-	if !v.seesPart(t.framework, t.user, msg.GetTasks{}) || !v.sees(Request{Action: AccessSandbox, Framework: t.framework, User: t.user}) {
+	if !v.seesPart(t.framework, t.user, msg.GetTasks{}) || !v.seesSandbox(t.framework, t.user) {
 		return unknownTrouble
 	}
 	return row.Trouble

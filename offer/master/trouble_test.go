@@ -35,6 +35,10 @@ func TestCauseOfTroubleIsHiddenFromOthers(t *testing.T) {
 			}
 			require.Equal(t, c.want, read[master.AgentsResult](r, msg.GetAgents{}).Agents[0].Trouble, "%+v", c.denied)
 			require.Equal(t, c.want, read[master.StateResult](r, msg.GetState{}).Agents.Agents[0].Trouble, "%+v", c.denied)
+
+			opened := read[master.EventsResult](r, msg.SubscribeEvents{})
+			require.Equal(t, c.want, opened.State.Agents.Agents[0].Trouble, "%+v", c.denied)
+			require.NoError(t, r.operate(msg.UnsubscribeEvents{Stream: opened.Stream}))
 		}
 		g.deny = nil
 	}

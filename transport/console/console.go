@@ -24,9 +24,9 @@ var errClosed = errors.New("console: closed")
 
 // Options configures a [Console]. The zero value is valid.
 type Options struct {
-	// Authorize returns an error if a principal may not read the output of a task, or see its command. It is asked about
+	// Authorize returns an error if a principal may not read the output of a task, or see its command and status message. It is asked about
 	// master.AccessSandbox for the user that the task runs as, so master.Config.Authorize fits. It must be safe for concurrent use.
-	// If it and MayRead are nil, all viewers of a task may read both.
+	// If it and MayRead are nil, all viewers of a task may read these.
 	Authorize func(master.Request) error
 	// MayRead is like Authorize, for all tasks of a framework. If both are set, both must agree.
 	MayRead func(ctx context.Context, principal string, f offer.FrameworkID) error

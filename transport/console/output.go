@@ -82,25 +82,26 @@ func (c *Console) mayRead(ctx context.Context, r master.Request) error {
 	return nil
 }
 
-// addCommands adds the commands to the rows of the tasks whose output the principal may read. A command can have secrets, like output.
-// The other rows lose their messages, which may quote the command.
-func (c *Console) addCommands(ctx context.Context, principal string, rows []taskRow) {
-	allowed := map[master.Request]bool{}
+// addPrivateParts adds commands and status messages to the rows of the tasks whose output the principal may read.
+func (c *Console) addPrivateParts(ctx context.Context, principal string, rows []taskRow) {
+	type question struct {
+		request    master.Request
+		asksMaster bool
+	}
+
+	allowed := map[question]bool{}
 	for i, row := range rows {
-		if row.task.Command == "" {
-			continue
+		// An embedded master answers only about commands, and only while it remembers such a task. The error of a function needs no
+		// answer: a viewer has it either from a read, which the master has filtered, or from the events, which the viewer may follow.
+		q := question{request: sandboxOf(row.task, principal), asksMaster: c.embedded != nil && row.task.Command != ""}
+		if _, asked := allowed[q]; !asked {
+			masterAgrees := !q.asksMaster || c.embedded.showsCommand(ctx, principal, row.task)
+			allowed[q] = masterAgrees && c.mayRead(ctx, q.request) == nil
 		}
 
-		r := sandboxOf(row.task, principal)
-		if _, asked := allowed[r]; !asked {
-			masterAgrees := c.embedded == nil || c.embedded.showsCommand(ctx, principal, row.task)
-			allowed[r] = masterAgrees && c.mayRead(ctx, r) == nil
-		}
-
-		if allowed[r] {
+		if allowed[q] {
 			rows[i].Command = row.task.Command
-		} else {
-			rows[i].Message = ""
+			rows[i].Message = row.task.Forwarded.Message
 		}
 	}
 }

@@ -107,7 +107,7 @@ type taskRow struct {
 	Framework string             `json:"framework"`
 	By        string             `json:"by"` // the framework's name
 	User      string             `json:"user"`
-	Command   string             `json:"command,omitempty"` // only addCommands sets it
+	Command   string             `json:"command,omitempty"` // only addPrivateParts sets it, and Message
 	Role      string             `json:"role"`
 	Agent     string             `json:"agent"`
 	Host      string             `json:"host"`
@@ -155,12 +155,14 @@ func changed(t *master.TaskReport) offer.Time {
 	return max(t.Launched, t.Forwarded.Time, t.Unreachable)
 }
 
-func (b *books) taskRow(t *master.TaskReport) taskRow {
+// taskRow returns the row of a task for every viewer who may list it. See addPrivateParts.
+func (b *books) taskRow(whole *master.TaskReport) taskRow {
+	t := new(whole.Public())
 	r := taskRow{ID: string(t.ID), Name: t.Name, Framework: string(t.Framework), By: b.frameworks[t.Framework].Info.Name, Role: string(t.Role),
 		Agent: string(t.Agent), Host: b.hostOf(t.Agent), State: t.State.String(), Group: groupOf(t), Resources: scalarsOf(t.Resources),
-		Launched: millis(t.Launched), Changed: millis(changed(t)), User: t.User, Sets: setsOf(t.Resources), Function: b.functionOf(t), task: t}
+		Launched: millis(t.Launched), Changed: millis(changed(t)), User: t.User, Sets: setsOf(t.Resources), Function: b.functionOf(t), task: whole}
 	if t.Forwarded.Task != "" {
-		r.Reason, r.Message = string(t.Forwarded.Reason), t.Forwarded.Message
+		r.Reason = string(t.Forwarded.Reason)
 		r.Healthy = healthOf(t)
 	}
 	if t.Forwarded.Preempted() {

@@ -4,21 +4,19 @@ import (
 	"github.com/proffer-go/proffer/offer/master"
 )
 
-// eventReader is an operator who follows the master's events. These have the commands of tasks, and messages that may quote them. The
-// reader gets both only with the right to read the task's sandbox, as in other answers.
+// eventReader is an operator who follows the master's events. These have whole tasks. Without the right to read a task's sandbox, the
+// reader gets only its public part, as in other answers.
 type eventReader struct {
 	principal string
 	authorize func(master.Request) error // nil: everybody may read everything
 }
 
 func (r eventReader) task(t *master.TaskReport) *master.TaskReport {
-	if r.authorize == nil || t.Command == "" ||
-		r.authorize(master.Request{Action: master.AccessSandbox, Principal: r.principal, Framework: t.Framework, User: t.User}) == nil {
+	sandbox := master.Request{Action: master.AccessSandbox, Principal: r.principal, Framework: t.Framework, User: t.User}
+	if r.authorize == nil || r.authorize(sandbox) == nil {
 		return t
 	}
-	hidden := *t // the row is shared
-	hidden.Command, hidden.Forwarded.Message = "", ""
-	return &hidden
+	return new(t.Public())
 }
 
 func (r eventReader) state(send func(master.EventsResult) error) func(master.EventsResult) error {

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"log/slog"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -32,4 +33,23 @@ func TestAgentLogsWhyAnExecutorDidNotStart(t *testing.T) {
 		observe(host.Observation{What: host.AgentEvent{Event: agent.Event{Kind: agent.EventTaskUpdated, Reason: msg.ReasonContainerLaunchFailed, Text: "no space left"}}})
 	}
 	require.Equal(t, 1, strings.Count(text.String(), "no space left"))
+}
+
+// A program may be a shell line with a password, which its user has given by mistake.
+func TestAgentLogsOnlyTheFirstWordOfAProgram(t *testing.T) {
+	for cause, want := range map[string]string{
+		`program "/opt/tool": no such file`:                   `program "/opt/tool": no such file`,
+		`program "mysql -p\"hush\" db": use sh -c "LINE"`:     `program "mysql…": use sh -c "LINE"`,
+		`program "mysql\t-phush": not found`:                  `program "mysql…": not found`,
+		`program "A=hush": not found, in /: program "A=hush"`: `program "A…": not found, in /: program "A…"`,
+		`program "mysql -phush`:                               `program "mysql…`,
+		`its user "Ann Lee" is not known`:                     `its user "Ann Lee" is not known`,
+	} {
+		var text strings.Builder
+		observe := logAgent(slog.New(slog.NewTextHandler(&text, nil)), nil, nil)
+		event := agent.Event{Kind: agent.EventTaskUpdated, Reason: msg.ReasonContainerLaunchFailed, Text: cause}
+
+		observe(host.Observation{What: host.AgentEvent{Event: event}})
+		require.Contains(t, text.String(), "cause="+strconv.Quote(want))
+	}
 }

@@ -3,7 +3,6 @@ package builtin
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/proffer-go/proffer/offer/msg"
@@ -34,23 +33,29 @@ func CheckCommand(c msg.CommandInfo) error {
 	}
 
 	for _, v := range c.Env {
-		switch {
+		switch name, _, hasValue := strings.Cut(v.Name, "="); {
+		case hasValue: // first, because the other errors quote the whole name
+			return fmt.Errorf("%w: a variable of its environment cannot be named %q", ErrCommand, name+"=…")
 		case v.Secret != "":
 			return fmt.Errorf("%w: its variable %s is a secret, but this agent does not support secrets; set a plain value", ErrCommand, v.Name)
 		case strings.Contains(v.Name+v.Value, "\x00"): // the value may be a password
 			return fmt.Errorf("%w: its variable %q contains a zero byte, which cannot be passed to a process", ErrCommand, v.Name)
-		case v.Name == "" || strings.Contains(v.Name, "="):
+		case v.Name == "":
 			return fmt.Errorf("%w: a variable of its environment cannot be named %q", ErrCommand, v.Name)
 		}
 	}
 
-	texts := []string{c.Value}
-	if !c.Shell { // a shell line has no arguments
-		texts = slices.Concat(c.Arguments, texts)
+	// The texts may have passwords, so the errors only name them.
+	if strings.Contains(c.Value, "\x00") {
+		return fmt.Errorf("%w: its value contains a zero byte, which cannot be passed to a process", ErrCommand)
 	}
-	for _, text := range texts {
-		if strings.Contains(text, "\x00") {
-			return fmt.Errorf("%w: %q contains a zero byte, which cannot be passed to a process", ErrCommand, text)
+	if c.Shell { // a shell line has no arguments
+		return nil
+	}
+
+	for i, argument := range c.Arguments {
+		if strings.Contains(argument, "\x00") {
+			return fmt.Errorf("%w: its argument %d contains a zero byte, which cannot be passed to a process", ErrCommand, i)
 		}
 	}
 	return nil

@@ -19,10 +19,11 @@ func TestRefusalsNameTheirCause(t *testing.T) {
 		`task "a" has no command`:           builtin.CheckTask(msg.TaskInfo{ID: "a"}),
 		`executor "e" has no command`:       builtin.NoProgram("e", fs.ErrNotExist),
 		"its value is empty":                builtin.CheckCommand(msg.CommandInfo{Shell: true}),
-		`"a\x00" contains a zero byte`:      builtin.CheckCommand(msg.CommandInfo{Value: "echo", Arguments: []string{"a\x00"}}),
+		"argument 1 contains a zero byte":   builtin.CheckCommand(msg.CommandInfo{Value: "echo", Arguments: []string{"echo", "password\x00"}}),
+		"its value contains a zero byte":    builtin.CheckCommand(msg.CommandInfo{Value: "echo password\x00", Shell: true}),
 		"its variable A is a secret":        withVariable(msg.EnvVar{Name: "A", Secret: "password"}),
 		`variable "A" contains a zero byte`: withVariable(msg.EnvVar{Name: "A", Value: "password\x00"}),
-		`cannot be named "A=B"`:             withVariable(msg.EnvVar{Name: "A=B"}),
+		`cannot be named "A=…"`:             withVariable(msg.EnvVar{Name: "A=password\x00"}),
 	} {
 		require.ErrorIs(t, err, builtin.ErrCommand)
 		require.ErrorContains(t, err, cause)

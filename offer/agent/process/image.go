@@ -47,7 +47,7 @@ func (l *Launcher) imageOf(info msg.Opaque) (m image, err error) {
 		return m, fmt.Errorf("%w: its container: %w", ErrCommand, err)
 	}
 	refuse := func(field, why string) (image, error) {
-		return image{}, fmt.Errorf("%w: it asks for a container with %s %s, but %s", ErrCommand, field, fields[field], why)
+		return image{}, fmt.Errorf("%w: it asks for a container with %s, but %s", ErrCommand, describeField(field, fields[field]), why)
 	}
 	for _, field := range slices.Sorted(maps.Keys(fields)) {
 		switch {
@@ -68,6 +68,16 @@ func (l *Launcher) imageOf(info msg.Opaque) (m image, err error) {
 		return refuse("type", "it names no image; set docker.image")
 	}
 	return m, nil
+}
+
+// describeField names a field for a status and the log. It omits a value that may be secret: lists and objects have secret volumes,
+// logins and the options of drivers, and an image may be a URL with a login or a signature.
+func describeField(field, value string) string {
+	isCompound := strings.HasPrefix(value, "[") || strings.HasPrefix(value, "{")
+	if isCompound || slices.Contains(imageFields, field) {
+		return field
+	}
+	return field + " " + value
 }
 
 // flatten adds the fields of a JSON object that are not empty.

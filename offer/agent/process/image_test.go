@@ -53,7 +53,9 @@ func TestImagesOfContainerInfos(t *testing.T) {
 		{docker(`"oras://host/a"`), msg.CommandInfo{}, "run|oras://host/a|", ""},
 		{docker(`"a","network":"BRIDGE"`), line, "", `docker.network "BRIDGE"`},
 		{docker(`"a","privileged":true`), line, "", "docker.privileged true"},
-		{docker(`"a","parameters":[{"key":"k","value":"v"}]`), line, "", "docker.parameters"},
+		{docker(`"a","parameters":[{"key":"k","value":"password"}]`), line, "", "docker.parameters"},
+		{`{"mesos":{"image":{"docker":{"config":{"value":{"data":"password"}}}}}}`, line, "", "with mesos.image.docker.config, but"},
+		{docker(`"instance://password"`), line, "", "with docker.image, but"},
 		{docker(`"a","port_mappings":[{"host_port":1,"container_port":2}]`), line, "", "docker.port_mappings"},
 		{`{"type":"DOCKER","docker":{"image":"a"},"volumes":[{"container_path":"/a","mode":"RW"}]}`, line, "", "with volumes"},
 		{`{"type":"MESOS","mesos":{"image":{"type":"APPC"}}}`, line, "", "mesos.image.type"},
@@ -68,6 +70,7 @@ func TestImagesOfContainerInfos(t *testing.T) {
 		if x.told != "" {
 			last := c.until(id, msg.TaskFailed)
 			require.Contains(t, last.Message, x.told)
+			require.NotContains(t, last.Message, "password")
 			require.Equal(t, msg.ReasonContainerLaunchFailed, last.Reason)
 			continue
 		}

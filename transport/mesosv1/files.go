@@ -30,6 +30,8 @@ var (
 //
 // The executor of a command task has the task's id. "latest" is the latest run; a container id in its place names another run. Paths and
 // links cannot lead out of a run's sandbox, so volumes that are linked into it cannot be read.
+//
+// [AgentAPI] also accepts these paths after WORK_DIR, and after WORK_DIR/slaves/AGENT, where Mesos keeps its sandboxes.
 type Sandboxes struct{ WorkDir string }
 
 const (

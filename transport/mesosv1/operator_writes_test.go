@@ -101,6 +101,8 @@ func (o operator) writeAll(t *testing.T) {
 	}{
 		{"UPDATE_QUOTA", "", 200,
 			"GET_QUOTA", `"configs":[{"role":"dev","guarantees":{"cpus":{"value":10},"mem":{"value":4096}},"limits":{"cpus":{"value":20}}}]`},
+		{"UPDATE_QUOTA", `{"quota_configs":[{"role":"capped","limits":{"cpus":{"value":1}}}]}`, 200, // Peloton reads only infos
+			"GET_QUOTA", `"infos":[{"role":"capped"},{"role":"dev","guarantee":[{"name":"cpus","type":"SCALAR","scalar":{"value":10}`},
 		{"UPDATE_WEIGHTS", "", 200, "GET_WEIGHTS", `"weight_infos":[{"weight":2,"role":"dev"}]`},
 		{"RESERVE_RESOURCES", "", 202, "GET_AGENTS", `"scalar":{"value":4},"role":"dev","reservation":{"principal":"ops"},"reservations":[{"type":"DYNAMIC","role":"dev","principal":"ops"}]`},
 		{"UNRESERVE_RESOURCES", reserve4, 202, "GET_AGENTS", `"total_resources":[{"name":"cpus","type":"SCALAR","scalar":{"value":16},"role":"*"}`},

@@ -3,6 +3,7 @@ package drf_test
 import (
 	"fmt"
 	"log"
+	"maps"
 	"slices"
 
 	"github.com/proffer-go/proffer/drf"
@@ -13,16 +14,20 @@ import (
 // The example of the DRF paper: a cluster has 9 CPUs and 18 GB. The tasks of a need 1 CPU and 4 GB, and those of b 3 CPUs and 1 GB. Each
 // ends up with two thirds of the resource that it needs most.
 func Example() {
-	amounts := func(text string) resource.Quantities { return resource.MustParse(text).Quantities() }
-	free := amounts("cpus:9;mem:18")
-	task := map[role.Name]resource.Quantities{"a": amounts("cpus:1;mem:4"), "b": amounts("cpus:3;mem:1")}
+	free := resource.MustParseQuantities("cpus:9;mem:18")
+	task := map[role.Name]resource.Quantities{
+		"a": resource.MustParseQuantities("cpus:1;mem:4"),
+		"b": resource.MustParseQuantities("cpus:3;mem:1"),
+	}
 
 	shares := drf.NewShares(free)
-	for {
-		next := slices.MinFunc([]role.Name{"a", "b"}, shares.Compare)
+	for len(task) > 0 {
+		next := slices.MinFunc(slices.Collect(maps.Keys(task)), shares.Compare)
 		if !free.Contains(task[next]) {
-			break
+			delete(task, next) // another team's task may still fit
+			continue
 		}
+
 		if err := shares.Grant(next, task[next]); err != nil {
 			log.Fatal(err)
 		}
@@ -38,9 +43,9 @@ func Example() {
 
 // One of two GPUs would give ml a share of 0.5. If the total has no GPUs, only its CPUs count.
 func ExampleShares_SetTotal() {
-	total := resource.MustParse("cpus:100;gpus:2").Quantities()
+	total := resource.MustParseQuantities("cpus:100;gpus:2")
 	shares := drf.NewShares(total)
-	if err := shares.Grant("ml", resource.MustParse("cpus:10;gpus:1").Quantities()); err != nil {
+	if err := shares.Grant("ml", resource.MustParseQuantities("cpus:10;gpus:1")); err != nil {
 		log.Fatal(err)
 	}
 	fmt.Println(shares.Share("ml"))

@@ -37,7 +37,7 @@ func TestLoopIsFair(t *testing.T) {
 		}
 		return started
 	}
-	offertest.CheckDivision(t, divide, offertest.ResourceMonotonicity) // DRF lacks this property
+	offertest.CheckDivision(t, divide, offertest.Skip(offertest.ResourceMonotonicity)) // DRF lacks this property
 }
 
 type (

@@ -159,7 +159,7 @@ func Example_events() {
 
 	var s scheduler
 	machines := map[string]resource.Resources{"a": resource.MustParse("cpus:4;mem:64"), "b": resource.MustParse("cpus:4;mem:64")}
-	need := resource.MustParse("cpus:2;mem:8").Quantities()
+	need := resource.MustParseQuantities("cpus:2;mem:8")
 	s.restart(quotas, machines, nil)
 	stored, err := s.start("web", "a", need)
 	must(err)

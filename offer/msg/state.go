@@ -39,7 +39,8 @@ func (s TaskState) String() string {
 	return fmt.Sprintf("TaskState(%d)", uint8(s))
 }
 
-// Terminal reports whether s is final. An unreachable task may still return.
+// Terminal reports whether s is final: finished, failed, killed, lost, error, dropped, gone, or gone by operator. An unreachable task
+// may still return.
 func (s TaskState) Terminal() bool {
 	switch s {
 	case TaskFinished, TaskFailed, TaskKilled, TaskLost, TaskError, TaskDropped, TaskGone, TaskGoneByOperator:

@@ -1,7 +1,7 @@
 package offer
 
 import (
-	"slices"
+	"iter"
 
 	"github.com/proffer-go/proffer/offer/internal/amount"
 	"github.com/proffer-go/proffer/role"
@@ -75,17 +75,21 @@ func (a *allocEnv) isRoomyForAll(g *agent) bool {
 	return !b.Res.IsEmpty() && a.isEnough(g, b)
 }
 
-// dropOwners removes the clients that may use a free reservation on g from a set.
-func (a *allocState) dropOwners(g *agent, clients amount.Set) {
-	var last role.Name
-	for owner := range g.owners {
-		if owner == last {
-			continue
-		}
+// ownersOf yields the clients that may use a free reservation on g. A client may come more than once.
+func (a *allocState) ownersOf(g *agent) iter.Seq[*client] {
+	return func(yield func(*client) bool) {
+		var last role.Name
+		for owner := range g.owners {
+			if owner == last {
+				continue
+			}
 
-		last = owner
-		for c := range a.clientsBelow(a.roles.get(owner)) {
-			clients.Drop(c.index)
+			last = owner
+			for c := range a.clientsBelow(a.roles.get(owner)) {
+				if !yield(c) {
+					return
+				}
+			}
 		}
 	}
 }
@@ -125,31 +129,18 @@ func (cy *cycle) surveyReservations(place int) {
 
 		if r := k.reserved[owner]; len(r.places) == 0 || r.places[len(r.places)-1] != place {
 			r.places = append(r.places, place)
-			raise(&r.most, &g.free.All)
+			amount.Raise(&r.most, &g.free.All)
 		}
 	}
 }
 
-// nextReserved returns the place of the next agent with a free reservation that c may use, if it is before end, and otherwise end. With a
-// task, only the agents count on which it may fit.
-func (cy *cycle) nextReserved(c *client, task *waitingTask, end int) int {
-	k := &cy.skips
+// nextReserved returns the place of the next agent with a free reservation that c may use, or the end of the list. It leaves out the
+// reservations of a role if all of their agents have less than unit.
+func (cy *cycle) nextReserved(c *client, unit *amount.Vec) int {
+	end := len(cy.list)
 	for n := c.role; n != nil; n = n.parent {
-		r := k.reserved[n.name]
-		if r == nil || task != nil && !r.most.Contains(&task.unit) {
-			continue
-		}
-
-		next, _ := slices.BinarySearch(r.places, k.place+1)
-		for _, place := range r.places[next:] {
-			if place >= end {
-				break
-			}
-
-			cy.effort.Searched++
-			if g := cy.list[place]; task == nil || task.fitsOn(g, &g.free.All) {
-				end = place
-			}
+		if r := cy.skips.reserved[n.name]; r != nil && r.most.Contains(unit) {
+			end = min(end, cy.nextOf(r.places))
 		}
 	}
 	return end

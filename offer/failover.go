@@ -8,6 +8,9 @@ type Failover struct {
 	// LargeJobWaits reports that a gang, or a task that smaller ones could starve, is waiting for capacity ([Rules.KeepWhole]). Store it,
 	// and if it was false, call [Allocator.NoLargeJobWaited] on the next allocator. Running tasks are assumed to need one CPU each, unless
 	// [Allocator.DescribeTask] gave their sizes.
+	//
+	// For 10 to 30 seconds after Recover, while agents return, it repeats what the previous allocator reported. So it can be false for
+	// that long, although a large job has begun to wait.
 	LargeJobWaits bool
 }
 

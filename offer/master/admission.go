@@ -141,7 +141,7 @@ func (m *admissionManager) addAgent(l *link, a *agent) {
 	a.tasks, a.executors, a.ops = map[taskKey]*task{}, map[executorKey]*executor{}, map[msg.UUID]*operation{}
 	a.ping.Ring = func() { m.detector.pingAgent(a) }
 	a.reregister.Ring = func() { m.membership.markUnreachable(a, &a.reregister, "it did not come back in time") }
-	m.agents[a.info.ID], m.nodes[a.node] = a, a
+	m.listAgent(a)
 	a.link, l.agent = l, a
 	if a.drain != nil {
 		a.drainSince = m.now

@@ -1,6 +1,8 @@
 package master
 
 import (
+	"slices"
+
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 )
@@ -33,6 +35,24 @@ func (bk *bookkeeper) release(al offer.Allocation, r resource.Resources) {
 // ends the task or executor.
 func (bk *bookkeeper) charge(al offer.Allocation, r resources) bool {
 	return r.IsEmpty() || bk.alloc.Charge(bk.now, al, r) == nil
+}
+
+// listAgent makes an agent a registered one.
+func (bk *bookkeeper) listAgent(a *agent) {
+	bk.agents[a.info.ID] = a
+	bk.nodes[a.node] = a
+
+	at, _ := slices.BinarySearchFunc(bk.agentsByID, a, (*agent).compare)
+	bk.agentsByID = slices.Insert(bk.agentsByID, at, a)
+}
+
+func (bk *bookkeeper) unlistAgent(a *agent) {
+	delete(bk.agents, a.info.ID)
+	delete(bk.nodes, a.node)
+
+	if at, isListed := slices.BinarySearchFunc(bk.agentsByID, a, (*agent).compare); isListed {
+		bk.agentsByID = slices.Delete(bk.agentsByID, at, at+1)
+	}
 }
 
 // countAgent updates the counters after an agent was added or has changed.

@@ -138,8 +138,7 @@ func (m *membershipManager) dropAgent(a *agent, why string) {
 	m.alarms.Stop(&a.ping)
 	m.alarms.Stop(&a.reregister)
 	m.uncountAgent(a)
-	delete(m.agents, a.info.ID)
-	delete(m.nodes, a.node)
+	m.unlistAgent(a)
 	m.losses++
 	m.out.emit(AgentRemoved{Agent: a.info.ID, Why: why})
 	m.failAgent(a.info.ID)

@@ -30,8 +30,8 @@ func servicesInReach(services resource.Quantities, used resource.Resources, r ro
 }
 
 // servicesBlock reports whether a task fits beside the services of none of these agents.
-func servicesBlock(rooms []room, unit resource.Quantities) bool {
-	return !slices.ContainsFunc(rooms, func(r room) bool { return r.besideServices.Contains(unit) })
+func servicesBlock(rooms []*room, unit resource.Quantities) bool {
+	return !slices.ContainsFunc(rooms, func(r *room) bool { return r.besideServices.Contains(unit) })
 }
 
 // addBesideServices counts a worker on which so many members would fit if nothing ran. Its services leave left.

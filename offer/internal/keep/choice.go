@@ -15,6 +15,9 @@ type choice struct {
 	unlisted amount.Set // they come after the list
 	order    amount.Lineup
 	lists    int // calls of order.Next
+
+	members amount.Set // listed or not; not set by only
+	ratings *ratings   // nil until a shape needs them
 }
 
 // begin makes x a choice of these agents.
@@ -22,6 +25,7 @@ func (x *choice) begin(k *Keeper, agents amount.Set) {
 	x.k, x.lists = k, 0
 	x.list = x.list[:0]
 	x.unlisted = append(x.unlisted[:0], agents...)
+	x.members = append(x.members[:0], agents...)
 
 	var free []int64
 	if k.cfg.Pack {
@@ -29,6 +33,9 @@ func (x *choice) begin(k *Keeper, agents amount.Set) {
 	}
 	x.order.Reset(free, nil, 0)
 }
+
+// end must follow begin before the agents change.
+func (x *choice) end() { x.ratings = nil }
 
 // only makes x a choice of just one agent.
 func (x *choice) only(g *agent) *choice {
@@ -80,6 +87,7 @@ func (x *choice) all() []*agent {
 // dropClaimed removes the agents that have got a claim. Only listed agents can get one.
 func (x *choice) dropClaimed() {
 	x.list = slices.DeleteFunc(x.list, func(g *agent) bool { return g.claim != nil })
+	x.members.DropAll(x.k.claimed)
 }
 
 // appendInOrder appends these agents to a list, in the order in which shapes prefer them.

@@ -16,7 +16,7 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// This file describes the cluster. Features that scale alone may not scale together, so it has all of them at once.
+// This file describes the cluster with all features. Features that scale alone may not scale together, so it has all of them at once.
 
 // The timeouts are short, so that few cycles pass while a scene waits for one.
 const (
@@ -140,7 +140,7 @@ func (s *site) allQuota() (configs []quota.Config) {
 func (f *scheduler) describeFirstTasks(team int) {
 	const backlog = 60 // more than a limit allows
 
-	shape := &f.waiting
+	shape := &f.waiting[0]
 	shape.Count = backlog
 	if team%2 == 0 {
 		shape.TimeLimit = time.Hour

@@ -131,13 +131,13 @@ func (a *agent) apply(m msg.ApplyOperation) {
 	a.send(update)
 }
 
-// A scheduler has one role, and waits with tasks of one shape. It leaves reservations idle.
+// A scheduler has one role, and launches its waiting shapes in their order. It leaves reservations idle.
 type scheduler struct {
 	site *site
 	link msg.Link
 	info msg.FrameworkInfo
 
-	waiting       offer.Shape
+	waiting       []offer.Shape
 	services      map[offer.AgentID]resource.Quantities
 	inverseOffers []msg.OfferID
 
@@ -147,7 +147,7 @@ type scheduler struct {
 }
 
 func (s *site) addScheduler(name string, in role.Name) *scheduler {
-	f := &scheduler{site: s, waiting: offer.Shape{ID: 1, Unit: smallTask}, services: map[offer.AgentID]resource.Quantities{}}
+	f := &scheduler{site: s, waiting: []offer.Shape{{ID: 1, Unit: smallTask}}, services: map[offer.AgentID]resource.Quantities{}}
 	f.info = msg.FrameworkInfo{
 		Name: name, User: name, Principal: name, Roles: []role.Name{in}, FailoverTimeout: failoverTimeout, Checkpoint: true,
 		Capabilities: msg.Capabilities{MultiRole: true, PartitionAware: true, ReservationRefinement: true, SharedResources: true, GPUResources: true},
@@ -178,12 +178,24 @@ func (f *scheduler) sendHint() {
 		return
 	}
 
-	hint := &offer.Hint{Unit: f.waiting.Unit, Count: f.waiting.Count}
+	hint := &offer.Hint{Unit: f.waiting[0].Unit}
 	for _, id := range slices.Sorted(maps.Keys(f.services)) {
 		hint.Services = append(hint.Services, offer.Service{Agent: id, Holds: f.services[id]})
 	}
-	if hint.Count > 0 {
-		hint.Shapes = []offer.Shape{f.waiting}
+
+	for _, shape := range f.waiting {
+		switch {
+		case shape.Count == 0:
+		case len(hint.Shapes) == 0:
+			hint.Unit, hint.Count = shape.Unit, shape.Count
+			hint.Shapes = []offer.Shape{shape}
+		case len(hint.Shapes) < offer.MaxShapes:
+			hint.Shapes = append(hint.Shapes, shape)
+		case len(hint.More) < 3*offer.MaxShapes:
+			hint.More = append(hint.More, shape)
+		default:
+			hint.Unlisted += shape.Count
+		}
 	}
 	f.send(msg.SetHint{Role: f.info.Roles[0], Hint: hint})
 }
@@ -213,55 +225,78 @@ func (f *scheduler) receive(body msg.Message) {
 	}
 }
 
+// An answer has the tasks for one offer.
+type answer struct {
+	msg.Offer
+	left  resource.Resources
+	tasks []msg.TaskInfo
+}
+
 // launch starts as many whole jobs as fit, and declines the other offers.
 func (f *scheduler) launch(offers []msg.Offer) {
-	fitting := 0
+	var answers []*answer
 	for _, o := range offers {
-		fitting += f.tasksIn(o)
+		answers = append(answers, &answer{Offer: o, left: o.Resources.Unreserved()})
+	}
+	for i := range f.waiting {
+		f.place(&f.waiting[i], answers)
 	}
 
-	starting := min(fitting, f.waiting.Count)
-	starting -= starting % max(f.waiting.Members, 1)
-	countAfter := f.waiting.Count - starting
-
-	for _, o := range offers {
-		var tasks []msg.TaskInfo
-		for range min(f.tasksIn(o), f.waiting.Count-countAfter) {
-			tasks = append(tasks, f.nextTask(o))
+	hasLaunched := false
+	for _, a := range answers {
+		if len(a.tasks) == 0 {
+			f.send(msg.Decline{Offers: []msg.OfferID{a.ID}})
+			continue
 		}
 
-		if len(tasks) == 0 {
-			f.send(msg.Decline{Offers: []msg.OfferID{o.ID}})
-		} else {
-			f.send(msg.Accept{Offers: []msg.OfferID{o.ID}, Operations: []msg.Operation{msg.Launch(tasks...)}, Filters: msg.Filters{None: true}})
-		}
+		f.send(msg.Accept{Offers: []msg.OfferID{a.ID}, Operations: []msg.Operation{msg.Launch(a.tasks...)}, Filters: msg.Filters{None: true}})
+		hasLaunched = true
 	}
 
-	if starting > 0 {
+	if hasLaunched {
 		f.sendHint()
 	}
 }
 
-func (f *scheduler) tasksIn(o msg.Offer) int {
-	if o.TimeLimit > 0 && f.waiting.TimeLimit == 0 {
+// place adds the whole jobs of a shape that fit to the answers.
+func (f *scheduler) place(shape *offer.Shape, answers []*answer) {
+	fitting := 0
+	for _, a := range answers {
+		fitting += a.roomFor(shape)
+	}
+
+	starting := min(fitting, shape.Count)
+	starting -= starting % max(shape.Members, 1)
+	countAfter := shape.Count - starting
+
+	for _, a := range answers {
+		for range min(a.roomFor(shape), shape.Count-countAfter) {
+			t := f.nextTask(shape, a)
+			a.tasks = append(a.tasks, t)
+			a.left = a.left.SubSaturating(t.Resources)
+		}
+	}
+}
+
+func (a *answer) roomFor(shape *offer.Shape) int {
+	if a.TimeLimit > 0 && shape.TimeLimit == 0 {
 		return 0
 	}
 
-	most := resource.Scalar(f.waiting.Count)
-	for name, need := range f.waiting.Unit.All() {
-		most = min(most, o.Resources.Unreserved().Quantity(name)/need)
+	most := resource.Scalar(shape.Count)
+	for name, need := range shape.Unit.All() {
+		most = min(most, a.left.Quantity(name)/need)
 	}
 	return int(most)
 }
 
-func (f *scheduler) nextTask(o msg.Offer) msg.TaskInfo {
-	shape := &f.waiting
+func (f *scheduler) nextTask(shape *offer.Shape, a *answer) msg.TaskInfo {
 	shape.Count--
 
 	t := msg.TaskInfo{
 		ID:        msg.TaskID(fmt.Sprint("task-", f.site.nextSerial())),
-		Agent:     o.Agent,
-		Resources: o.Resources.Unreserved().ShrinkTo(shape.Unit, nil),
+		Agent:     a.Agent,
+		Resources: a.left.ShrinkTo(shape.Unit, nil),
 		Executor:  f.executor(),
 	}
 
@@ -274,7 +309,7 @@ func (f *scheduler) nextTask(o msg.Offer) msg.TaskInfo {
 		t.Labels = []resource.Label{gang.Label()}
 	}
 	if shape.Service {
-		f.services[o.Agent] = f.services[o.Agent].Add(shape.Unit)
+		f.services[a.Agent] = f.services[a.Agent].Add(shape.Unit)
 	}
 	return t
 }

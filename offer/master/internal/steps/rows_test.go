@@ -1,7 +1,7 @@
 // Package steps_test times each step of a master, because one slow input stops the whole cluster.
 //
 // BenchmarkSteps plays the scenes of scenes_test.go on the cluster of features_test.go. A new feature belongs into that cluster, and a new
-// input or timer into a scene.
+// input or timer into a scene. It also plays the cluster of gpus_test.go, which has no special feature, but many sizes of machines and jobs.
 package steps_test
 
 import (

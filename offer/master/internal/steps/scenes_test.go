@@ -60,23 +60,26 @@ func everyTenth[T any](list []T, offset int) (tenth []T) {
 }
 
 func (s *site) start() {
+	s.registerAgents()
+	s.call(msg.UpdateQuota{Configs: s.allQuota()})
+}
+
+func (s *site) registerAgents() {
 	s.elect()
 	for _, a := range s.agents {
 		a.register()
 	}
 	s.pass(0)
-
-	s.call(msg.UpdateQuota{Configs: s.allQuota()})
 }
 
 func (s *site) lend() {
 	borrower := s.addScheduler("borrower", "spare")
 	borrower.info.Labels = []resource.Label{{Key: msg.PreemptibleLabel}}
-	borrower.waiting.Count = len(s.agents)
+	borrower.waiting[0].Count = len(s.agents)
 	borrower.subscribe()
 	s.pass(oneCycle)
 
-	borrower.waiting.Count += len(s.agents) / 10 // its backlog
+	borrower.waiting[0].Count += len(s.agents) / 10 // its backlog
 	borrower.sendHint()
 }
 
@@ -104,7 +107,7 @@ func (s *site) fill() {
 // submitGangs makes each tenth team wait for large gangs, for which the full cluster has no room.
 func (s *site) submitGangs() {
 	for _, team := range everyTenth(s.teams, gangTeam) {
-		team.waiting = offer.Shape{ID: 2, Unit: gangMember, Members: 4, Count: 8}
+		team.waiting[0] = offer.Shape{ID: 2, Unit: gangMember, Members: 4, Count: 8}
 		team.sendHint()
 	}
 

@@ -17,8 +17,9 @@ import (
 
 // A site hosts one master in virtual time, and times its steps. The agents, the schedulers and the store answer at once.
 type site struct {
-	tb    testing.TB
-	clock func() time.Duration // for the length of steps
+	tb     testing.TB
+	clock  func() time.Duration // for the length of steps
+	config master.Config
 
 	master *master.Machine
 	store  *registry.Memory
@@ -45,8 +46,12 @@ const (
 	diskHangs
 )
 
+func newEmptySite(tb testing.TB, config master.Config, clock func() time.Duration) *site {
+	return &site{tb: tb, clock: clock, config: config, store: registry.NewMemory(), now: offer.Time(time.Hour)}
+}
+
 func newSite(tb testing.TB, agents int, clock func() time.Duration) *site {
-	s := &site{tb: tb, clock: clock, store: registry.NewMemory(), now: offer.Time(time.Hour)}
+	s := newEmptySite(tb, masterConfig(tb), clock)
 	for i := range agents {
 		s.agents = append(s.agents, newAgent(s, i, agents/2))
 	}
@@ -80,7 +85,7 @@ func (s *site) nextUUID() (id msg.UUID) {
 
 // elect replaces the master. The links of the former one are lost.
 func (s *site) elect() {
-	cfg := masterConfig(s.tb)
+	cfg := s.config
 	cfg.Entropy = s.nextUUID()
 
 	var err error

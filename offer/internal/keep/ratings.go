@@ -116,7 +116,8 @@ type ratings struct {
 	bySize   []rating
 }
 
-// A rating has the places on the ordinary agents for a stand-in: a shape without claims, tried agents and reservations.
+// A rating has the places on the ordinary agents for a stand-in: a shape without claims, tried agents and reservations. Each place is for
+// a first task, so only its size matters.
 type rating struct {
 	standIn *shape
 	places  []place
@@ -133,7 +134,7 @@ func (k *Keeper) sharedPlaces(s *shape, agents *choice) (_ []place, isShared boo
 
 	r := agents.ratings
 	for _, known := range r.bySize {
-		if known.standIn.unit.Equal(&s.unit) && known.standIn.perAgent() == s.perAgent() {
+		if known.standIn.unit.Equal(&s.unit) {
 			return known.places, true
 		}
 	}

@@ -31,8 +31,11 @@ func TestSharedPlacesAgreeWithThePlainWay(t *testing.T) {
 		for i := range 12 {
 			s.addBusyUser(offer.FrameworkID(fmt.Sprint("user", i)))
 		}
+		services := s.addServices()
 		s.declineAll()
-		s.endServices()
+		for _, ended := range services {
+			s.ok(s.Release(afterCycle, ended, serviceTask))
+		}
 
 		shared, err := s.keeper.ComparePlaces(s.random)
 		require.NoError(t, err, "seed %d", seed)
@@ -103,21 +106,22 @@ func (s *site) declineAll() {
 	}
 }
 
-// endServices lets room rest on some agents. Their owner has the lowest share, so all claims yield to it.
-func (s *site) endServices() {
-	service := parse("cpus:0.5")
-	s.ok(s.AddFramework(afterCycle, offer.FrameworkSpec{ID: "web", Roles: []role.Name{"web"}, Capabilities: offer.GPUResources | offer.RegionAware}))
+var serviceTask = parse("cpus:0.5")
 
-	hint := offer.Hint{Unit: service.Quantities(), Count: 1}
+// addServices adds a framework with the lowest share. So when its services end, the claims of all others must leave their room free.
+func (s *site) addServices() (running []offer.Allocation) {
+	s.ok(s.AddFramework(0, offer.FrameworkSpec{ID: "web", Roles: []role.Name{"web"}, Capabilities: offer.GPUResources | offer.RegionAware}))
+
+	hint := offer.Hint{Unit: parse("cpus:4;mem:1000").Quantities(), Count: 1}
 	for i := range 5 {
-		if report, _ := s.Agent(agentID(i)); report.Free.Contains(service) {
-			s.ok(s.Charge(afterCycle, offer.Allocation{Framework: "web", Role: "web", Agent: agentID(i)}, service))
-			hint.Services = append(hint.Services, offer.Service{Agent: agentID(i), Holds: hint.Unit})
+		at := offer.Allocation{Framework: "web", Role: "web", Agent: agentID(i)}
+		if report, _ := s.Agent(at.Agent); report.Free.Contains(serviceTask) {
+			s.ok(s.Charge(0, at, serviceTask))
+			hint.Services = append(hint.Services, offer.Service{Agent: at.Agent, Holds: serviceTask.Quantities()})
+			running = append(running, at)
 		}
 	}
-	s.ok(s.SetHint(afterCycle, "web", "web", &hint))
 
-	for _, running := range hint.Services {
-		s.ok(s.Release(afterCycle, offer.Allocation{Framework: "web", Role: "web", Agent: running.Agent}, service))
-	}
+	s.ok(s.SetHint(0, "web", "web", &hint))
+	return running
 }

@@ -138,7 +138,7 @@ func (m *admissionManager) addAgent(l *link, a *agent) {
 	} else {
 		m.reregistrations++
 	}
-	a.tasks, a.executors, a.ops = map[taskKey]*task{}, map[executorKey]*executor{}, map[msg.UUID]*operation{}
+	a.tasks, a.executors = map[taskKey]*task{}, map[executorKey]*executor{}
 	a.ping.Ring = func() { m.detector.pingAgent(a) }
 	a.reregister.Ring = func() { m.membership.markUnreachable(a, &a.reregister, "it did not come back in time") }
 	m.listAgent(a)

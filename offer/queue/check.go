@@ -50,6 +50,11 @@ func (q *Queue) checkAgents() error {
 		if c := g.claim; c != nil && (c.state == claimDropped || !slices.Contains(c.agents, g)) {
 			return fmt.Errorf("agent %q keeps room for job %q, which has none there", g.spec.ID, c.job.id)
 		}
+		for _, s := range q.freeSets {
+			if s.agents.Has(g.index) != s.isMetBy(g) {
+				return fmt.Errorf("agent %q is wrongly listed by its free %s", g.spec.ID, q.names.List[s.resource])
+			}
+		}
 		for _, e := range g.entries {
 			if e.bucket != nil && !e.IsSound() {
 				return fmt.Errorf("agent %q has a wrong entry in the index", g.spec.ID)

@@ -95,6 +95,9 @@ func (q *Queue) reindex() {
 			e.unfile()
 			q.file(e)
 		}
+		for _, s := range q.freeSets {
+			s.update(g.index, q.agents[g.index])
+		}
 		q.updateRow(g)
 		g.moved, q.moved[i] = false, nil
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
@@ -20,9 +21,23 @@ import (
 type backlog struct {
 	role            role.Name
 	cpus, gib, gpus int
+
+	members int           // 0: one
+	host    offer.AgentID // "": any
 }
 
-func (c backlog) needs(j *queue.Job) { j.Needs = scalars(c.cpus, 1024*c.gib, c.gpus) }
+func (c backlog) needs(j *queue.Job) {
+	j.Needs = scalars(c.cpus, 1024*c.gib, c.gpus)
+	j.Count = c.members
+	if c.host != "" {
+		j.Hosts = []offer.AgentID{c.host}
+	}
+}
+
+func (c backlog) on(host offer.AgentID) backlog {
+	c.host = host
+	return c
+}
 
 var (
 	trainers = backlog{role: "research/train", cpus: 2, gib: 4, gpus: 1}

@@ -1,6 +1,10 @@
 package queue
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/proffer-go/proffer/offer/internal/past"
+)
 
 // This file explains the wait of a job whose role is behind others because of what a sibling holds.
 
@@ -54,9 +58,9 @@ func (q *Queue) rivalAhead(t *team, j *job, r, lacked int) *team {
 	}
 	without := q.shareOf(held)
 
-	// Past use is a single number, so take it to be as much lower as the present share.
-	keyWithout := t.orderKey(without - min(full-without, t.past.counted))
-	key := max(t.share, t.orderKey(q.shareFor(t, j)))
+	// Without r, the past use of t would be lower too, whichever resource that is.
+	keyWithout := t.orderKey(without - past.Excused(t.past.counted, full, without))
+	key := max(t.share, q.discountedKey(t, q.shareFor(t, j), full))
 
 	// All that t holds counts when it wants to stop the jobs of a rival.
 	stops := q.cfg.Reclaim&ForShares != 0

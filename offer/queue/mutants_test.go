@@ -44,5 +44,6 @@ var finders = map[string]string{
 	"no-move-beside-stops.txt":    "TestPropertyNoPreferredAgentIsLeftFree",
 	"guarantee-never-met.txt":     "TestPropertySharesAgreeWithTheAllocator",
 	"no-idle-budget.txt":          "TestPropertyOversizedJobsIdleLittle",
+	"no-square.txt":               "TestTheCPUsOfASiblingCountByTheSquareOfTheNeed",
 	"asks-kept.txt":               "TestPropertyRandomHistories",
 }

@@ -1,5 +1,7 @@
 package queue
 
+import "github.com/proffer-go/proffer/offer/internal/past"
+
 // This file computes the share of a role whose sub-roles need different resources. By its dominant share, a role would starve all its
 // sub-roles as soon as one of them holds the gpus. So it competes with its share of what its next job needs:
 //
@@ -15,7 +17,7 @@ func (q *Queue) discount(t *team, full float64) {
 	// ForShares is the exception: each such start would raise the share of t, and get its running GPU jobs preempted.
 	if t.other != nil {
 		forOther := q.shareFor(t, t.other)
-		t.otherShare = t.orderKey(forOther)
+		t.otherShare = q.discountedKey(t, forOther, full)
 
 		if forOther < share && q.cfg.Reclaim&ForShares == 0 {
 			_, wanted := q.dominantOf(t.next.needs())
@@ -24,8 +26,20 @@ func (q *Queue) discount(t *team, full float64) {
 		}
 	}
 
-	t.share = t.orderKey(share)
+	t.share = q.discountedKey(t, share, full)
 	t.discounted = share != full
+}
+
+// discountedKey is orderKey for a discounted share. The gpus that t holds are also in its past use, so that is discounted too. Its cpus
+// and mem excuse no past use, as in the allocator: a role nearly always holds some, so they would hide the gpus that it has had.
+func (q *Queue) discountedKey(t *team, share, full float64) float64 {
+	if t.past.counted == 0 || share == full { // saves time
+		return t.orderKey(share)
+	}
+
+	q.scratch = append(q.scratch[:0], t.useForShare(cpus), t.useForShare(mem))
+	unexcused := max(share, q.shareOf(q.scratch))
+	return t.orderKey(share - past.Excused(t.past.counted, full, unexcused))
 }
 
 // shareFor returns the share, without a weight, with which t competes for j, a job below it. The dominant resource of j counts in full,

@@ -47,10 +47,11 @@ var (
 	ops      = backlog{role: "ops", cpus: 2, gib: 4}
 )
 
+const halfLife = 10 * time.Minute // about the run time of a job
+
 // newInstitute returns a cluster with 64 cpus, 256 GiB and 4 gpus.
 func newInstitute(t *testing.T, cfg queue.Config) *floor {
-	const plain = "cpus:16;mem:65536"
-	return newFloor(t, cfg, plain, plain, plain, plain+";gpus:4")
+	return newFloor(t, cfg, plainAgent, plainAgent, plainAgent, gpuAgent)
 }
 
 // hold starts n jobs that never end.
@@ -86,7 +87,7 @@ func (f *floor) compete(r *rand.Rand, backlogs ...backlog) map[role.Name]float64
 
 func fixedDice() *rand.Rand { return rand.New(rand.NewPCG(1, 2)) }
 
-// gpuTree is a random tree of roles. Its role a/train holds all gpus, and some roles wait for them.
+// gpuTree is a random tree of roles. Its role a/train holds gpus, and some roles wait for them.
 type gpuTree struct {
 	weights []role.Weight
 	busy    []backlog             // need no gpus
@@ -147,8 +148,18 @@ func (tree *gpuTree) addBelow(r *rand.Rand, parent role.Name, cpus float64) {
 	}
 }
 
+// leaveOneGPU lets a/vision alone have the last gpu: the other departments wait for it, but their limits allow none.
+func (tree *gpuTree) leaveOneGPU(f *floor) {
+	for _, department := range []string{"b", "c", "d"} {
+		f.limit(department, "gpus:0")
+	}
+
+	tree.waiters = slices.DeleteFunc(tree.waiters, func(name role.Name) bool { return name.IsWithin("a") })
+	tree.waiters = append(tree.waiters, "a/vision", "b/limited")
+}
+
 // The share guarantee: whoever holds the gpus or waits for them, each role with a backlog gets its weighted part of the cpus, less a
-// tenth and the largest job.
+// tenth and the largest job. With a half-life, it may lack a fifth. And no gpu idles for a role at its limit.
 func TestPropertyAHolderOfGPUsStarvesNobody(t *testing.T) {
 	const largestJob = 2
 
@@ -158,17 +169,32 @@ func TestPropertyAHolderOfGPUsStarvesNobody(t *testing.T) {
 		if reclaim == queue.ForShares {
 			tree.waiters = nil // no job overtakes them under this rule
 		}
-		f := newInstitute(t, queue.Config{Weights: tree.weights, Reclaim: reclaim})
+
+		cfg := queue.Config{Weights: tree.weights, Reclaim: reclaim}
+		part := 0.9
+		if r.IntN(2) == 0 {
+			cfg.HalfLife = halfLife
+			part = 0.8
+		}
+		f := newInstitute(t, cfg)
 
 		gpuJob := backlog{role: "a/train", cpus: trainingCPUs / 4, gib: 4, gpus: 1}
-		f.hold(4, gpuJob)
+		f.hold(3, gpuJob)
+		if reclaim == 0 && r.IntN(2) == 0 {
+			tree.leaveOneGPU(f)
+		} else {
+			f.hold(1, gpuJob)
+		}
+
 		for _, name := range tree.waiters {
 			f.add(1, name, 0, 0, gpuJob.needs)
 		}
 
 		cpus := f.compete(r, tree.busy...)
+		require.Equal(t, 4.0, f.Held("a").Get("gpus").Float(), "seed %d\n%+v", seed, *tree)
+
 		for _, c := range tree.busy {
-			least := max(0.9*tree.due[c.role]-largestJob, 0.1)
+			least := max(part*tree.due[c.role]-largestJob, 0.1)
 			require.Greater(t, cpus[c.role], least, "seed %d: role %s\nall hold %.1f\n%+v", seed, c.role, []any{cpus}, *tree)
 		}
 	}
@@ -179,6 +205,53 @@ func TestPropertyAHolderOfGPUsStarvesNobody(t *testing.T) {
 			play(seed, queue.ForShares)
 		}
 	})
+}
+
+// ops holds a quarter of the cluster, and always has. So research comes first if its share and its past use add up to less than a half.
+func TestOnlyGPUsExcusePastUse(t *testing.T) {
+	cache := backlog{role: "research/cache", cpus: 1, gib: 40}
+	web := backlog{role: "research/web", cpus: 4, gib: 4}
+
+	for _, test := range []struct {
+		name    string
+		holders []backlog // four jobs each
+		past    float64
+		first   role.Name
+	}{
+		{"gpus", []backlog{trainers}, 1, etl.role},                       // 1/8 + 1/8, by the cpus
+		{"memory", []backlog{cache}, 5. / 8, ops.role},                   // 5/32 + 5/8
+		{"memory beside gpus", []backlog{trainers, cache}, 1, ops.role},  // 3/16 + 11/16
+		{"cpus beside gpus", []backlog{trainers, web}, 3. / 8, ops.role}, // 3/8 + 3/8
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			f := newInstitute(t, queue.Config{HalfLife: halfLife})
+			for _, holder := range test.holders {
+				f.hold(4, holder)
+			}
+			f.hold(8, ops)
+			f.must(f.SetPastUse(f.now, queue.PastUse{Role: "research", Share: test.past}, queue.PastUse{Role: ops.role, Share: 1. / 4}))
+
+			f.add(1, etl.role, 0, 0, etl.needs)
+			f.add(1, ops.role, 0, 0, ops.needs)
+			require.Equal(t, test.first, f.Order()[0])
+		})
+	}
+}
+
+// research holds 3/4 of the cpus, and ops 1/4 of the gpus. With 8 cpus, a job for one gpu would need both resources alike.
+func TestTheCPUsOfASiblingCountByTheSquareOfTheNeed(t *testing.T) {
+	first := func(cpus int) role.Name {
+		f := newFloor(t, queue.Config{}, "cpus:64;mem:262144;gpus:8")
+		f.hold(24, etl)
+		f.hold(2, gpuRival)
+
+		f.add(1, vision.role, 0, 0, backlog{cpus: cpus, gpus: 1}.needs)
+		f.add(1, gpuRival.role, 0, 0, gpuRival.needs)
+		return f.Order()[0]
+	}
+
+	require.Equal(t, vision.role, first(4))   // (4/8)² × 3/4 = 0.19
+	require.Equal(t, gpuRival.role, first(5)) // (5/8)² × 3/4 = 0.29
 }
 
 // The neediest sub-role could start, but its parent has more than its share of the gpus, and a rival waits for them.
@@ -273,7 +346,6 @@ func TestARoleGainsNothingBySplitting(t *testing.T) {
 
 // These roles still starve. Explain says why, and its remedy works.
 func TestExplainNamesTheHolderOfAnotherResource(t *testing.T) {
-	const byTrainers = "the gpus:4 that role research/train holds"
 	cache := backlog{role: "research/cache", cpus: 1, gib: 40}
 	hungry := backlog{role: etl.role, cpus: 2, gib: 7}
 	ownTrainers := backlog{role: etl.role, cpus: 1, gib: 4, gpus: 1}
@@ -285,8 +357,8 @@ func TestExplainNamesTheHolderOfAnotherResource(t *testing.T) {
 		holder, victim backlog
 		want           string
 	}{
-		{"past use", queue.Config{HalfLife: 10 * time.Minute}, trainers, etl, byTrainers},
 		{"memory", queue.Config{}, cache, hungry, "the mem:163840 that role research/cache holds"},
+		{"memory in past use", queue.Config{HalfLife: halfLife}, cache, hungry, "the mem:163840 that role research/cache holds"},
 		{"its own role", queue.Config{}, ownTrainers, etl, "the gpus:4 that role research/etl holds"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -312,12 +384,16 @@ func TestExplainNamesTheHolderOfAnotherResource(t *testing.T) {
 }
 
 func TestExplainBlamesNoHolderThatDoesNotCount(t *testing.T) {
-	f := newInstitute(t, queue.Config{})
-	f.hold(4, trainers)
-	f.compete(fixedDice(), etl, product, ops)
+	for _, cfg := range []queue.Config{{}, {HalfLife: halfLife}} {
+		f := newInstitute(t, cfg)
+		f.hold(4, trainers)
 
-	for _, c := range []backlog{etl, product, ops} {
-		require.NotContains(t, f.Explain(f.add(1, c.role, 0, 0, c.needs)), "comes after")
+		cpus := f.compete(fixedDice(), etl, product, ops)
+		require.InDelta(t, 64./3-8, cpus[etl.role], 2)
+
+		for _, c := range []backlog{etl, product, ops} {
+			require.NotContains(t, f.Explain(f.add(1, c.role, 0, 0, c.needs)), "comes after")
+		}
 	}
 }
 

@@ -22,10 +22,10 @@ func (k *Keeper) WaitsForShare(client int32) (waits, isSpared bool) {
 	return byShares && !getsNextRoom, c.fair.sparedInFill
 }
 
-// isSparedInFill reports whether a role above n has left its special resources out of its share. They still count in its past.
+// isSparedInFill reports whether a role above n has left its special resources out of its share. They still count in its recent work.
 func isSparedInFill(n *fairshare.Node) bool {
 	for ; n != nil; n = n.Up {
-		if n.IsUsedUp() && n.Start == 0 && n.Lead == 0 {
+		if n.IsUsedUp() && n.Lead == 0 {
 			return true
 		}
 	}

@@ -76,3 +76,10 @@ func (m Mean) At(now int64, tick Tick) float64 {
 	more := m.sum - float64(m.mean*float64(now%int64(tick)))
 	return m.mean + float64(more/float64(tick)*(1-keptPerTick))
 }
+
+// Excused returns how much of a mean does not count, if a discount lowers the present share from full to discounted. A mean does not say
+// which resource caused it, so it falls by at most the discount. It never falls below the discounted share: otherwise a role could erase
+// its past use of CPUs by taking GPUs.
+func Excused(mean, full, discounted float64) float64 {
+	return max(min(mean, full)-max(discounted, 0), 0) // a custom share may be negative
+}

@@ -27,3 +27,19 @@ func TestPropertyMeanDecaysExponentially(t *testing.T) {
 		}
 	})
 }
+
+func TestExcused(t *testing.T) {
+	for _, test := range []struct {
+		name                         string
+		mean, full, discounted, want float64
+	}{
+		{"a lasting holder", 1, 1, .25, .75},
+		{"a recent holder keeps the discounted share", .5, 1, .25, .25},
+		{"a new holder", .125, 1, .25, 0},
+		{"at most the discount", 1, .5, .25, .25},
+		{"no discount", 1, .5, .5, 0},
+		{"no past", 0, 1, -1, 0},
+	} {
+		require.Equal(t, test.want, past.Excused(test.mean, test.full, test.discounted), test.name)
+	}
+}

@@ -54,6 +54,9 @@ func (t *Tree) ResetPools(on bool) {
 // HasPools reports whether BesidePools keeps the headroom. A Cycle then keeps none.
 func (t *Tree) HasPools() bool { return len(t.pools.roles) > 0 }
 
+// Groups returns a number above every result of GroupOf.
+func (t *Tree) Groups() int { return len(t.pools.groups) }
+
 // GroupOf returns a small number that is equal for agents in the same pools. BesidePools treats them alike. It needs HasPools.
 func (t *Tree) GroupOf(agent int32) int32 { return int32(t.pools.agents[agent].group) }
 
@@ -100,6 +103,47 @@ func (t *Tree) Unheld(i int) int64 {
 		return 0
 	}
 	return t.Required().Get(i) - t.pools.match(t.needsAfter(0, i, 0), t.pools.freeOf(i))
+}
+
+// HeldForOthers returns how much of this free room of name i, by group, the unmet guarantees outside of a top-level role can use.
+func (t *Tree) HeldForOthers(top int32, i int, free []int64) int64 {
+	if t.Required().Get(i) == 0 {
+		return 0
+	}
+
+	needs := t.needsAfter(0, i, 0)
+	for _, n := range t.pools.roles {
+		if t.isWithin(n, top) {
+			needs[n] = 0
+		}
+	}
+	return t.pools.match(needs, free)
+}
+
+// InPoolOfOthers reports whether a guaranteed role outside of a top-level role may use an agent. It needs HasPools.
+func (t *Tree) InPoolOfOthers(top, agent int32) bool {
+	for n := range t.pools.groups[t.GroupOf(agent)].roles.All() {
+		if !t.isWithin(n, top) {
+			return true
+		}
+	}
+	return false
+}
+
+func (t *Tree) isWithin(n, above int32) bool { return t.roles[n].name.IsWithin(t.roles[above].name) }
+
+// Unused returns a copy in which no role has a task or an offer, and no agent is awaited. Its free room does not change.
+func (t *Tree) Unused() *Tree {
+	c := t.Clone(t.sizes)
+	c.Hold = HoldNothing
+
+	for n := range c.roles {
+		c.roles[n].open = amount.Slim{}
+	}
+	for _, n := range c.pools.roles {
+		c.renew(n)
+	}
+	return &c
 }
 
 // BesidePools returns how much of want role n may have, if it also takes the earlier parts.

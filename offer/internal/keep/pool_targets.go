@@ -1,0 +1,136 @@
+package keep
+
+import (
+	"iter"
+	"sort"
+
+	"github.com/proffer-go/proffer/offer/internal/amount"
+	"github.com/proffer-go/proffer/offer/internal/entitle"
+)
+
+// This file compares the agents of each shape with the pools of guarantees, when the targets are computed. The copy of the cluster has
+// guarantees only as a sum, for which another partition may suffice. So it would give a target to a job that can never start, and the
+// job's partition would drain in vain.
+
+// drainedQuota returns the quota of the cluster with only its long-running tasks, or nil without pools. It needs pinLongRunning.
+func (m *model) drainedQuota() *entitle.Tree {
+	k := m.k
+	if !k.quota.HasPools() {
+		return nil
+	}
+
+	quota := k.quota.Unused()
+	for g := range all(k.agents) {
+		quota.SetFreeInPools(g.index, g.drainedUnreserved())
+	}
+	for c := range all(k.clients) {
+		if held := &m.clients[c.index].longRunning; !held.IsZero() {
+			quota.Consume(c.Roles[0], held, 1)
+		}
+	}
+	return quota
+}
+
+// drainedUnreserved returns the unreserved room of g beside its long-running tasks. They are taken to use reservations first.
+func (g *agent) drainedUnreserved() *amount.Vec {
+	room := g.Total.All
+	for _, u := range g.uses {
+		if u.longRunning != nil {
+			room = amount.Less(&room, u.longRunning)
+		}
+	}
+	return new(amount.Lowest(&room, &g.Total.Unres))
+}
+
+// isShutOut reports whether a job of s fits on the drained agents, but not beside the guarantees in their pools.
+func (m *model) isShutOut(s *shape) bool {
+	if m.quota == nil || s.unit.IsZero() || m.fitsBesidePools(s) {
+		return false
+	}
+
+	// The copy refuses the other jobs itself, and names a more exact cause.
+	_, exceedsSurplus := m.guaranteeAgainst(s)
+	return !exceedsSurplus && sumsToJobOn(m.k.candidatesFor(s), s, m.drained.tasksOn)
+}
+
+// fitsBesidePools places the members of a job of s on the drained agents, as far as the guarantees allow.
+func (m *model) fitsBesidePools(s *shape) bool {
+	missing := s.Members
+	var taken []entitle.Part // one for each group
+	var closed amount.Set    // groups
+	looks := 0
+
+	for g := range m.k.candidatesFor(s) {
+		group := m.quota.GroupOf(g.index)
+		if closed.Has(group) && isPlain(g.Total) {
+			continue
+		}
+
+		looks++
+		wanted := min(m.drained.tasksOn(s, g), missing)
+		if wanted == 0 {
+			continue
+		}
+
+		most := m.quota.BesidePools(s.client.Roles[0], m.unreservedPart(s, g, wanted), taken)
+		exceeds := func(n int) bool { return !most.Contains(m.unreservedPart(s, g, n+1).Amount) }
+		placed := sort.Search(wanted, exceeds)
+		missing -= placed
+		if missing == 0 {
+			break
+		}
+
+		taken = m.addToGroup(taken, m.unreservedPart(s, g, placed))
+		if placed < wanted {
+			closed.Add(group)
+		}
+	}
+
+	m.steps += looks * lookCost / stepCost
+	return missing == 0
+}
+
+// unreservedPart returns what so many tasks of s need of the drained agent g, beyond the reservations that they may use.
+func (m *model) unreservedPart(s *shape, g *agent, tasks int) entitle.Part {
+	reserved := amount.Less(m.k.usableScalars(s.client, g.Total), &g.Total.Unres)
+	need := amount.Less(new(amount.Scaled(&s.unit, tasks)), &reserved)
+	return entitle.Part{Agent: g.index, Amount: new(amount.Lowest(&need, g.drainedUnreserved()))}
+}
+
+// addToGroup adds more to the part of its group. Else the cost of a gang would be quadratic in its agents.
+func (m *model) addToGroup(parts []entitle.Part, more entitle.Part) []entitle.Part {
+	for _, part := range parts {
+		if m.quota.GroupOf(part.Agent) == m.quota.GroupOf(more.Agent) {
+			part.Amount.Add(more.Amount)
+			return parts
+		}
+	}
+	return append(parts, more)
+}
+
+// avoidsGuarantees reports whether no guarantee of another team can use the agents of s. Room beside the guarantees is kept for one job
+// at a time, and a job of s would only take it from one that needs it.
+func (m *model) avoidsGuarantees(s *shape) bool {
+	if m.quota == nil {
+		return false
+	}
+
+	looks := 0
+	for g := range m.k.candidatesFor(s) {
+		if m.quota.InPoolOfOthers(s.client.topRole(), g.index) && m.k.matches(s, g) {
+			return false
+		}
+		looks++
+	}
+
+	m.steps += looks / stepCost
+	return true
+}
+
+// candidatesFor yields all agents that may suit s. It is only for computing targets.
+func (k *Keeper) candidatesFor(s *shape) iter.Seq[*agent] {
+	if s.matching == nil {
+		return all(k.agents)
+	}
+	return k.agentsIn(s.matching)
+}

@@ -40,3 +40,25 @@ type settings struct {
 	quota   quota.Tree
 	hosts   map[string]bool // hosts that may be offered; nil: all
 }
+
+// cluster has sums over all agents. Most sums over roles and clients are not stored but computed on request.
+type cluster struct {
+	totals        amount.Vec
+	revocable     amount.Vec // of totals
+	freeRevocable amount.Vec // of revocable
+	heldRevocable amount.Vec // offered and allocated; it may exceed revocable
+	taken         amount.Vec // offered and allocated reservations
+	hashes        []uint64   // by agent, close in memory for searches
+	scarce        amount.Set // agents with scarce resources
+	offerable     amount.Set // agents that can be offered
+	open          amount.Set // agents with free resources
+	roomy         amount.Set // those whose free part passes the minimum; only with a keeper
+	roomyOrCPUs   amount.Set // the same, and those with free cpus
+}
+
+func (s *cluster) setHash(g *agent) {
+	for int(g.index) >= len(s.hashes) {
+		s.hashes = append(s.hashes, 0)
+	}
+	s.hashes[g.index] = g.hash
+}

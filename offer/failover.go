@@ -1,5 +1,13 @@
 package offer
 
+import (
+	"fmt"
+	"time"
+
+	"github.com/proffer-go/proffer/offer/internal/entitle"
+	"github.com/proffer-go/proffer/role/quota"
+)
+
 // Failover describes how [Allocator.Recover] still delays offers, and what to store for the next failover. [Allocator.Failover] returns it.
 type Failover struct {
 	WithholdsRoom bool // free resources are not offered yet, except perhaps for guarantees
@@ -30,4 +38,131 @@ func (a *Allocator) Failover() Failover {
 func (a *Allocator) NoLargeJobWaited(now Time) {
 	a.advance(now)
 	a.keeper.NoLargeJobWaited()
+}
+
+// hold is the wait for the agents of a predecessor (docs/allocator.md §2). Missing agents may run tasks of roles with quota, so the
+// recorded use may be too low.
+type hold struct {
+	on        bool
+	awaited   int  // agents of the predecessor, without the ones that will not come back
+	newcomers int  // agents that have joined, and were not awaited
+	until     Time // latest end
+	limits    Time // until then, resources that a limit counts are not offered; 0: they are (OfferWhileHeld)
+}
+
+// limitHold is the longest time that roles with a limit wait if other roles get offers. Agents that can come back do so sooner.
+const limitHold = 30 * time.Second
+
+// setHold replaces the hold.
+func (a *Allocator) setHold(h hold) {
+	a.sched.hold = h
+	switch {
+	case !h.on || !a.rules.OfferWhileHeld:
+		a.quota.Hold = entitle.HoldNothing
+	case h.limits > 0:
+		a.quota.Hold = entitle.HoldLimits
+	default:
+		a.quota.Hold = entitle.HoldGuarantees
+	}
+}
+
+// Recover prepares a new allocator to take over after a restart or failover; call it before you add agents. expected is the number of
+// agents that the previous allocator had. cs is its quota, which Recover sets like [Allocator.SetQuota] with force, and with the same
+// errors.
+//
+// Missing agents may run tasks that count towards quota. So if there is any quota, the allocator waits until [Rules.HoldFraction] of the
+// agents are back (by default 80 %), or [Rules.HoldTime] has passed (10 minutes). With [Rules.OfferWhileHeld], the default, it meanwhile
+// makes the offers that endanger no guarantee, and roles with a limit wait for all agents, for at most 30 seconds. Without that rule it
+// makes no offers. See also [Allocator.GiveUp] and [AgentSpec.New].
+//
+// With [Rules.KeepWhole], free resources are also withheld for 10 to 30 seconds, so that frameworks can reconnect and regain their kept
+// room. [Allocator.NoLargeJobWaited] skips that wait.
+func (a *Allocator) Recover(now Time, expected int, cs []quota.Config) error {
+	if err := a.SetQuota(now, cs, true); err != nil {
+		return fmt.Errorf("recover: %w", err)
+	}
+	a.keeper.Recover(expected)
+	h := hold{on: true, awaited: expected, until: a.now.Add(a.rules.HoldTime)}
+	if a.rules.OfferWhileHeld {
+		h.limits = a.now.Add(min(a.rules.HoldTime, limitHold))
+	}
+	if a.quota.Count == 0 || a.agentsToEnd(&h) == 0 || a.rules.HoldTime == 0 || a.rules.HoldFraction == 0 {
+		return nil
+	}
+	a.sched.paused = a.sched.paused || !a.rules.OfferWhileHeld
+	a.setHold(h)
+	return nil
+}
+
+// GiveUp tells the allocator that the given number of agents will not return after [Allocator.Recover], so that it stops waiting for them.
+// The wait ends if enough of the others are back. Without such a wait, GiveUp does nothing.
+func (a *Allocator) GiveUp(now Time, agents int) {
+	a.advance(now)
+	if a.sched.hold.on {
+		a.sched.hold.awaited -= max(agents, 0)
+		a.endHoldIfBack()
+	}
+}
+
+// agentsToEnd returns how many agents must be known for h to end. A limit needs all of them: a role would get again whatever it runs on
+// a missing agent, and keep it until its tasks end.
+func (a *Allocator) agentsToEnd(h *hold) int {
+	if h.limits > 0 && h.awaited > 0 && a.hasLimits() && !a.uncorrected() {
+		return h.awaited + h.newcomers
+	}
+	return int(a.rules.HoldFraction * float64(max(h.awaited, 0)))
+}
+
+func (a *allocState) hasLimits() bool {
+	for q := range a.set.quota.All() {
+		if !q.Limits.IsEmpty() {
+			return true
+		}
+	}
+	return false
+}
+
+// endHoldIfBack ends the hold when enough agents are back.
+func (a *Allocator) endHoldIfBack() {
+	if h := &a.sched.hold; h.on && a.agents.len() >= a.agentsToEnd(h) {
+		a.endHold()
+	}
+}
+
+func (a *Allocator) endHold() {
+	paused := a.sched.paused && a.rules.OfferWhileHeld // by Pause
+	a.Resume(a.now)
+	a.sched.paused = paused
+	a.changed(everyAgent)
+}
+
+// nextOfHold returns when the hold changes next because of time.
+func (a *Allocator) nextOfHold() (Time, bool) {
+	h := &a.sched.hold
+	if h.limits > 0 {
+		return h.limits, true
+	}
+	return h.until, h.on
+}
+
+// advanceHold changes the hold at the time that nextOfHold returned.
+func (a *Allocator) advanceHold() {
+	h := a.sched.hold
+	if h.limits > 0 && h.limits < h.until && a.now < h.until {
+		h.limits = 0
+		a.setHold(h)
+		a.changed(everyAgent)
+		a.endHoldIfBack()
+		return
+	}
+	a.endHold()
+}
+
+// holdReport returns the hold for Metrics.
+func (a *Allocator) holdReport() Hold {
+	h := &a.sched.hold
+	if !h.on {
+		return Hold{}
+	}
+	return Hold{Until: h.until, Missing: max(a.agentsToEnd(h)-a.agents.len(), 0)}
 }

@@ -38,11 +38,6 @@ func (cy *cycle) offerLeftovers() {
 	}
 }
 
-// wantsLeftovers reports whether c has asked for them, and may have a use for them.
-func (c *client) wantsLeftovers() bool {
-	return c.isCut() && c.hint.Leftovers && (c.hint.Unlisted > 0 || c.waits() > 0)
-}
-
 // leftoverTakers returns the clients that want leftovers.
 func (cy *cycle) leftoverTakers() (takers amount.Set) {
 	a := cy.a
@@ -58,14 +53,6 @@ func (cy *cycle) leftoverTakers() (takers amount.Set) {
 	return takers
 }
 
-// countWishes is called after the hint of c has changed.
-func (a *Allocator) countWishes(c *client) {
-	a.wishing.Drop(c.index)
-	if c.hint != nil && (c.hint.Leftovers || c.hasPreferences()) {
-		a.wishing.Add(c.index)
-	}
-}
-
 // offerLeftover offers the rest of g to c if all gates pass, and reports whether it did. It is an offer of its own, because one for a gang
 // or for backfill has other terms.
 func (cy *cycle) offerLeftover(c *client, g *agent) bool {
@@ -78,12 +65,4 @@ func (cy *cycle) offerLeftover(c *client, g *agent) bool {
 
 	cy.give(c, g, &v, p)
 	return true
-}
-
-// collectsOwnRoom reports whether g is kept for c, which holds an earlier offer of it. The task may fit into both parts together, but the
-// keeper counts only the free one.
-func (cy *cycle) collectsOwnRoom(c *client, g *agent) bool {
-	owner, isIdle := cy.a.keeper.IdleFor(g.index)
-	isHeld := func(o *offer) bool { return o.client == c && o.cycle != cy.number }
-	return isIdle && owner == c.index && slices.ContainsFunc(g.offers, isHeld)
 }

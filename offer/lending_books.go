@@ -14,30 +14,6 @@ import (
 // A method finds a framework or an offer with framework and findOffer, which also return the books that have it. It continues on those.
 // TestEveryMethodServesBorrowers fails for a method that does not.
 
-// framework returns a known framework and the books that have it. If there is none, it returns a and nil.
-func (a *Allocator) framework(id FrameworkID) (books *Allocator, f *framework) {
-	for books = a; books != nil; books = books.lender.borrowers {
-		if f = books.frameworks.get(id); f != nil && f.known {
-			return books, f
-		}
-	}
-	return a, nil
-}
-
-// findOffer is like framework, for an outstanding offer.
-func (a *Allocator) findOffer(id OfferID) (books *Allocator, o *offer) {
-	for books = a; books != nil; books = books.lender.borrowers {
-		if o = books.offers.get(id); o != nil {
-			return books, o
-		}
-	}
-	return a, nil
-}
-
-func (a *Allocator) servesBorrowers() bool { return a.lentBy != nil }
-
-func (s *FrameworkSpec) borrows() bool { return s.Capabilities&Preemptible != 0 }
-
 // useChanged tells the lender that u has grown or shrunk, in either books.
 func (a *Allocator) useChanged(u *use, grown bool) {
 	if a.servesBorrowers() {

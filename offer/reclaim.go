@@ -122,6 +122,35 @@ func (p *reclaiming) take(top *node, i int, q int64) int64 {
 	return max(q, 0)
 }
 
+// takeInPools is like take for the whole cluster. It takes only what gives an unmet guarantee room in its pool.
+func (p *reclaiming) takeInPools(i int) (short int64) {
+	quota, freed := &p.a.quota, map[*agent]int64{}
+	free := func(g *agent, more int64) {
+		freed[g] += more
+		v := g.free.Unres.Clone()
+		v.Set(i, v.Get(i)+freed[g])
+		quota.SetFreeInPools(g.index, &v)
+	}
+	for n := range p.a.roles.all() {
+		quota.Alive(n.index, p.a.since()) // expired guarantees count, too
+	}
+	for _, u := range p.uses {
+		taken := p.taken[u]
+		free(u.agent, taken.Get(i))
+	}
+	for _, u := range p.uses {
+		before, spare := quota.Unheld(i), p.spare(u, nil, i)
+		if before == 0 {
+			break
+		}
+		free(u.agent, spare)
+		got := p.whole(i, before-quota.Unheld(i), spare)
+		free(u.agent, got-spare)
+		p.give(u, i, got)
+	}
+	return quota.Unheld(i)
+}
+
 // spare returns how much of name i a use can give back without harming a guarantee between its role and top.
 func (p *reclaiming) spare(u *use, top *node, i int) int64 {
 	taken := p.taken[u]

@@ -3,50 +3,12 @@ package offer
 import (
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/proffer-go/proffer/offer/internal/amount"
 )
 
 // This file protects other clients from trial offers. These may hold a whole idle cluster. So they go back when a rival has work, but only
 // if their client keeps them. A slow scheduler may be about to launch on them, and would lose these tasks. rounds.go has the overview.
-
-const (
-	slowAnswer  = 15 * time.Second // if a client can answer much faster, it has kept an older offer
-	activeTime  = 2 * time.Minute  // after a launch, a client may soon have more work
-	heldPerFree = 3                // see leaveRoom
-)
-
-// pace says how long a client takes to answer.
-type pace struct {
-	known             bool // it has answered an offer, or has let one expire
-	shortest, longest time.Duration
-	latest            time.Duration // it has held its last offer for so long, with or without an answer
-}
-
-func (p *pace) answered(after time.Duration) {
-	if !p.known || after < p.shortest {
-		p.shortest = after
-	}
-	p.longest = max(p.longest, after)
-	p.latest = after
-	p.known = true
-}
-
-func (p *pace) lapsed(after time.Duration) {
-	p.latest = after
-	p.known = true
-}
-
-// usual returns the time within which an answer is likely.
-func (p *pace) usual() time.Duration {
-	if !p.known {
-		return longestRound
-	}
-	return max(leastKept, 2*p.shortest, min(2*p.longest, slowAnswer))
-}
-
-func (r *rounds) isKept(o *offer) bool { return r.a.now.Sub(o.made) >= r.of(o.client).pace.usual() }
 
 // endCycle takes trial offers back for the clients that have just shown work, or after a full cycle for all that have some.
 func (r *rounds) endCycle(full bool) {
@@ -155,51 +117,4 @@ func (r *rounds) tasksInstead(rival *client, o *offer) int {
 		return 0
 	}
 	return tasks
-}
-
-// leaveRoom cuts v if it reaches into the last quarter of the idle room, c is slow, and will probably not use g. Such offers
-// cannot go back at once, so the next task of an active rival would wait. It leaves half of v, and room for that rival's last launch.
-func (r *rounds) leaveRoom(c *client, g *agent, v *verdict) {
-	a := r.a
-	x := r.of(c)
-	last := r.launches.ofOther(c.index)
-	isPicky := x.doubt == wrongHint && c.uses[g.index] == nil && (len(c.uses) > 0 || x.avoided.Len() > 0)
-	if x.helped && !isPicky || x.pace.latest < leastKept || a.now >= last.activeUntil {
-		return
-	}
-
-	offered := a.order.Offered(c.index).View()
-	more := v.Unres.Get(cpus)
-	if offered.Get(cpus)+more <= heldPerFree*(a.quota.Free.Get(cpus)-more) {
-		return
-	}
-
-	most := amount.Less(&v.Unres, &last.used.Unres)
-	for i := range most.Len() {
-		most.Set(i, min(most.Get(i), v.Unres.Get(i)/2))
-	}
-	r.cutTo(v, &most)
-}
-
-// lastLaunches has the last launch of the two clients that have launched last, the latest first.
-type lastLaunches [2]lastLaunch
-
-type lastLaunch struct {
-	client      int32
-	used        *amount.Bundle
-	activeUntil Time
-}
-
-func (l *lastLaunches) add(client int32, used *amount.Bundle, now Time) {
-	if l[0].client != client {
-		l[1] = l[0]
-	}
-	l[0] = lastLaunch{client, used, now.Add(activeTime)}
-}
-
-func (l *lastLaunches) ofOther(client int32) lastLaunch {
-	if l[0].client == client {
-		return l[1]
-	}
-	return l[0]
 }

@@ -1,6 +1,10 @@
 package offer
 
-import "iter"
+import (
+	"cmp"
+	"iter"
+	"slices"
+)
 
 // table has records by number, and finds them by id. It uses the number of a dropped record again.
 type table[K comparable, T any] struct {
@@ -62,5 +66,81 @@ func (t *table[K, T]) all() iter.Seq[*T] {
 				return
 			}
 		}
+	}
+}
+
+// offerTable lists offers by id. Ids only grow, so they are also in the order of their deadlines: all offers have the same lifetime.
+type offerTable struct {
+	lastID   OfferID
+	count    int
+	list     []entry   // ended ones too, for a while
+	oldest   int       // index in list of the first outstanding offer
+	spare    []*offer  // records of ended offers, to use again
+	rescinds []Rescind // not yet polled
+}
+
+// mostSpare bounds offerTable.spare.
+const mostSpare = 1 << 12
+
+// entry is an offer in the list. After the offer ended, its record is blank or belongs to another offer.
+type entry struct {
+	id OfferID
+	*offer
+}
+
+func hasEnded(e entry) bool { return e.offer.id != e.id }
+
+// get returns the offer with this id, and nil if there is none.
+func (t *offerTable) get(id OfferID) *offer {
+	if t.count == 0 || id < t.list[0].id {
+		return nil
+	}
+	at := int(id - t.list[0].id)
+	if at >= len(t.list) || t.list[at].id != id { // there are gaps before it
+		at, _ = slices.BinarySearchFunc(t.list, id, func(e entry, id OfferID) int { return cmp.Compare(e.id, id) })
+	}
+	if at == len(t.list) || t.list[at].offer.id != id {
+		return nil
+	}
+	return t.list[at].offer
+}
+
+// first returns the oldest outstanding offer, and nil if there is none.
+func (t *offerTable) first() *offer {
+	if t.count == 0 {
+		return nil
+	}
+	return t.list[t.oldest].offer
+}
+
+// all lists the offers, the oldest first.
+func (t *offerTable) all() []entry { return slices.DeleteFunc(slices.Clone(t.list), hasEnded) }
+
+// put adds an offer, whose id is the largest.
+func (t *offerTable) put(o offer) *offer {
+	if len(t.spare) == 0 {
+		for block := make([]offer, 32); len(block) > 0; block = block[1:] {
+			t.spare = append(t.spare, &block[0])
+		}
+	}
+	last := len(t.spare) - 1
+	made := t.spare[last]
+	*made, t.spare = o, t.spare[:last]
+	t.list = append(t.list, entry{o.id, made})
+	t.count++
+	return made
+}
+
+// remove removes an outstanding offer.
+func (t *offerTable) remove(o *offer) {
+	*o = (offer{})
+	if len(t.spare) < mostSpare {
+		t.spare = append(t.spare, o)
+	}
+	if t.count--; len(t.list) > t.count+t.count/4+16 {
+		t.list, t.oldest = slices.DeleteFunc(t.list, hasEnded), 0
+	}
+	for t.oldest < len(t.list) && hasEnded(t.list[t.oldest]) {
+		t.oldest++
 	}
 }

@@ -10,7 +10,9 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// allocState is the middle layer of an Allocator. It has the records and their sums, and its methods answer questions about them. They cannot
+// This file has the part of an allocator that holds its records.
+
+// allocState is the part of an Allocator around allocEnv. It has the records and their sums, and its methods answer questions about them. They cannot
 // request a cycle, or reach the borrowers. They stand in the files of their features.
 type allocState struct {
 	allocEnv

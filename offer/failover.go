@@ -8,6 +8,8 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
+// This file holds back offers after a master's failover, until enough agents have returned.
+
 // Failover describes how [Allocator.Recover] still delays offers, and what to store for the next failover. [Allocator.Failover] returns it.
 type Failover struct {
 	WithholdsRoom bool // free resources are not offered yet, except perhaps for guarantees

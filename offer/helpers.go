@@ -5,6 +5,8 @@ import (
 	"slices"
 )
 
+// This file has small functions that know no record.
+
 func sorted[S cmp.Ordered](list []S) []S {
 	if len(list) == 0 {
 		return nil

@@ -10,9 +10,6 @@ import (
 )
 
 // This file connects the allocator to its lender.
-//
-// A method finds a framework or an offer with framework and findOffer, which also return the books that have it. It continues on those.
-// TestEveryMethodServesBorrowers fails for a method that does not.
 
 // useChanged tells the lender that u has grown or shrunk, in either books.
 func (a *Allocator) useChanged(u *use, grown bool) {

@@ -14,7 +14,7 @@ import (
 // mutantSuite are the test files that mutants are held against, with a list of the others that these need: the worked
 // examples, the tests of single rules, and the transcripts. The rest of the suite is left out for the sake of time.
 var mutantSuite = []string{
-	"stand_test.go", "worked_test.go", "worked_filters_test.go", "when_test.go", "gates_test.go", "quota_test.go",
+	"stand_test.go", "worked_test.go", "worked_filters_test.go", "schedule_test.go", "gates_test.go", "quota_test.go",
 	"granularity_test.go", "refusals_test.go", "updates_test.go", "ties_test.go", "keep_test.go", "backfill_test.go",
 	"script_test.go", "script_inverse_test.go",
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 )
 
+// This file has the tables that hold records and offers.
+
 // table has records by number, and finds them by id. It uses the number of a dropped record again.
 type table[K comparable, T any] struct {
 	list  []*T // by number; nil where free

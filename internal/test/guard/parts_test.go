@@ -50,6 +50,7 @@ func (p *part) fields() []*types.Var { return slices.Collect(p.Underlying().(*ty
 type cut struct {
 	*loader
 	pkg   *types.Package
+	files map[string]*ast.File // by name
 	funcs map[*types.Func]*ast.FuncDecl
 
 	parts           map[string]*part // by the name of their type
@@ -57,8 +58,9 @@ type cut struct {
 	listedCallbacks []string // as TYPE.FIELD
 }
 
-func loadCut(t *testing.T, dir string) *cut {
-	c := &cut{loader: newLoader(), funcs: map[*types.Func]*ast.FuncDecl{}, parts: map[string]*part{}, owners: map[*types.Var]*part{}}
+// loadFuncs returns a cut without parts.
+func loadFuncs(t *testing.T, dir string) *cut {
+	c := &cut{loader: newLoader(), files: map[string]*ast.File{}, funcs: map[*types.Func]*ast.FuncDecl{}}
 	c.info.Uses = map[*ast.Ident]types.Object{}
 	c.info.Defs = map[*ast.Ident]types.Object{}
 
@@ -66,23 +68,28 @@ func loadCut(t *testing.T, dir string) *cut {
 	require.NoError(t, err)
 	c.pkg = pkg
 
-	byName := map[string]*ast.File{}
 	for _, file := range files {
-		byName[filepath.Base(c.fset.Position(file.Pos()).Filename)] = file
+		c.files[filepath.Base(c.fset.Position(file.Pos()).Filename)] = file
 		for _, decl := range file.Decls {
 			if f, ok := decl.(*ast.FuncDecl); ok {
 				c.funcs[c.info.Defs[f.Name].(*types.Func)] = f
 			}
 		}
 	}
+	return c
+}
+
+func loadCut(t *testing.T, dir string) *cut {
+	c := loadFuncs(t, dir)
+	c.parts, c.owners = map[string]*part{}, map[*types.Var]*part{}
 
 	for row, line := range diagramOf(t, filepath.Base(dir)) {
 		names, upwards, _ := strings.Cut(line, "--")
 		callback, _, _ := strings.Cut(upwards, "-->")
 
 		for _, name := range strings.Fields(names) {
-			require.Contains(t, byName, name+".go", "each part has a file of its name")
-			p := c.addPart(t, byName[name+".go"], row)
+			require.Contains(t, c.files, name+".go", "each part has a file of its name")
+			p := c.addPart(t, c.files[name+".go"], row)
 
 			for _, field := range p.fields() {
 				if field.Name() == strings.TrimSpace(callback) {

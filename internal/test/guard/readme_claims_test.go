@@ -18,6 +18,7 @@ const number = `\b(\d+(?:[.,]\d+)*)`
 var repeatedFigures = map[string]string{
 	`# s without fair shares`:                   `all calls under one tenant | # s |`,
 	`# s with them`:                             `each tenant has a role | # s |`,
+	`takes # s on # agents, and # s on #`:       `The longest takes # s on # agents, and # s on #`,
 	`on # agents with # teams`:                  `| # | # | fill |`,
 	`| filling the empty cluster | # | # | # |`: `| 1,000 | 20 | fill | # | # | # |`,
 	`| ten-minute tasks | # | # | # |`:          `| 1,000 | 20 | long | # | # | # |`,

@@ -9,7 +9,7 @@ import (
 )
 
 // defaultName returns the name of a run without --name. Every user sees it, so it has only one word of a program, which may be a
-// mistyped shell line with a password. A script has been read, so its name is that of a file.
+// mistyped shell line with a password. A script has been read, so its name is a real file name.
 func defaultName(program string, isScript bool) string {
 	if isScript {
 		return path.Base(program)

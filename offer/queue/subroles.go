@@ -32,8 +32,9 @@ func (q *Queue) discount(t *team, full float64) {
 
 // discountedKey is orderKey for a discounted share. The gpus that t holds are also in its past use, so that is discounted too. Its cpus
 // and mem excuse no past use, as in the allocator: a role nearly always holds some, so they would hide the gpus that it has had.
+// Nor is any excused under Config.Share: with a price as the share, the past is money that the role has spent.
 func (q *Queue) discountedKey(t *team, share, full float64) float64 {
-	if t.past.counted == 0 || share == full { // saves time
+	if q.cfg.Share != nil || t.past.counted == 0 || share == full { // the last two save time
 		return t.orderKey(share)
 	}
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
 )
@@ -236,6 +237,22 @@ func TestOnlyGPUsExcusePastUse(t *testing.T) {
 			require.Equal(t, test.first, f.Order()[0])
 		})
 	}
+}
+
+// research has always paid 8 + 40 for its cpus and gpus, and ops 16. That counts, also while research waits only for cpus.
+func TestNoPastUseIsExcusedUnderAPrice(t *testing.T) {
+	price := func(held, _ resource.Quantities) float64 {
+		return held.Get("cpus").Float() + 10*held.Get("gpus").Float()
+	}
+
+	f := newInstitute(t, queue.Config{HalfLife: halfLife, Share: price})
+	f.hold(4, trainers)
+	f.hold(8, ops)
+	f.must(f.SetPastUse(f.now, queue.PastUse{Role: "research", Share: 48}, queue.PastUse{Role: ops.role, Share: 16}))
+
+	f.add(1, etl.role, 0, 0, etl.needs)
+	f.add(1, ops.role, 0, 0, ops.needs)
+	require.Equal(t, ops.role, f.Order()[0]) // 16 + 16 is less than 8 + 48
 }
 
 // research holds 3/4 of the cpus, and ops 1/4 of the gpus. With 8 cpus, a job for one gpu would need both resources alike.

@@ -54,9 +54,14 @@ func (q *Queue) hasRival(t *team) bool {
 	if q.root.waitersFor.At(o.resource) == t.waitersFor.At(o.resource) {
 		return false
 	}
-	if !q.idlesFor(o) {
-		return true
-	}
+
+	// The last test is the most costly, and most clusters never reach it.
+	return !q.idlesFor(o) || q.hasRivalForIdle(t) || q.isBlockedByLasting(o)
+}
+
+// hasRivalForIdle reports whether a job outside t may take some of what idles for the overtaken job of t.
+func (q *Queue) hasRivalForIdle(t *team) bool {
+	o := t.overtaken
 
 	isRival := func(l *lane) bool { return q.mayTakeIdle(l, o) }
 	if l := q.search.lastRival; l != nil && l.class != nil && !l.leaf.within(t) && isRival(l) { // saves time
@@ -96,6 +101,33 @@ func (q *Queue) idleMembers(g *agent, o overtaken) int {
 
 	reserved, open := g.usable(&g.room, j.leaf, o.resource)
 	return vector.Often(reserved+open, j.needs()[o.resource], g.unitsOf(&g.empty, j, j.count()))
+}
+
+// isBlockedByLasting reports whether lasting jobs leave an overtaken job no room where its dominant resource idles. If it went first, room
+// would then be kept for it on other agents, at the cost of a rival.
+func (q *Queue) isBlockedByLasting(o overtaken) bool {
+	j := o.job
+
+	members := 0
+	return !q.anyAdmitted(q.agentsWithFree(j, o.resource), j.class.match, func(g *agent) bool {
+		if fit := g.unitsOf(q.roomBesideLasting(g), j, j.count()); fit > 0 {
+			members += min(fit, q.idleMembers(g, o))
+		}
+		return members >= j.count()
+	})
+}
+
+// roomBesideLasting returns what is free on g once all jobs have ended that are expected to end. It is valid until the next call.
+func (q *Queue) roomBesideLasting(g *agent) *room {
+	left := &q.search.besideLasting
+	left.copy(&g.empty)
+
+	for _, p := range g.places {
+		if p.run.state == running && q.lastsFrom(p.run) <= q.now {
+			left.give(p.parts, -1)
+		}
+	}
+	return left
 }
 
 // mayTakeIdle reports whether a job of l may have some of what idles for an overtaken job. It does not ask whether one fits now, because a

@@ -125,6 +125,31 @@ func TestARivalAtItsLimitKeepsItsGPUs(t *testing.T) {
 	require.Greater(t, cpus[gpuRival.role]/2, 3.8)
 }
 
+// The gpu of n5 idles, but a service leaves vision no room there. So vision could only take one of the rival's.
+func TestARivalKeepsItsGPUsIfAServiceBlocksTheIdleOne(t *testing.T) {
+	wide := backlog{role: gpuRival.role, cpus: 4, gib: 8, gpus: 4}
+
+	for _, test := range []struct {
+		name           string
+		service, rival backlog
+		limit          string
+	}{
+		{"no cpus, and the rival has a limit", backlog{role: "web", cpus: 2, gib: 1}, wide, "gpus:4"},
+		{"no memory, and the rival needs n2", backlog{role: "web", gib: 4}, wide.on("n2"), ""},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			f := newContest(t)
+			f.limit("ops", test.limit)
+			f.addSpare()
+			f.hold(1, test.service.on("n5"))
+			f.pass(2 * time.Hour) // from now on, the service seems to run for ever
+
+			cpus := f.compete(fixedDice(), vision, etl, product, test.rival)
+			require.Greater(t, cpus[wide.role], 3.6)
+		})
+	}
+}
+
 // Whatever limits the rivals have, each gets the gpus that its limit allows, and vision gets one of the others.
 func TestPropertyLimitedRivalsLeaveTheOtherGPUs(t *testing.T) {
 	eachSeed(t, 150, 6, func(seed uint64) {

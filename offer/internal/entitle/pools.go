@@ -120,6 +120,49 @@ func (t *Tree) HeldForOthers(top int32, i int, free []int64) int64 {
 	return t.pools.match(needs, free)
 }
 
+// SurplusOfGroups returns the free room of each group, less what each unmet guarantee cannot find in the rest of its pool. It is nil for
+// a group that each of them can do without.
+func (t *Tree) SurplusOfGroups() []*amount.Vec {
+	groups := t.pools.groups
+	surplus := make([]*amount.Vec, len(groups))
+
+	for i := range amount.Width(t.Required()) {
+		for g, needed := range t.neededOfGroups(i) {
+			if needed == 0 {
+				continue
+			}
+
+			if surplus[g] == nil {
+				surplus[g] = new(groups[g].free.Clone())
+			}
+			surplus[g].Set(i, max(groups[g].free.Get(i)-needed, 0))
+		}
+	}
+	return surplus
+}
+
+// neededOfGroups returns a lower bound for how much of name i the unmet guarantees need of each group. The exact amount would take one
+// matching for each group.
+func (t *Tree) neededOfGroups(i int) []int64 {
+	groups := t.pools.groups
+	inPool := make([]int64, len(t.roles))
+	for g := range groups {
+		for n := range groups[g].roles.All() {
+			inPool[n] += groups[g].free.Get(i)
+		}
+	}
+
+	needs := t.needsAfter(0, i, 0)
+	needed := make([]int64, len(groups))
+	for g := range groups {
+		for n := range groups[g].roles.All() {
+			elsewhere := inPool[n] - groups[g].free.Get(i)
+			needed[g] += max(needs[n]-elsewhere, 0)
+		}
+	}
+	return needed
+}
+
 // InPoolOfOthers reports whether a guaranteed role outside of a top-level role may use an agent. It needs HasPools.
 func (t *Tree) InPoolOfOthers(top, agent int32) bool {
 	for n := range t.pools.groups[t.GroupOf(agent)].roles.All() {

@@ -127,21 +127,6 @@ func (k *Keeper) dependsOnPools(q quotaClaim) bool {
 	return q.role == BeyondGuarantees && k.quota.HasPools()
 }
 
-// exceedsPool reports whether the target of s may be room that the job of q needs to start at all. The copy of the cluster can hold a
-// guarantee in any partition, so the targets in the right one do not fit together. If s took its whole target, the rest would idle in vain.
-func (k *Keeper) exceedsPool(s *shape, q quotaClaim) bool {
-	if !k.dependsOnPools(q) || !q.starving || s.need() == starving || k.outsideOf(q.shape).agents.IsEmpty() {
-		return false
-	}
-
-	for i := range q.shape.unit.Len() {
-		if q.shape.needs(i) > 0 && k.competesWithGuarantees(q.shape, i) {
-			return true
-		}
-	}
-	return false
-}
-
 // leftOutside returns how much of name i may be offered on g, which does not suit s, without pushing a guarantee into the room of its job.
 func (k *Keeper) leftOutside(s *shape, g *agent, i int) int64 {
 	team := s.client.topRole()

@@ -8,9 +8,8 @@ import (
 	"github.com/proffer-go/proffer/offer/internal/entitle"
 )
 
-// This file compares the agents of each shape with the pools of guarantees, when the targets are computed. The copy of the cluster has
-// guarantees only as a sum, for which another partition may suffice. So it would give a target to a job that can never start, and the
-// job's partition would drain in vain.
+// This file brings the pools of guarantees into the targets. As a sum, the copy of the cluster could hold a guarantee in any partition.
+// The targets in the right one would then not fit together, and room would be kept for them in vain.
 
 // drainedQuota returns the quota of the cluster with only its long-running tasks, or nil without pools. It needs pinLongRunning.
 func (m *model) drainedQuota() *entitle.Tree {
@@ -42,7 +41,21 @@ func (g *agent) drainedUnreserved() *amount.Vec {
 	return new(amount.Lowest(&room, &g.Total.Unres))
 }
 
-// isShutOut reports whether a job of s fits on the drained agents, but not beside the guarantees in their pools.
+// limitPools lets the copy give away only the part of each group of agents that no guarantee depends on.
+func (m *model) limitPools() {
+	if m.quota == nil {
+		return
+	}
+
+	surplus := m.quota.SurplusOfGroups()
+	for i := range m.Agents {
+		g := &m.Agents[i]
+		g.Surplus = surplus[m.quota.GroupOf(g.Index)]
+	}
+}
+
+// isShutOut reports whether a job of s fits on the drained agents, but not beside the guarantees in their pools. limitPools misses that
+// if a guarantee can choose among several groups, and the job needs them all.
 func (m *model) isShutOut(s *shape) bool {
 	if m.quota == nil || s.unit.IsZero() || m.fitsBesidePools(s) {
 		return false

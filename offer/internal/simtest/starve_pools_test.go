@@ -1,6 +1,7 @@
 package simtest_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -22,6 +23,7 @@ type partitions struct {
 	main, ml   []int // the cpus of each agent
 	guarantee  int   // of prod
 	prodAlsoOn int   // prod may also use so many agents of ml
+	webOnlyOn  int   // web may use only so many agents of the main partition; 0: all
 }
 
 func (p partitions) start(t *testing.T, seed uint64) *lab {
@@ -32,6 +34,8 @@ func (p partitions) start(t *testing.T, seed uint64) *lab {
 			return place >= len(p.main)
 		case "prod":
 			return place < len(p.main)+p.prodAlsoOn
+		case "web":
+			return place < cmp.Or(p.webOnlyOn, len(p.main))
 		default:
 			return place < len(p.main)
 		}
@@ -80,6 +84,48 @@ func TestLargeTasksGetRoomBesideAnIdlePartition(t *testing.T) {
 		require.Greater(t, means[0], 7., "seed %d", seed)
 		require.Greater(t, means[1], .9, "seed %d", seed)
 		l.requireGuaranteeIsFree(4, "seed %d", seed)
+	}
+}
+
+// If the guarantee were held in the idle partition, both teams would be due 8 of 15 cpus. The small tasks would get theirs, and 3 cpus
+// would idle for ever, for a second large task.
+func TestNoRoomIsKeptInVainBesideAnIdlePartition(t *testing.T) {
+	l := partitions{main: []int{4, 4, 4, 4}, ml: []int{4}, guarantee: 1}.start(t, 1)
+	small := l.backlogOf("small", 1, 1)
+	l.run(time.Minute)
+	large := l.backlogOf("large", 1, 4)
+	l.run(3 * time.Minute)
+
+	means := l.meanOf(5*time.Minute, small, large)
+	require.Greater(t, means[0]+4*means[1], 14.)
+}
+
+// The guarantee leaves 4 cpus, so the tasks of 2 and of 3 cpus exclude each other.
+func TestTeamsTakeTurnsInWhatTheGuaranteeLeavesOfTheirPartition(t *testing.T) {
+	l := partitions{main: []int{4, 4}, ml: []int{16}, guarantee: 4}.start(t, 1)
+	small := l.backlogOf("small", 1, 2)
+	l.run(time.Minute)
+	large := l.backlogOf("large", 1, 3)
+	l.run(3 * time.Minute)
+
+	means := l.meanOf(10*time.Minute, small, large)
+	require.Greater(t, means[0], .3)
+	require.Greater(t, means[1], .3)
+}
+
+// The gang needs all agents. If the small tasks were due more than the 2 cpus beside it, they would keep an agent, and nothing would run.
+func TestAGangAndSmallTasksDoNotWaitForEachOtherInAPartition(t *testing.T) {
+	for seed := range uint64(long.Or(t, 5, 1)) {
+		l := partitions{main: []int{8, 8, 8, 8}, ml: []int{16}, guarantee: 6}.start(t, seed)
+		small := l.backlogOf("small", 1, 1)
+		l.backlogOf("ml", 1, 4)
+		l.run(time.Minute)
+		gang := l.backlogOf("large", 4, 6)
+		l.run(3 * time.Minute)
+
+		means := l.meanOf(10*time.Minute, small, gang)
+		require.Greater(t, means[1], .5, "seed %d", seed)
+		require.Greater(t, means[0]+6*means[1], 18., "seed %d", seed)
 	}
 }
 
@@ -144,6 +190,17 @@ func TestAJobThatCanNeverStartIdlesNoPartition(t *testing.T) {
 			require.Equal(t, "the guarantees of other roles leave too little for it", l.keptRoomOf("large").WhyNot)
 		})
 	}
+}
+
+// prod could hold its guarantee on either half of the main partition, which the pool of web divides. But the gang needs both halves.
+func TestAJobThatCanNeverStartIdlesNoDividedPartition(t *testing.T) {
+	l := partitions{main: []int{8, 8}, ml: []int{8}, guarantee: 4, webOnlyOn: 1}.start(t, 1)
+	l.guarantee("web", 1)
+	small := l.backlogOf("small", 1, 1)
+	l.run(time.Minute)
+	l.backlogOf("large", 2, 7)
+
+	require.InDelta(t, 16-4-1, l.meanOf(6*time.Minute, small)[0], .2)
 }
 
 func (l *lab) keptRoomOf(team role.Name) offer.KeptRoom {

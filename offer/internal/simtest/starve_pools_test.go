@@ -316,23 +316,40 @@ func TestRoomOfAnotherPartitionFollowsEachChange(t *testing.T) {
 	}
 }
 
-// The guarantee is held in the main partition, so it is no reason to keep short tasks out of the kept room of ml.
+// The guarantee is held in the main partition, so it is no reason to keep short tasks out of the kept room of ml, even if prod may use that.
 func TestBackfillGoesOnInAPartitionWithoutGuarantees(t *testing.T) {
-	l := partitions{main: []int{16}, ml: []int{8}, guarantee: 4}.start(t, 1)
-	join := func(user string, cpus int, limit time.Duration) *kind {
-		k := l.jobs(1, cpus, limit/2)
-		k.limit = limit
-		l.join(user, "ml", k)
-		l.run(time.Second)
-		return k
+	for shared := range 2 {
+		l := partitions{main: []int{16}, ml: []int{8}, guarantee: 4, prodAlsoOn: shared}.start(t, 1)
+		join := func(user string, cpus int, limit time.Duration) *kind {
+			k := l.jobs(1, cpus, limit/2)
+			k.limit = limit
+			l.join(user, "ml", k)
+			l.run(time.Second)
+			return k
+		}
+
+		join("ann", 4, 4*time.Hour)
+		join("bob", 8, time.Hour)
+		l.run(30 * time.Minute)
+		require.NotEmpty(t, l.keptRoomOf("ml").Agents)
+
+		require.Equal(t, 1, join("eve", 1, time.Minute).running, "%d shared agents", shared)
 	}
+}
 
-	join("ann", 4, 4*time.Hour)
-	join("bob", 8, time.Hour)
-	l.run(30 * time.Minute)
-	require.NotEmpty(t, l.keptRoomOf("ml").Agents)
+// The large job can never use the agents of ml, so none of its room is kept there.
+func TestAnotherPartitionFillsWhileRoomIsKeptBesideTheGuarantee(t *testing.T) {
+	l := partitions{main: []int{8}, ml: []int{2, 2, 2}, guarantee: 2}.start(t, 1)
+	l.join("", "small", l.jobs(endless, 1, day))
+	l.run(time.Second)
+	l.join("", "large", l.jobs(1, 4, day))
+	l.run(time.Minute)
+	require.False(t, l.keptRoomOf("large").Unit.IsEmpty())
 
-	require.Equal(t, 1, join("eve", 1, time.Minute).running)
+	own := l.jobs(6, 1, day)
+	l.join("", "ml", own)
+	l.run(time.Second)
+	require.Equal(t, 6, own.running)
 }
 
 // A poolStory has a large job beside a permanent backlog of small tasks.

@@ -48,10 +48,46 @@ func (m *model) limitPools() {
 	}
 
 	surplus := m.quota.SurplusOfGroups()
+	for group := range m.uncontestedGroups(surplus).All() {
+		surplus[group] = nil
+	}
+
 	for i := range m.Agents {
 		g := &m.Agents[i]
 		g.Surplus = surplus[m.quota.GroupOf(g.Index)]
 	}
+}
+
+// uncontestedGroups returns those groups with a surplus in which no shape meets the guarantee of another team. No room is kept beside the
+// guarantee of a sibling. So lower targets there would prevent no idle room, and only leave large jobs fewer claims.
+func (m *model) uncontestedGroups(surplus []*amount.Vec) (groups amount.Set) {
+	for group := range surplus {
+		put(&groups, int32(group), surplus[group] != nil)
+	}
+
+	looks := 0
+	for i := range m.k.shaped.All() {
+		for _, s := range m.k.clients[i].shapes {
+			if groups.IsEmpty() {
+				break
+			}
+
+			for g := range m.k.candidatesFor(s) {
+				looks++
+				if group := m.quota.GroupOf(g.index); groups.Has(group) && m.meetsGuarantee(s, g) {
+					groups.Drop(group)
+				}
+			}
+		}
+	}
+
+	m.steps += looks / stepCost
+	return groups
+}
+
+// meetsGuarantee reports whether both s and a guarantee of another team can use g.
+func (m *model) meetsGuarantee(s *shape, g *agent) bool {
+	return m.quota.InPoolOfOthers(s.client.topRole(), g.index) && m.k.matches(s, g)
 }
 
 // isShutOut reports whether a job of s fits on the drained agents, but not beside the guarantees in their pools. limitPools misses that
@@ -130,7 +166,7 @@ func (m *model) avoidsGuarantees(s *shape) bool {
 
 	looks := 0
 	for g := range m.k.candidatesFor(s) {
-		if m.quota.InPoolOfOthers(s.client.topRole(), g.index) && m.k.matches(s, g) {
+		if m.meetsGuarantee(s, g) {
 			return false
 		}
 		looks++

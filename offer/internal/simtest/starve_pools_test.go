@@ -129,6 +129,20 @@ func TestAGangAndSmallTasksDoNotWaitForEachOtherInAPartition(t *testing.T) {
 	}
 }
 
+// No room is kept beside the guarantee of a sibling. So the larger tasks get their turn only while the targets count that room too.
+func TestSubRolesShareTheirPartitionBesideTheGuaranteeOfASibling(t *testing.T) {
+	l := partitions{main: []int{4, 4}, ml: []int{16}}.start(t, 1)
+	l.guarantee("dept", 3)
+	l.guarantee("dept/prod", 3)
+	l.backlogOf("dept/small", 1, 2)
+	l.run(time.Minute)
+	first, second := l.backlogOf("dept/first", 1, 3), l.backlogOf("dept/second", 1, 3)
+	l.run(5 * time.Minute)
+
+	means := l.meanOf(10*time.Minute, first, second)
+	require.Greater(t, means[0]+means[1], .5)
+}
+
 // The gang needs 32 - 4 cpus.
 func TestAGangGetsAllThatTheGuaranteeLeavesOfItsPartition(t *testing.T) {
 	l := partitions{main: []int{16, 16}, ml: []int{16, 16}, guarantee: 4}.start(t, 1)

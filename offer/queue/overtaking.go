@@ -59,7 +59,7 @@ func (q *Queue) hasRival(t *team) bool {
 	return !q.idlesFor(o) || q.hasRivalForIdle(t) || q.isBlockedByLasting(o)
 }
 
-// hasRivalForIdle reports whether a job outside t may take some of what idles for the overtaken job of t.
+// hasRivalForIdle reports whether a job outside t may take the idle resource that the overtaken job of t needs.
 func (q *Queue) hasRivalForIdle(t *team) bool {
 	o := t.overtaken
 

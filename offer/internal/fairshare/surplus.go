@@ -27,7 +27,7 @@ func (s *search) withinSurplus(g *Agent, n int) int {
 	return most
 }
 
-// takeSurplus takes what so many further tasks need from the surplus of g, and returns that.
+// takeSurplus subtracts the need of further tasks from the surplus of g, and returns that amount.
 func (s *search) takeSurplus(g *Agent, tasks int) (need amount.Vec) {
 	if g.Surplus != nil {
 		need = s.surplusFor(g, tasks)

@@ -58,8 +58,8 @@ func (m *model) limitPools() {
 	}
 }
 
-// uncontestedGroups returns those groups with a surplus in which no shape meets the guarantee of another team. No room is kept beside the
-// guarantee of a sibling. So lower targets there would prevent no idle room, and only leave large jobs fewer claims.
+// uncontestedGroups returns the groups that have a surplus and no contest between a shape and another team's guarantee. No room is kept
+// beside the guarantee of a sibling. So lower targets there would prevent no idle room, and only leave large jobs fewer claims.
 func (m *model) uncontestedGroups(surplus []*amount.Vec) (groups amount.Set) {
 	for group := range surplus {
 		put(&groups, int32(group), surplus[group] != nil)

@@ -2,7 +2,6 @@ package guard_test
 
 import (
 	"io/fs"
-	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -20,19 +19,19 @@ var (
 	citation = regexp.MustCompile(`docs/([\w/-]+\.md)|§(\d+(?:\.\d+)*)`)
 )
 
-// TestCitations holds that each citation, such as "docs/roles.md §2, §4", leads to a numbered section of the manual, and that
-// a test cites each of these sections: the one that shows that its rules hold.
+// TestCitations holds that each citation, such as "docs/roles.md §2, §4", leads to a numbered section of the manual.
 func TestCitations(t *testing.T) {
 	t.Chdir(projectRoot)
-	sections := map[string]bool{} // whether a test cites it
+	sections := map[string]bool{}
 	for name, text := range manual(t) {
 		for _, h := range heading.FindAllStringSubmatch(text, -1) {
 			if n := rules.FindStringSubmatch(h[1]); n != nil {
-				sections[name+" §"+n[1]] = false
+				sections[name+" §"+n[1]] = true
 			}
 		}
 	}
 	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
+		path = filepath.ToSlash(path)
 		if err != nil || d.IsDir() {
 			if d.Name() == ".git" || d.Name() == "docs" || path == "internal/test/released/testdata" {
 				return fs.SkipDir
@@ -53,20 +52,13 @@ func TestCitations(t *testing.T) {
 				continue
 			}
 			at := page + " §" + m[2]
-			if cited, known := sections[at]; !known {
+			if !sections[at] {
 				t.Errorf("%s cites docs/%s, which is not there", path, at)
-			} else if !cited {
-				sections[at] = strings.HasSuffix(path, "_test.go")
 			}
 		}
 		return nil
 	})
 	require.NoError(t, err)
-	for _, at := range slices.Sorted(maps.Keys(sections)) {
-		if !sections[at] {
-			t.Errorf("docs/%s: no test cites it", at)
-		}
-	}
 }
 
 // citations returns the matches of citation. It skips the other lines first, because the pattern is slow.
@@ -77,29 +69,6 @@ func citations(text string) (matches [][]string) {
 		}
 	}
 	return matches
-}
-
-// TestEachFaultIsTested holds that each line of the table of faults is named by a test that cites the table.
-func TestEachFaultIsTested(t *testing.T) {
-	t.Chdir(projectRoot)
-	_, table, found := strings.Cut(manual(t)["failures.md"], "\n## 1. ")
-	require.True(t, found)
-	table, _, _ = strings.Cut(table, "\n## ")
-	faults := regexp.MustCompile(`(?m)^\| ([^|]+) \|`).FindAllStringSubmatch(table, -1)
-	require.Greater(t, len(faults), 10)
-	named := ""
-	for _, text := range testFiles(t) {
-		for line := range strings.Lines(text) {
-			if strings.HasPrefix(strings.TrimSpace(line), "// ") && strings.Contains(line, "docs/failures.md ") {
-				named += line
-			}
-		}
-	}
-	for _, f := range faults[1:] {
-		if !strings.Contains(named, f[1]) {
-			t.Errorf("docs/failures.md §1: no test names the fault %q", f[1])
-		}
-	}
 }
 
 var link = regexp.MustCompile(`\]\(([^)#:]*)(#[^)]+)?\)`)

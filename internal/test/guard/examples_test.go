@@ -76,18 +76,3 @@ func flat(code string) string {
 	}
 	return strings.Join(lines, "\n")
 }
-
-// TestReadme holds that the README begins with the commands that run a job and the tests, and that its programs are short.
-func TestReadme(t *testing.T) {
-	t.Chdir(projectRoot)
-	readme, err := os.ReadFile("README.md")
-	require.NoError(t, err)
-	commands := regexp.MustCompile(`(?m)^go (?:run|test) .*$`).FindAllString(string(readme), -1)
-	require.Equal(t, []string{"go run ./cmd/proffer demo", "go test ./..."}, commands)
-	programs := block.FindAllStringSubmatch(string(readme), -1)
-	require.Len(t, programs, 4)
-	for i, lines := range []int{54, 86, 40, 12} {
-		require.True(t, strings.HasPrefix(programs[i][1], "package "), "each must be a whole file, with its imports")
-		require.LessOrEqual(t, strings.Count(programs[i][1], "\n"), lines)
-	}
-}

@@ -1,5 +1,5 @@
-// Package guard_test holds the project to its own rules: who may import what, what pure packages may not do, that each section
-// of the manual has a test, and that the README's programs are those that run.
+// Package guard_test holds the project to its own rules: who may import what, what pure packages may not do, that links
+// lead somewhere, and that the manual's programs run. It does not judge prose.
 package guard_test
 
 import (

@@ -7,6 +7,7 @@ import (
 	"go/types"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -101,15 +102,14 @@ func loadCut(t *testing.T, dir string) *cut {
 	return c
 }
 
-// diagramOf returns the rows of the diagram that follows "the parts of the NAME".
+// diagramOf returns the rows of a machine's diagram. The master's comes first, and the agent's second.
 func diagramOf(t *testing.T, machine string) []string {
 	page, err := os.ReadFile("docs/design.md")
 	require.NoError(t, err)
 
-	_, rest, found := strings.Cut(string(page), "the parts of the "+machine+":\n\n```\n")
-	require.True(t, found, "docs/design.md has no diagram of the %s", machine)
-	diagram, _, _ := strings.Cut(rest, "\n```")
-	return strings.Split(diagram, "\n")
+	diagrams := regexp.MustCompile("(?s)```\n(machine\n.*?)\n```").FindAllStringSubmatch(string(page), -1)
+	require.Len(t, diagrams, 2, `docs/design.md needs two diagrams whose first row is "machine"`)
+	return strings.Split(diagrams[slices.Index([]string{"master", "agent"}, machine)][1], "\n")
 }
 
 // addPart adds the struct that a file begins with.

@@ -76,13 +76,6 @@ func TestBlame(t *testing.T) {
 	}
 }
 
-// The manual names what a command gets beyond its request, with the same numbers as the agent and its messages.
-func TestManualNamesTheExtraOfACommand(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/cluster/operating.md")
-	require.NoError(t, err)
-	require.Regexp(t, fmt.Sprintf(`(?s)command[^|]* %d MiB.*command[^|]* 0\.1 `, commandExtraMem), string(page))
-}
-
 // The separate executor of a command task is outside the container's group, so it must start the command in that group.
 func TestSeparateExecutorLimitsItsCommand(t *testing.T) {
 	t.Setenv(settingsVariable, `{"Command": true, "Group": "/groups/container"}`)

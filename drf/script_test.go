@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/proffer-go/proffer/drf"
+	"github.com/proffer-go/proffer/internal/test/golden"
 )
 
 // TestScripts runs the transcripts under testdata/scripts. Their commands:
@@ -25,7 +26,7 @@ import (
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
 		var s *script
-		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
+		golden.Script(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			if d.Cmd == "new" {
 				s = newScript(d.CmdArgs)
 				return ""

@@ -20,7 +20,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [format, test, race, nested, long, demo, soak, static, fuzz, mutants]
+        step: [format, test, race, nested, long, demo, soak, static, fuzz, mutants, peers]
     steps:
       - uses: actions/checkout@v5
         with:
@@ -31,7 +31,7 @@ jobs:
           go-version: "1.26"
           check-latest: true
           cache: false # the jobs build different things, and would share one key
-      - run: bash .ci/run ${{ matrix.step }}
+      - run: bash .ci/run all ${{ matrix.step }}
 
   # Users build with newer releases of Go than go.mod names.
   stable:
@@ -48,3 +48,22 @@ jobs:
           check-latest: true
           cache: false
       - run: bash .ci/run test
+
+  systems:
+    name: test on ${{ matrix.system }}
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [macos-latest, windows-latest]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          check-latest: true
+          cache: false
+      - run: go test ./...

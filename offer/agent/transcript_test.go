@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/golden"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/reservation"
@@ -57,7 +58,7 @@ import (
 func TestTranscripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/transcripts", func(t *testing.T, path string) {
 		s := &script{rig: newRig(t), told: map[msg.UUID]msg.UUID{}}
-		datadriven.RunTest(t, path, s.command)
+		golden.Script(t, path, s.command)
 	})
 }
 
@@ -65,7 +66,7 @@ func TestTranscripts(t *testing.T) {
 func TestRestarts(t *testing.T) {
 	datadriven.Walk(t, "testdata/restarts", func(t *testing.T, path string) {
 		s := &script{rig: newRig(t, checkpointing), told: map[msg.UUID]msg.UUID{}}
-		datadriven.RunTest(t, path, s.command)
+		golden.Script(t, path, s.command)
 	})
 }
 

@@ -1,10 +1,10 @@
 package offertest
 
-import "os"
+import "github.com/proffer-go/proffer/internal/test/long"
 
 // The manual's tests call CheckScheduler without options. They make all of its runs only with the long tests.
 func init() {
-	if os.Getenv("PROFFER_TESTS") == "" {
+	if !long.AllCases() {
 		defaultRuns = 6
 	}
 }

@@ -1,7 +1,6 @@
 package queue_test
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"strconv"
@@ -10,10 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/golden"
 	"github.com/proffer-go/proffer/internal/test/long"
 )
-
-var update = flag.Bool("update", false, "write "+pinnedFile+" again")
 
 const (
 	// pinnedFile has a line for each history: its seed, its settings, and two letters for each Poll.
@@ -27,13 +25,13 @@ const (
 //
 // and say in the commit which decisions have changed, and why. The command prints the settings of these histories.
 func TestPinnedDecisions(t *testing.T) {
-	if *update {
+	if golden.Update() {
 		writePinned(t)
 		return
 	}
 	lines := readPinned(t)
 	require.Len(t, lines, pinnedHistories)
-	for _, line := range lines[:long.Or(t, pinnedHistories, 20)] {
+	for _, line := range long.OrFirst(t, 20, lines) {
 		comparePinned(t, line)
 	}
 }
@@ -57,8 +55,8 @@ func comparePinned(t *testing.T, line string) {
 		same++
 	}
 	log := playRecording(t, seed, same/2).log
-	t.Fatalf("%s\nhistory %d (%s) differs first at call %d, which is the last line above",
-		strings.Join(log[max(len(log)-200, 0):], "\n"), seed, fields[1], len(log))
+	t.Fatalf("%s\nhistory %d (%s) differs first at call %d, which is the last line above.\n%s",
+		strings.Join(log[max(len(log)-200, 0):], "\n"), seed, fields[1], len(log), golden.Advice)
 }
 
 func writePinned(t *testing.T) {

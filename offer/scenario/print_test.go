@@ -53,7 +53,7 @@ func TestPrintedLikeTheRecord(t *testing.T) {
 		raw := rawCases(t, name)
 		f := readFile(t, name)
 		require.Len(t, f.Cases, len(raw))
-		for i := range min(len(f.Cases), long.Or(t, len(f.Cases), 2)) {
+		for i := range long.OrFirst(t, min(2, len(f.Cases)), f.Cases) {
 			r, err := scenario.New(&f.Cases[i], scenario.Strict())
 			require.NoError(t, err)
 			for n := 0; r.More(); n++ {
@@ -79,7 +79,7 @@ func TestDeclineAllIsWhatIsOut(t *testing.T) {
 	n := 0
 	for _, name := range goldenFiles {
 		f := readFile(t, name)
-		for i := range min(len(f.Cases), long.Or(t, len(f.Cases), 2)) {
+		for i := range long.OrFirst(t, min(2, len(f.Cases)), f.Cases) {
 			_, err := check(&f.Cases[i], own)
 			require.NoError(t, err, f.Cases[i].Name)
 			for _, s := range f.Cases[i].Steps {

@@ -1,5 +1,5 @@
 // Package golden compares results with a recorded file. It uses the copy in testdata, and also the file with the same name in the folder
-// that PROFFER_CASES names.
+// that PROFFER_CASES names. It also has the flag -update, for the golden files that our own code generates.
 //
 // Only tests import it.
 package golden

@@ -1,13 +1,13 @@
 // Package long keeps the default test run short, and equal for everybody. A test that needs more than about half a second of processor
 // time has a small form in `go test ./...`, and its full form among the long tests.
 //
-// PROFFER_TESTS=long adds the slow tests: more cases of each property, faults built into the code, and large clusters. .ci/run sets it.
-// PROFFER_TESTS=long-and-more adds tests that are too slow even for .ci/run. Only tests import this package.
+// The variable PROFFER_TESTS chooses a level:
+//
+//	long-but-few    the slow tests and all golden histories too, but with the few random cases of the default run. .ci/run sets it
+//	long            also all random cases, and the full sizes. .ci/run all sets it
+//	long-and-more   also what is too slow even for that
 //
 // Random tests start from seed 1. RAPID_SEED=N chooses another seed, and RAPID_SEED=0 a fresh one each time.
-//
-// On a slow machine .ci/run must still end in time, so it sets LONG_TESTS_UNTIL, in seconds since 1970. The tests of a package that
-// begins after that time all run, but with the few cases of the default run.
 //
 // Go's test cache notices these variables only if a test calls Only, Or, OrMore or Rand. So pass -count=1 when you set one.
 package long
@@ -18,10 +18,8 @@ import (
 	"os"
 	"runtime/debug"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	_ "pgregory.net/rapid" // its flags are set here
 )
@@ -29,7 +27,7 @@ import (
 // Tests that import this package check each property with 10 cases instead of rapid's 100. The flag -rapid.checks and the variable
 // RAPID_CHECKS override this.
 func init() {
-	if os.Getenv("PROFFER_TESTS") != "" && !beganLate || os.Getenv("RAPID_CHECKS") != "" {
+	if AllCases() || os.Getenv("RAPID_CHECKS") != "" {
 		return
 	}
 	if err := flag.Set("rapid.checks", "10"); err != nil {
@@ -92,16 +90,16 @@ func OrRace(t testing.TB) {
 	}
 }
 
-// Or returns the number of cases to try: all if long tests are enabled, and some otherwise.
+// Or returns the number of cases to try: all from the level long on, and some otherwise. For a fixed list, use OrFirst.
 func Or(t testing.TB, all, some int) int {
 	t.Helper()
-	if asked(t) && !beganLate {
+	if asked(t) && AllCases() {
 		return all
 	}
 	return some
 }
 
-// OrMore is like Or, for tests that are too slow even for .ci/run. It returns all only with PROFFER_TESTS=long-and-more.
+// OrMore is like Or, for tests that are too slow even for .ci/run all. It returns all only with PROFFER_TESTS=long-and-more.
 func OrMore(t testing.TB, all, some int) int {
 	t.Helper()
 	if asked(t) && os.Getenv("PROFFER_TESTS") == more {
@@ -110,19 +108,20 @@ func OrMore(t testing.TB, all, some int) int {
 	return some
 }
 
-// beganLate is decided once, so that the numbers of one test fit together.
-var beganLate = late()
-
-func late() bool {
-	deadline, err := strconv.ParseInt(os.Getenv("LONG_TESTS_UNTIL"), 10, 64)
-	return err == nil && time.Now().Unix() >= deadline
+// AllCases reports whether random tests try all their cases. It is for init functions; tests call Or.
+func AllCases() bool {
+	level := os.Getenv("PROFFER_TESTS")
+	return level != "" && level != few
 }
 
-const more = "long-and-more"
+const (
+	few  = "long-but-few"
+	more = "long-and-more"
+)
 
 // addVariablesToCacheKey reads the variables again, because Go's test cache does not see what a package reads during its initialization.
 func addVariablesToCacheKey() {
-	for _, name := range []string{"PROFFER_TESTS", "LONG_TESTS_UNTIL", "RAPID_SEED", "RAPID_CHECKS"} {
+	for _, name := range []string{"PROFFER_TESTS", "RAPID_SEED", "RAPID_CHECKS"} {
 		_ = os.Getenv(name)
 	}
 }
@@ -134,10 +133,10 @@ func asked(t testing.TB) bool {
 	switch value := os.Getenv("PROFFER_TESTS"); value {
 	case "":
 		return false
-	case "long", more:
+	case few, "long", more:
 		return true
 	default:
-		t.Fatalf("PROFFER_TESTS=%s: set it to long or %s, or leave it unset", value, more)
+		t.Fatalf("PROFFER_TESTS=%s: set it to %s, long or %s, or leave it unset", value, few, more)
 		return false
 	}
 }

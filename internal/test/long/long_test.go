@@ -16,10 +16,6 @@ import (
 
 // Long tests run where they are asked for, and the reason why one is skipped names how.
 func TestSwitch(t *testing.T) {
-	if os.Getenv("LONG_TESTS_UNTIL") != "" {
-		require.Contains(t, runAlone(t, "TestSwitch", "LONG_TESTS_UNTIL="), "--- PASS: TestSwitch")
-		return
-	}
 	t.Setenv("PROFFER_TESTS", "")
 	require.Equal(t, 2, long.Or(t, 10, 2))
 	t.Run("skipped", func(t *testing.T) {
@@ -37,14 +33,10 @@ func TestSwitch(t *testing.T) {
 	require.NotNil(t, flag.Lookup("rapid.checks"))
 }
 
-// After the deadline, long tests still run, but with few cases.
-func TestDeadline(t *testing.T) {
-	late := runAlone(t, "TestNumbers", "PROFFER_TESTS=long", "LONG_TESTS_UNTIL=1")
-	require.Contains(t, late, "2 cases, 10 checks")
-	require.Contains(t, late, "--- PASS")
-	early := runAlone(t, "TestNumbers", "PROFFER_TESTS=long", "LONG_TESTS_UNTIL=99999999999")
-	require.Contains(t, early, "10 cases, 100 checks")
-	require.Contains(t, early, "--- PASS")
+// Both levels run the long tests with their whole tables. Only the numbers of random cases differ.
+func TestLevels(t *testing.T) {
+	require.Contains(t, runAlone(t, "TestNumbers", "PROFFER_TESTS=long-but-few"), "2 cases, 10 checks, table [a b]")
+	require.Contains(t, runAlone(t, "TestNumbers", "PROFFER_TESTS=long"), "10 cases, 100 checks, table [a b]")
 }
 
 // A result with few cases must not be reused for a run that asks for all. The go command makes its cache key from this log.
@@ -55,18 +47,18 @@ func TestGoCacheSeesTheVariables(t *testing.T) {
 
 	log, err := os.ReadFile(file)
 	require.NoError(t, err)
-	for _, name := range []string{"PROFFER_TESTS", "LONG_TESTS_UNTIL", "RAPID_SEED", "RAPID_CHECKS"} {
+	for _, name := range []string{"PROFFER_TESTS", "RAPID_SEED", "RAPID_CHECKS"} {
 		require.Contains(t, string(log), "getenv "+name+"\n")
 	}
 }
 
-// TestNumbers prints what TestDeadline reads.
+// TestNumbers prints what TestLevels reads.
 func TestNumbers(t *testing.T) {
-	long.Only(t, "is a part of TestDeadline")
-	t.Logf("%d cases, %s checks", long.Or(t, 10, 2), flag.Lookup("rapid.checks").Value)
+	long.Only(t, "is a part of TestLevels")
+	t.Logf("%d cases, %s checks, table %v", long.Or(t, 10, 2), flag.Lookup("rapid.checks").Value, long.OrFirst(t, 1, []string{"a", "b"}))
 }
 
-// runAlone runs a test in a new process, because the deadline is read at the start.
+// runAlone runs a test in a new process, because rapid's flags are set at the start.
 func runAlone(t *testing.T, test string, env ...string) string {
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^"+test+"$")
 	cmd.Env = append(slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "RAPID_CHECKS=") }), env...)

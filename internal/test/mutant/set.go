@@ -76,7 +76,7 @@ func (s *Set) Command(t *testing.T, fault string, build []string, args ...string
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	t.Cleanup(cancel)
 	cmd := exec.CommandContext(ctx, binary, args...)
-	cmd.Env, cmd.WaitDelay = append(os.Environ(), variable+"="+fault, "LONG_TESTS_UNTIL="), time.Second
+	cmd.Env, cmd.WaitDelay = append(os.Environ(), variable+"="+fault), time.Second
 	return cmd
 }
 

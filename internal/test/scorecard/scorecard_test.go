@@ -11,31 +11,26 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/golden"
 	"github.com/proffer-go/proffer/internal/test/long"
 )
 
 const ownBaseline = "testdata/baseline.txt"
 
 var (
-	update       = flag.Bool("update", false, "write the figures of the played workloads into the baseline")
 	baselineFile = flag.String("baseline", ownBaseline, "the file to compare with")
 	seed         = flag.Uint64("seed", 0, "draw other run times for the same workloads")
 )
 
 func TestScorecard(t *testing.T) {
 	long.Only(t, "plays hundreds of workloads")
-	if *update && *seed != 0 && *baselineFile == ownBaseline {
+	if golden.Update() && *seed != 0 && *baselineFile == ownBaseline {
 		t.Fatal("the project's baseline is for -seed 0; name another file with -baseline")
 	}
 
 	baseline := readBaseline(t)
 	verdicts := map[string]verdict{}
-	stride := long.Or(t, 1, 4)
-	for i, e := range entries() {
-		if i%stride != 0 {
-			continue
-		}
-
+	for _, e := range entries() {
 		t.Run(e.name, func(t *testing.T) {
 			figures := e.score(t)
 			v, err := compare(baseline[e.name], figures)
@@ -43,7 +38,7 @@ func TestScorecard(t *testing.T) {
 				verdicts[e.name] = v
 			}
 
-			if *update {
+			if golden.Update() {
 				baseline[e.name] = figures
 			} else if err != nil {
 				t.Fatalf("%v; record it with -update", err)
@@ -54,7 +49,7 @@ func TestScorecard(t *testing.T) {
 	}
 
 	t.Log("compared with the baseline:\n" + summarize(verdicts))
-	if *update {
+	if golden.Update() {
 		require.NoError(t, os.WriteFile(*baselineFile, []byte(baseline.format(entries())), 0o644))
 	} else if t.Failed() {
 		t.Log("If the losses are an intended trade-off, run this test with -update, and give the reason in the commit.")
@@ -63,7 +58,7 @@ func TestScorecard(t *testing.T) {
 
 func readBaseline(t *testing.T) card {
 	text, err := os.ReadFile(*baselineFile)
-	if *update && errors.Is(err, fs.ErrNotExist) {
+	if golden.Update() && errors.Is(err, fs.ErrNotExist) {
 		return card{}
 	}
 	require.NoError(t, err)
@@ -85,7 +80,7 @@ func (e entry) score(t *testing.T) (figures row) {
 
 func (e entry) report(t *testing.T, v verdict, figures row) {
 	switch {
-	case len(v.losses) > 0 && !*update:
+	case len(v.losses) > 0 && !golden.Update():
 		t.Errorf("%v\n%v\n%v\nTo play it alone: %s", v, figures, e.workload(), e.command())
 	case len(v.losses)+len(v.gains) > 0:
 		t.Log(v)

@@ -12,8 +12,8 @@ import (
 
 // Frameworks without hints that want nothing idle at most 3 % of the cluster over time, all together. Suppressed ones idle nothing.
 func TestManyDecliningFrameworksIdleLittle(t *testing.T) {
-	for _, habit := range []string{"declines", "suppresses", "revives", "is replaced"}[:long.Or(t, 4, 2)] {
-		for _, count := range []int{6, 30}[:long.Or(t, 2, 1)] {
+	for _, habit := range long.OrFirst(t, 2, []string{"declines", "suppresses", "revives", "is replaced"}) {
+		for _, count := range long.OrFirst(t, 1, []int{6, 30}) {
 			rules := offer.DefaultRules(offer.V2)
 			rules.Interval = 0
 			w, agents := newWorld(t, offer.Config{Rules: rules}), long.Or(t, 4, 1)

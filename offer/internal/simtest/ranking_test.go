@@ -261,7 +261,7 @@ func TestFailoverHoldsRoomOnlyInThePool(t *testing.T) {
 
 // Room that is kept in the idle pool would never be offered.
 func TestLargeJobsKeepRoomBesideAPool(t *testing.T) {
-	for _, guarantee := range []int{100, 4, 6, 8}[:long.Or(t, 4, 1)] {
+	for _, guarantee := range long.OrFirst(t, 1, []int{100, 4, 6, 8}) {
 		for _, how := range largeKinds {
 			l := rankedLab(t, offer.Config{Policy: prodOnTwo}, 6)
 			l.guarantee("prod", guarantee)

@@ -82,7 +82,7 @@ func TestImpossibleGangBlocksNoLaterOne(t *testing.T) {
 		"limit, by the second":     {2, "cpus:1", "cpus:7", "", "limit"},
 		"guarantee, by the second": {2, "cpus:1", "", "cpus:1", "guarantees of other roles"},
 	} {
-		for _, delay := range []time.Duration{0, 10 * time.Second, 30 * time.Minute}[:long.Or(t, 3, 2)] {
+		for _, delay := range long.OrFirst(t, 2, []time.Duration{0, 10 * time.Second, 30 * time.Minute}) {
 			t.Run(fmt.Sprint(name, " ", delay), func(t *testing.T) {
 				c := newGangSite(t, 2)
 				c.setQuota(scene.limit, scene.guarantee)

@@ -47,7 +47,7 @@ func TestEveryJobIDWorks(t *testing.T) {
 
 func TestRestart(t *testing.T) {
 	for _, failover := range []bool{false, true} {
-		for _, late := range []time.Duration{time.Minute, 0}[:long.Or(t, 2, 1)] {
+		for _, late := range long.OrFirst(t, 1, []time.Duration{time.Minute, 0}) {
 			bothRules(t, func(t *testing.T, c *site) {
 				submit := func(b *team) {
 					b.submit(queue.Job{ID: "single"}, one, 0)

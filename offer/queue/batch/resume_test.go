@@ -41,7 +41,7 @@ func TestResume(t *testing.T) {
 	c.Scheduler(info, next)
 	c.Advance(2 * time.Minute)
 	require.Equal(t, map[queue.JobID]msg.TaskState{"runs": msg.TaskFinished, "unsent": msg.TaskFinished, "vanished": msg.TaskGone}, ended)
-	require.Equal(t, []int{1, 1, 0}, []int{len(c.starts["runs"]), len(c.starts["unsent"]), len(c.starts["vanished"])})
+	require.Equal(t, []int{1, 1, 0}, []int{len(c.starts["runs"]), len(c.starts["unsent"]), len(c.starts["vanished"])}, "starts of runs, unsent and vanished")
 	require.Empty(t, c.Tasks())
 	require.ErrorIs(t, resume("late", msg.TaskStaging), batch.ErrConfig)
 }

@@ -23,7 +23,7 @@ func largestOf(names ...string) func(held, total resource.Quantities) float64 {
 
 func TestAShareOfOneResourceIsFound(t *testing.T) {
 	clusters := []queuetest.Option{gpuMachines, queuetest.Machines(1, "cpus:4;mem:8192"), queuetest.Machines(3, "cpus:24;mem:98304;gpus:4")}
-	for _, machines := range clusters[:long.Or(t, len(clusters), 1)] {
+	for _, machines := range long.OrFirst(t, 1, clusters) {
 		for counts, lacks := range map[string]string{"mem": "cpus", "cpus": "mem"} {
 			cfg := queue.Config{Weights: twice, Share: largestOf(counts), Reclaim: queue.ForShares}
 			report := check(t, 1, 1, cfg, machines)

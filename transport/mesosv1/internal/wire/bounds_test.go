@@ -61,7 +61,7 @@ func TestEveryLongListIsRefused(t *testing.T) {
 		paths := listsOf(TypeNamed(name), nil, map[protoreflect.FullName]bool{})
 		require.Greater(t, len(paths), 10)
 		random.Shuffle(len(paths), func(i, j int) { paths[i], paths[j] = paths[j], paths[i] })
-		for _, path := range paths[:long.Or(t, len(paths), 1)] {
+		for _, path := range long.OrFirst(t, 1, paths) {
 			for content, body := range flood(path, MaxValues+1) {
 				var before, after runtime.MemStats
 				runtime.ReadMemStats(&before)

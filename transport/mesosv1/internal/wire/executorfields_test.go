@@ -46,7 +46,7 @@ func TestExecutorMessagesArrive(t *testing.T) {
 					require.Empty(t, slices.DeleteFunc(missing(reflect.ValueOf(back)), func(field string) bool {
 						return slices.Contains([]string{"AgentInfo.IP", "AgentInfo.TLS", "SubscribeExecutor.Container", "LaunchOnExecutor.Group", "FrameworkInfo.Constraints",
 							"Heartbeat.Standing"}, field)
-					}), text)
+					}), "these fields are lost on the wire: encode each in this package, or list it here if executors do not need it\n%s", text)
 				})
 			})
 		}

@@ -38,3 +38,20 @@ func BenchmarkAdmit(b *testing.B) {
 		}
 	}
 }
+
+// The queues are siblings, and together want more than the total.
+func BenchmarkDivide(b *testing.B) {
+	for _, count := range []int64{10, 1_000, 100_000} {
+		b.Run(fmt.Sprint(count), func(b *testing.B) {
+			claims := queues{}
+			for i := range count {
+				claims[fmt.Sprint("q", i)] = quota.Claim{Weight: float64(1 + i%7), Demand: i * 7919 % 4000, Base: i % 500}
+			}
+
+			b.ReportAllocs()
+			for b.Loop() {
+				mustDivide(b, 1000*count, claims)
+			}
+		})
+	}
+}

@@ -3,6 +3,7 @@ package quotatest
 import (
 	"fmt"
 	"hash/fnv"
+	"slices"
 	"strings"
 )
 
@@ -13,16 +14,21 @@ func CheckSome(t TB, count int, divide divideFunc, options ...Option) {
 	check(t, count, divide, options)
 }
 
-// DigestOfClusters changes with any number or any position of Check's clusters.
-func DigestOfClusters() string {
-	var code strings.Builder
+// DigestsOfClusters change with any number in Check's clusters. The second one also changes with their order.
+func DigestsOfClusters() (unordered, ordered string) {
+	var codes []string
 	for _, c := range generate(clusterCount, nil) {
+		var code strings.Builder
 		writeCode(&code, c)
+		codes = append(codes, code.String())
 	}
+	return digest(slices.Sorted(slices.Values(codes))), digest(codes)
+}
 
-	digest := fnv.New64a()
-	digest.Write([]byte(code.String()))
-	return fmt.Sprintf("%x", digest.Sum64())
+func digest(texts []string) string {
+	hash := fnv.New64a()
+	hash.Write([]byte(strings.Join(texts, "")))
+	return fmt.Sprintf("%x", hash.Sum64())
 }
 
 // Features returns the names of the features in a call's arguments.

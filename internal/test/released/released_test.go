@@ -34,6 +34,8 @@
 // programs with package proffer.
 // testdata/3f4e9d6f also has a registry and a checkpoint of an agent with half a GPU.
 // testdata/7d52d384 also has the work directory of an agent that has stopped, with a volume, its marker and the marker's copy.
+//
+// testdata/316d0001 has tapes that this commit wrote, from a cluster in virtual time.
 package released_test
 
 import (

@@ -191,7 +191,7 @@ func ExampleConstraints() {
 	   "at_least": {"cpus": 4}}
 	]}}}`), &cs)
 	fmt.Println(cs["web"][0].Attributes[0].Value, cs["web"][0].AtLeast, err)
-	a, _ := offer.New(offer.Config{})
+	a, _ := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
 	_ = a.AddFramework(0, offer.FrameworkSpec{ID: "f", Roles: []role.Name{"web"}, Constraints: cs})
 	err = json.Unmarshal([]byte(`{"role_constraints": {"web": {"groups": [{"anti_affinity": true}]}}}`), &cs)
 	fmt.Println(err)

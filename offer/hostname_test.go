@@ -115,7 +115,7 @@ func TestDomainHidesAnew(t *testing.T) {
 
 // A machine is renamed into the part of the cluster that may be offered.
 func ExampleAllocator_SetHostname() {
-	a, _ := offer.New(offer.Config{})
+	a, _ := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
 	_ = a.AddFramework(0, offer.FrameworkSpec{ID: "f", Roles: []role.Name{"r"}})
 	_ = a.AddAgent(0, offer.AgentSpec{ID: "a1", Hostname: "spare-1", Total: resource.MustParse("cpus:4;mem:1024")})
 	_ = a.Whitelist(0, []string{"node-1", "node-2"})

@@ -321,7 +321,7 @@ func got1(g offer.GiveBack) float64 { return g.Resources.Get("cpus").Float() }
 
 // A guarantee set on a full cluster: whom to ask for what.
 func ExampleAllocator_ReclaimGuarantees() {
-	a, _ := offer.New(offer.Config{})
+	a, _ := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
 	_ = a.AddAgent(0, offer.AgentSpec{ID: "a1", Total: resource.MustParse("cpus:8;mem:1024"), Used: []offer.Use{
 		{Framework: "batch", Role: "night", Resources: resource.MustParse("cpus:8;mem:1024")},
 	}})
@@ -335,7 +335,7 @@ func ExampleAllocator_ReclaimGuarantees() {
 
 // A weight changed on a full cluster: what two more tasks of the site take from whom.
 func ExampleAllocator_ReclaimShares() {
-	a, _ := offer.New(offer.Config{})
+	a, _ := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
 	_ = a.AddAgent(0, offer.AgentSpec{ID: "a1", Total: resource.MustParse("cpus:8;mem:1024"), Used: []offer.Use{
 		{Framework: "batch", Role: "night", Resources: resource.MustParse("cpus:6;mem:768")},
 		{Framework: "site", Role: "web", Resources: resource.MustParse("cpus:2;mem:256")},

@@ -270,9 +270,7 @@ func TestBadShapesAreRefused(t *testing.T) {
 
 // A framework has a gang of two members, and small tasks that come after it. The gang gets both offers at once.
 func ExampleShape() {
-	rules := offer.DefaultRules(offer.V1)
-	rules.KeepWhole = time.Hour
-	a, _ := offer.New(offer.Config{Rules: rules, AgentOrder: offer.OrderByName})
+	a, _ := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2), AgentOrder: offer.OrderByName})
 	for _, id := range []offer.AgentID{"a1", "a2"} {
 		_ = a.AddAgent(0, offer.AgentSpec{ID: id, Total: resource.MustParse("cpus:5;mem:5120")})
 	}

@@ -83,8 +83,10 @@ func ExampleFairness() {
 		}
 		table = append(table, verdicts...)
 	}
-	compare("DRF", func() offer.Config { return offer.Config{} })
-	compare("asset fairness", func() offer.Config { return offer.Config{Share: assetFairness} })
-	compare("CEEI", func() offer.Config { return offer.Config{Policy: &ceei{}} })
+
+	rules := offer.DefaultRules(offer.V2)
+	compare("DRF", func() offer.Config { return offer.Config{Rules: rules} })
+	compare("asset fairness", func() offer.Config { return offer.Config{Rules: rules, Share: assetFairness} })
+	compare("CEEI", func() offer.Config { return offer.Config{Rules: rules, Policy: &ceei{}} })
 	fmt.Print(table)
 }

@@ -52,7 +52,8 @@ func ExampleQueue_Update() {
 	q.Poll(0, &out)
 	fmt.Println("deploy", q.Explain("deploy"))
 
-	check(q.Finish(0, "build"))
+	build := out.Start[0]
+	check(q.FinishAttempt(0, build.Job, build.Attempt))
 	deploy.Hold = false
 	check(q.Update(0, deploy))
 	q.Poll(0, &out)

@@ -30,15 +30,15 @@ func ExampleQueue_Poll() {
 
 	var now offer.Time
 	var out queue.Batch
-	var running []queue.JobID
+	var running []queue.Start
 	for q.Poll(now, &out); len(out.Start) > 0; q.Poll(now, &out) {
 		for _, s := range out.Start {
 			fmt.Println(time.Duration(now), s.Job, "starts on", s.On)
-			running = append(running, s.Job)
+			running = append(running, s)
 		}
 		now = now.Add(time.Minute) // here every job takes a minute
-		for _, id := range running {
-			check(q.Finish(now, id))
+		for _, s := range running {
+			check(q.FinishAttempt(now, s.Job, s.Attempt))
 		}
 		running = running[:0]
 	}

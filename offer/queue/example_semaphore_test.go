@@ -28,23 +28,24 @@ func ExampleJob_semaphore() {
 		job.Needs = resource.MustParse("cpus:1")
 		must(q.Submit(0, job))
 	}
-	poll := func() {
+	poll := func() []queue.Start {
 		var out queue.Batch
 		q.Poll(0, &out)
 		for _, start := range out.Start {
 			fmt.Println(start.Job, "starts")
 		}
+		return out.Start
 	}
 
 	for n := range 100 {
 		submit("ann", n)
 	}
-	poll()
+	first := poll()[0]
 
 	submit("bob", 0)
 	fmt.Println("bob-0", q.Explain("bob-0"))
 
-	must(q.Finish(0, "ann-0"))
+	must(q.FinishAttempt(0, first.Job, first.Attempt))
 	poll()
 	// Output:
 	// ann-0 starts

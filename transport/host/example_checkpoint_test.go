@@ -6,6 +6,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/agent/dirstore"
 	"github.com/proffer-go/proffer/offer/master"
@@ -24,7 +25,7 @@ func ExampleWithCheckpoint() {
 	defer os.RemoveAll(dir)
 	c := inproc.NewCluster(1) // for a master and a network; RunAgent does the same live
 	defer c.Close()
-	c.AddMaster(master.Config{})
+	c.AddMaster(master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
 
 	run := func() {
 		store, err := dirstore.Open(dir)

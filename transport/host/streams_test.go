@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/role"
@@ -167,7 +168,8 @@ func TestEventStreamLive(t *testing.T) {
 func ExampleMasterNode_Subscribe() {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	m, err := host.OpenMaster(ctx, inproc.NewLive(inproc.Config{}), master.Config{})
+	cfg := master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}}
+	m, err := host.OpenMaster(ctx, inproc.NewLive(inproc.Config{}), cfg)
 	if err != nil {
 		panic(err)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/transport/inproc"
 )
@@ -13,8 +14,9 @@ func ExampleElection() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
 	election := c.HoldElections()
-	c.AddMaster(master.Config{Node: "one"})
-	c.AddMaster(master.Config{Node: "two"})
+	allocator := offer.Config{Rules: offer.DefaultRules(offer.V2)}
+	c.AddMaster(master.Config{Node: "one", Allocator: allocator})
+	c.AddMaster(master.Config{Node: "two", Allocator: allocator})
 	c.AddAgent("agent-1", machine(), workers)
 	c.Advance(5 * time.Second)
 	fmt.Println(election.Leader(), "leads", len(c.Master().Agents()), "agent")

@@ -153,3 +153,29 @@ func TestStartFails(t *testing.T) {
 	_, err := reaper.Start(shell(filepath.Join(dir, "none"), "true"), nil, nil)
 	require.ErrorIs(t, err, os.ErrNotExist)
 }
+
+func TestBackgroundProcessEndsWithItsCommand(t *testing.T) {
+	dir := t.TempDir()
+	p, err := reaper.Start(shell(dir, "sleep 100 & echo $! > child; exit 3"), nil, nil)
+	require.NoError(t, err)
+
+	require.Equal(t, reaper.Exit{Status: 3}, p.Wait())
+	require.ErrorIs(t, syscall.Kill(numberIn(t, dir, "child"), 0), syscall.ESRCH)
+}
+
+// The first process obeys SIGTERM. Its child goes on working, until SIGKILL comes.
+func TestChildKeepsItsGracePeriod(t *testing.T) {
+	const stubborn = `trap "" TERM; echo $$ > child; while kill -0 $PPID; do sleep 0.01; done; sleep 0.1; echo 1 > worked; exec sleep 100`
+
+	dir := t.TempDir()
+	p, err := reaper.Start(shell(dir, "sh -c '"+stubborn+"' & wait"), nil, nil)
+	require.NoError(t, err)
+	pid := numberIn(t, dir, "child")
+
+	p.Signal(false)
+	numberIn(t, dir, "worked")
+
+	p.Signal(true)
+	require.Equal(t, reaper.Exit{Signal: "Terminated"}, p.Wait())
+	require.ErrorIs(t, syscall.Kill(pid, 0), syscall.ESRCH)
+}

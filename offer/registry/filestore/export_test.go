@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"path/filepath"
+	"runtime"
 )
 
 // These parts are exported for tests.
@@ -98,4 +100,30 @@ func SyncedDirs(t interface{ Cleanup(func()) }, fail func(dir string) error) *[]
 func OtherVersion(snapshot []byte) []byte {
 	number, off, _ := readHead(snapshot, snapshotMagic(registryKind))
 	return append(appendHead(nil, "proffer registry snap 2\n", number), snapshot[off:]...)
+}
+
+// Guard keeps stores from replacing the file Name.
+type Guard struct {
+	Name     string
+	Refusals int
+}
+
+// GuardLikeWindows imitates what Windows does for an open file, until the end of the test. On Windows it only counts.
+func GuardLikeWindows(t interface{ Cleanup(func()) }, name string) *Guard {
+	realRename, realIsOpen := rename, isOpenElsewhere
+	t.Cleanup(func() { rename, isOpenElsewhere = realRename, realIsOpen })
+
+	g := &Guard{Name: name}
+	errOpen := errors.New("the file is open")
+	isOpenElsewhere = func(err error) bool { return errors.Is(err, errOpen) || realIsOpen(err) }
+	rename = func(from, to string) error {
+		if filepath.Base(to) == g.Name {
+			g.Refusals++
+			if runtime.GOOS != "windows" {
+				return errOpen
+			}
+		}
+		return realRename(from, to)
+	}
+	return g
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/system"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/framework"
@@ -283,6 +284,8 @@ func (s *slow) StatusUpdate(d framework.Driver, x msg.TaskStatus) {
 // Directories makes, links and removes real directories. It replaces nothing but links.
 // docs/reservations.md §3
 func TestDirectories(t *testing.T) {
+	system.NeedLinks(t)
+
 	dir, v := t.TempDir(), host.Directories{}
 	volume, sandbox := filepath.Join(dir, "volumes", "roles", "db", "v1"), filepath.Join(dir, "sandbox")
 	at := filepath.Join(sandbox, "deep", "data")

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/internal/test/system"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -196,6 +197,8 @@ func (f *farm) launchWith(task msg.TaskInfo, needs resource.Resources) {
 }
 
 func TestKilledWorkerKeepsItsVolumeAndMayLoseItsGPU(t *testing.T) {
+	system.NeedLinks(t)
+
 	for _, name := range []string{"w", "other"} {
 		onFarm(t, msg.FrameworkInfo{Checkpoint: true, Capabilities: msg.Capabilities{GPUResources: true}}, func(t *testing.T, f *farm) {
 			dir, store := t.TempDir(), host.WithCheckpoint(agent.NewMemory())

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/base/winpath"
 	workdir "github.com/proffer-go/proffer/internal/task/sandbox"
 )
 
@@ -182,7 +183,20 @@ func checkedParts(name string) ([]string, error) {
 
 // file returns the real path of checked parts.
 func (s Sandboxes) file(parts []string) string {
-	return filepath.Join(s.WorkDir, filepath.Join(parts...))
+	return filepath.Join(s.WorkDir, filepath.Join(s.onDisk(parts)...))
+}
+
+// onDisk replaces the ids in checked parts by the names of their directories. These differ only on Windows.
+func (s Sandboxes) onDisk(parts []string) []string {
+	if !winpath.IsAbs(s.WorkDir) {
+		return parts
+	}
+
+	names := slices.Clone(parts)
+	for i := range min(len(names), len(sandboxLayout)) {
+		names[i] = winpath.Escape(names[i])
+	}
+	return names
 }
 
 // pinRun replaces "latest" in a path by the container id. It returns an error if the run has no sandbox.
@@ -224,7 +238,7 @@ func (s Sandboxes) open(name string) (*os.Root, string, error) {
 	if _, own := s.taskUser(parts); own { // its links must not lead to the other tasks, which may have other users
 		above += 2
 	}
-	for i, part := range parts[:above] {
+	for i, part := range s.onDisk(parts[:above]) {
 		next, err := descend(at, part, i == len(sandboxLayout)-1)
 		at.Close()
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/internal/test/system"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -26,6 +28,8 @@ import (
 // It restarts in all ways, its disks go and return, volumes are created again, and operations fail.
 // docs/reservations.md §3
 func TestTaskSeesItsWholeVolumeOrDoesNotStart(t *testing.T) {
+	system.NeedLinks(t)
+
 	for seed := range uint64(long.Or(t, 40, 1)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			s := newStorage(t, seed)
@@ -55,6 +59,9 @@ const (
 	unmounted diskState = "unmounted" // the directory below the mount point shows
 	broken    diskState = "broken"    // a file is in its place, so all work fails
 )
+
+// Windows reports a path below a file as missing, so its removal succeeds.
+var canBreakDisks = runtime.GOOS != "windows"
 
 // A dataDisk imitates mounts by renaming: each state has its own files.
 type dataDisk struct {
@@ -245,7 +252,11 @@ func (s *storage) agentHas(v *modelVolume) bool {
 }
 
 func (s *storage) changeDisk() {
-	pick(s.random, s.disks...).become(s.t, pick(s.random, mounted, mounted, unmounted, unmounted, broken))
+	states := []diskState{mounted, mounted, unmounted, unmounted}
+	if canBreakDisks {
+		states = append(states, broken)
+	}
+	pick(s.random, s.disks...).become(s.t, pick(s.random, states...))
 }
 
 func (s *storage) restart() {

@@ -136,11 +136,13 @@ func (x *executor) furnish(t *task) error {
 		return err
 	}
 	defer executors.Close()
-	if err := sandbox.WriteNote(sandbox.Note(x.dir, string(t.info.ID), sandbox.UserNote), sandbox.User(x.start.Framework, t.info.Command)); err != nil {
+
+	name, err := sandbox.MakeForTask(executors, string(t.info.ID))
+	if err != nil {
 		return err
 	}
-	name := filepath.Join(sandbox.Tasks, string(t.info.ID))
-	if err := executors.MkdirAll(name, sandbox.Private); err != nil {
+
+	if err := sandbox.WriteNote(sandbox.Note(x.dir, string(t.info.ID), sandbox.UserNote), sandbox.User(x.start.Framework, t.info.Command)); err != nil {
 		return err
 	}
 	for _, dir := range []string{sandbox.Tasks, "."} { // the tasks may have different users

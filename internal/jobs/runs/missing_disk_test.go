@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/internal/test/system"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -56,6 +57,8 @@ func (w *diskWorld) mount()   { require.NoError(w.t, os.Rename(w.mountPoint+".aw
 
 // docs/cluster/submit.md: a command waits for the disk of its volume, and uses up no retry meanwhile.
 func TestCommandWaitsForItsDisk(t *testing.T) {
+	system.NeedLinks(t)
+
 	for name, flags := range map[string]Options{"plain": {}, "retries": {Retries: 1}, "service": restart} {
 		t.Run(name, func(t *testing.T) {
 			w := newDiskWorld(t)

@@ -3,6 +3,7 @@
 package conformance_test
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/internal/test/system"
 	"github.com/proffer-go/proffer/offer/offertest"
 )
 
@@ -40,6 +42,10 @@ func TestStartActsLikeTheHarness(t *testing.T) {
 		}
 
 		t.Run(s.name, func(t *testing.T) {
+			if strings.Contains(s.name, "volume") {
+				system.NeedLinks(t)
+			}
+
 			steps := record(t, s, offertest.DeployEmbedded)
 			synctest.Test(t, func(t *testing.T) { compare(t, s, offertest.DeployEmbedded, newEmbedded(t), steps) })
 		})

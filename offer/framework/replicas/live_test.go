@@ -17,6 +17,7 @@ import (
 
 	"github.com/proffer-go/proffer"
 	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/internal/test/system"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework/replicas"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -26,6 +27,8 @@ import (
 )
 
 func TestFilesSurviveRestartsUnderStart(t *testing.T) {
+	system.NeedLinks(t)
+
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		journals := make(chan string, 100)
@@ -92,6 +95,8 @@ func TestFilesSurviveRestartsUnderStart(t *testing.T) {
 }
 
 func TestGoReplicasShareAMachine(t *testing.T) {
+	system.NeedLinks(t)
+
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		c := must(proffer.Start(proffer.Config{}, host.WithLogger(slog.New(slog.DiscardHandler))))

@@ -3,8 +3,10 @@ package runs
 import (
 	"context"
 	"log/slog"
+	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -68,4 +70,22 @@ func TestUsageFollowsTheAccessLists(t *testing.T) {
 	ann, bob := h.viewer("ann"), h.viewer("bob")
 	require.Equal(t, []bool{true, false, false, false}, []bool{ann.SeesUser("lab"), ann.SeesUser("root"), ann.SeesUser(""), bob.SeesUser("lab")})
 	require.Equal(t, []bool{true, false, false}, []bool{ann.SeesRole("web"), ann.SeesRole(accounting.OtherRoles), bob.SeesRole("web")})
+}
+
+type hangingStore struct{ registry.Memory }
+
+func (*hangingStore) Commit(ctx context.Context, _ registry.Revision, _ []registry.Op) (registry.Revision, error) {
+	<-ctx.Done()
+	return 0, ctx.Err()
+}
+
+func TestLogNamesTheStoreOfRunsIfItHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		h := &Host{Config: Config{Log: slog.New(slog.NewTextHandler(&log, nil))}}
+
+		_, err := h.commit(t.Context(), new(hangingStore), 0, nil)
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		require.Regexp(t, "level=WARN.*store=runs", log.String())
+	})
 }

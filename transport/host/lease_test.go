@@ -1,0 +1,325 @@
+package host_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/protocol/production"
+	"github.com/proffer-go/proffer/internal/test/long"
+	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/agent"
+	"github.com/proffer-go/proffer/offer/framework"
+	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/offer/registry"
+	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/transport/host"
+	"github.com/proffer-go/proffer/transport/inproc"
+)
+
+// hangs has the durations of the next writes.
+type hangs chan time.Duration
+
+func (h hangs) next() time.Duration {
+	select {
+	case d := <-h:
+		return d
+	default:
+		return 0
+	}
+}
+
+type hangingDisk struct {
+	agent.Memory
+	saves, sandboxes hangs
+}
+
+func (d *hangingDisk) Save(ctx context.Context, records []agent.Record) error {
+	time.Sleep(d.saves.next())
+	return d.Memory.Save(ctx, records)
+}
+
+func (d *hangingDisk) Do(agent.Volume) error { return nil }
+
+func (d *hangingDisk) Sandbox(string) error {
+	time.Sleep(d.sandboxes.next())
+	return nil
+}
+
+type hangingRegistry struct {
+	registry.Memory
+	commits hangs
+}
+
+func (r *hangingRegistry) Commit(ctx context.Context, at registry.Revision, ops []registry.Op) (registry.Revision, error) {
+	time.Sleep(r.commits.next())
+	return r.Memory.Commit(ctx, at, ops)
+}
+
+// hangLab is a live cluster with one agent, and is its scheduler and its log. It fails the test if a lost task starts.
+type hangLab struct {
+	framework.NopScheduler
+
+	t        *testing.T
+	network  *inproc.Network
+	master   *host.MasterNode
+	agent    *host.AgentNode
+	running  sync.WaitGroup
+	disk     hangingDisk
+	registry hangingRegistry
+	record   time.Duration
+
+	wanted  chan msg.TaskInfo
+	tasks   int
+	lost    sync.Map
+	started atomic.Int64
+
+	mu  sync.Mutex
+	log strings.Builder
+}
+
+func newHangLab(t *testing.T, cfg master.Config, record time.Duration, opts ...host.Option) *hangLab {
+	l := &hangLab{
+		t:        t,
+		network:  inproc.NewLive(inproc.Config{}),
+		disk:     hangingDisk{saves: make(hangs, 100), sandboxes: make(hangs, 100)},
+		registry: hangingRegistry{commits: make(hangs, 1)},
+		record:   record,
+		wanted:   make(chan msg.TaskInfo, 100),
+	}
+	t.Cleanup(l.running.Wait)
+
+	var err error
+	l.master, err = host.OpenMaster(t.Context(), l.network, cfg, l.logOption(), host.WithStore(&l.registry))
+	require.NoError(t, err)
+	l.running.Go(func() { _ = l.master.Run(t.Context()) })
+
+	info := msg.FrameworkInfo{Name: "f", Roles: []role.Name{"r"}, Checkpoint: true}
+	l.running.Go(func() { _ = host.RunScheduler(t.Context(), l.network, info, l, l.logOption()) })
+
+	l.startAgent(opts...)
+	l.launch("warm")
+	time.Sleep(3 * time.Second)
+	require.EqualValues(t, 1, l.started.Swap(0))
+	return l
+}
+
+func (l *hangLab) startAgent(opts ...host.Option) {
+	cfg := agentConfig("agent-1")
+	cfg.Timeouts.Record = l.record
+	cfg.Info.Resources = resource.MustParse("cpus:100;mem:10000")
+
+	executors := host.Executors{"": func(host.StartInfo) framework.Executor { return &labExecutor{lab: l} }}
+	opts = append(opts, l.logOption(), host.WithCheckpoint(&l.disk), host.WithVolumes(&l.disk))
+	node, err := host.OpenAgent(l.t.Context(), l.network, cfg, executors, opts...)
+	require.NoError(l.t, err)
+
+	l.agent = node
+	l.running.Go(func() { _ = node.Run(l.t.Context()) })
+}
+
+// launch asks for a task, and gives the next offer time to arrive.
+func (l *hangLab) launch(executor msg.ExecutorID) {
+	l.tasks++
+	l.wanted <- msg.TaskInfo{
+		ID:        msg.TaskID(fmt.Sprint("t", l.tasks)),
+		Resources: resource.MustParse("cpus:1;mem:32"),
+		Executor:  &msg.ExecutorInfo{ID: executor},
+	}
+	time.Sleep(time.Second)
+}
+
+// outcome waits until the hangs are over, and returns the agent's error. An agent that has ended gets a successor.
+func (l *hangLab) outcome(wait time.Duration) error {
+	time.Sleep(wait)
+
+	ended, err := l.agent.Ended()
+	if ended {
+		require.NoError(l.t, l.agent.Close())
+		l.startAgent()
+		time.Sleep(20 * time.Second)
+	}
+	return err
+}
+
+func (l *hangLab) ResourceOffers(d framework.Driver, offers []msg.Offer) {
+	var operations []msg.Operation
+	if len(l.wanted) > 0 {
+		task := <-l.wanted
+		task.Agent = offers[0].Agent
+		operations = append(operations, msg.Launch(task))
+	}
+	_ = d.Accept([]msg.OfferID{offers[0].ID}, operations, msg.Filters{Refuse: 500 * time.Millisecond})
+}
+
+func (l *hangLab) StatusUpdate(_ framework.Driver, s msg.TaskStatus) {
+	if s.State == msg.TaskLost {
+		l.lost.Store(s.Task, true)
+	}
+}
+
+func (l *hangLab) logOption() host.Option {
+	return host.WithLogger(slog.New(slog.NewTextHandler(l, nil)))
+}
+
+func (l *hangLab) Write(line []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.log.Write(line)
+}
+
+func (l *hangLab) timesLogged(text string) int {
+	synctest.Wait()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return strings.Count(l.log.String(), text)
+}
+
+type labExecutor struct {
+	framework.NopExecutor
+	lab *hangLab
+}
+
+func (e *labExecutor) LaunchTask(d framework.ExecutorDriver, task msg.TaskInfo) {
+	_, isLost := e.lab.lost.Load(task.ID)
+	assert.False(e.lab.t, isLost, "%s starts after its master has given it up", task.ID)
+
+	e.lab.started.Add(1)
+	_ = d.SendStatus(msg.TaskStatus{Task: task.ID, State: msg.TaskRunning})
+}
+
+func TestHungAgentStartsNoLostTask(t *testing.T) {
+	const s = time.Second
+	const daemon = production.DaemonRecordTimeout
+	embedded := production.EmbeddedMaster(offer.Config{})
+	impatient := master.Config{PingTimeout: 2 * s, MaxPings: 3}
+
+	for name, c := range map[string]struct {
+		master        master.Config
+		record        time.Duration
+		first, second time.Duration // hangs of the checkpoint
+		sandbox       time.Duration
+		ends          bool
+	}{
+		"daemon, one hang":    {record: daemon, first: 55 * s},
+		"daemon, two hangs":   {record: daemon, first: 55 * s, second: 55 * s, ends: true},
+		"embedded, one hang":  {master: embedded, first: 19 * s},
+		"embedded, two hangs": {master: embedded, first: 19 * s, second: 19 * s, ends: true},
+		"impatient master":    {master: impatient, record: daemon, first: 15 * s, ends: true},
+		"patient master":      {master: master.Config{MaxPings: 20}, record: daemon, second: 55 * s},
+		"patient agent":       {master: embedded, record: time.Hour, first: 40 * s, ends: true},
+		"short sandbox hang":  {master: embedded, sandbox: 15 * s},
+		"long sandbox hang":   {master: embedded, sandbox: 40 * s, ends: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := newHangLab(t, c.master, c.record)
+				l.disk.saves <- c.first
+				l.disk.saves <- c.second
+				l.disk.sandboxes <- c.sandbox
+				l.launch("cold")
+				l.launch("warm")
+
+				err := l.outcome(2 * time.Minute)
+				if c.ends {
+					require.ErrorIs(t, err, agent.ErrCheckpoint)
+					return
+				}
+				require.NoError(t, err)
+				require.EqualValues(t, 2, l.started.Load())
+			})
+		})
+	}
+}
+
+// The agent answers an old ping after the first hang, but the link has ended.
+func TestAnswerOnABrokenLinkDoesNotCount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newHangLab(t, production.EmbeddedMaster(offer.Config{}), 0)
+		l.disk.sandboxes <- 16 * time.Second
+		l.launch("cold")
+
+		time.Sleep(5 * time.Second)
+		l.disk.saves <- 16 * time.Second
+		l.launch("warm")
+		l.network.Break("agent-1", host.DefaultMaster)
+
+		require.ErrorIs(t, l.outcome(time.Minute), agent.ErrCheckpoint)
+	})
+}
+
+func TestSimulatedHangsStartNoLostTask(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		delays := make(hangs, 1)
+		faults := host.WithRecordFaults(func(int) host.StoreFault { return host.StoreFault{Delay: delays.next()} })
+		l := newHangLab(t, master.Config{PingTimeout: time.Second}, 0, faults)
+
+		delays <- 15 * time.Second
+		l.launch("warm")
+		require.ErrorIs(t, l.outcome(20*time.Second), agent.ErrCheckpoint)
+	})
+}
+
+// The hang begins with the update of a task that has started.
+func TestHungAgentWithoutWaitingTasksReturns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newHangLab(t, master.Config{PingTimeout: time.Second}, time.Hour)
+		l.disk.saves <- 0
+		l.disk.saves <- time.Minute
+		l.launch("warm")
+		require.NoError(t, l.outcome(70*time.Second))
+
+		l.launch("warm")
+		require.NoError(t, l.outcome(5*time.Second))
+		require.EqualValues(t, 2, l.started.Load())
+	})
+}
+
+func TestRandomHangsStartNoLostTask(t *testing.T) {
+	for seed := range long.Or(t, 700, 30) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { hangAtRandom(t, rand.New(rand.NewPCG(uint64(seed), 1))) })
+		})
+	}
+}
+
+func hangAtRandom(t *testing.T, random *rand.Rand) {
+	upTo := func(limit time.Duration) time.Duration { return time.Duration(random.Int64N(int64(limit))) }
+
+	cfg := master.Config{PingTimeout: time.Second + upTo(4*time.Second), MaxPings: 2 + random.IntN(5)}
+	term := msg.Times(cfg.PingTimeout, cfg.MaxPings)
+	l := newHangLab(t, cfg, term/2+upTo(2*term))
+
+	for range 12 {
+		switch random.IntN(8) {
+		case 0, 1:
+			l.disk.saves <- upTo(l.record)
+		case 2:
+			l.disk.sandboxes <- upTo(2 * term)
+		case 3, 4:
+			l.launch("warm")
+		case 5:
+			l.launch(msg.ExecutorID(fmt.Sprint("cold", l.tasks)))
+		case 6:
+			time.Sleep(upTo(term))
+		case 7:
+			l.network.Break("agent-1", host.DefaultMaster)
+		}
+	}
+
+	if err := l.outcome(5 * term); err != nil {
+		require.ErrorIs(t, err, agent.ErrCheckpoint)
+	}
+}

@@ -2,12 +2,14 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/proffer-go/proffer/internal/jobs/runs"
+	"github.com/proffer-go/proffer/offer/master"
 )
 
 const (
@@ -46,14 +48,29 @@ func (s *server) watchHealth(health func(context.Context) error) (stop func()) {
 	}
 }
 
+var errResigned = errors.New("the master has resigned, because it could not store a change; check the registry's disk")
+
+// registryFailure returns nil while a write merely hangs, because probes would restart a master that still starts tasks.
+func (c *nodes) registryFailure(hasElection bool) error {
+	if cause := c.unhealthy.Load(); cause != nil {
+		return *cause
+	}
+
+	// After an election, such a master becomes a standby. Any other exits, but only when its write returns.
+	if _, err := c.master.Ended(); !hasElection && errors.Is(err, master.ErrResigned) {
+		return errResigned
+	}
+	return nil
+}
+
 // withHealth answers probes with the cause while the registry does not work. If no master leads then, it tells operators the cause, too.
-func (c *nodes) withHealth(next http.Handler) http.Handler {
+func (c *nodes) withHealth(hasElection bool, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if cause := c.unhealthy.Load(); cause != nil {
+		if cause := c.registryFailure(hasElection); cause != nil {
 			path := strings.TrimSuffix(strings.TrimPrefix(r.URL.Path, "/master"), "/")
 			if path == "/health" || (path == "/api/v1" || strings.HasPrefix(path, runs.Path)) && c.leader.Node() == "" && !c.master.Leading() {
 				w.Header().Set("Retry-After", "1")
-				http.Error(w, "The registry does not work: "+(*cause).Error(), http.StatusServiceUnavailable)
+				http.Error(w, "The registry does not work: "+cause.Error(), http.StatusServiceUnavailable)
 				return
 			}
 		}

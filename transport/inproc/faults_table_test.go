@@ -60,7 +60,7 @@ func state(c *inproc.Cluster, id msg.TaskID) (msg.TaskState, bool) {
 	return 0, false
 }
 
-// docs/failures.md §1 row "scheduler dies, the next one is in time": same id, all tasks keep running, un-acked updates are
+// docs/failures.md §1 row "scheduler restarts within its FailoverTimeout": same id, all tasks keep running, un-acked updates are
 // delivered again.
 func TestFaultSchedulerDies(t *testing.T) {
 	c, _ := newCluster(t, 1)

@@ -35,7 +35,7 @@ func (e *MissingError) Error() string {
 		}
 	}
 	add(e.Replaced, "the file was replaced before it was read; let the command write less, or increase --max-output of the agent")
-	add(e.Dropped, "the agent could not write to its disk, which is probably full")
+	add(e.Dropped, "the agent could not write to its disk, which may have been full, or have lost power")
 	return strings.Join(causes, "; ")
 }
 

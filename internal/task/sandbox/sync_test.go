@@ -3,6 +3,7 @@
 package sandbox
 
 import (
+	"os"
 	"path/filepath"
 	"syscall"
 	"testing"
@@ -13,9 +14,8 @@ import (
 )
 
 func replaceSync(t *testing.T, sync func(string) error) {
-	was := syncDir
-	t.Cleanup(func() { syncDir = was })
-	syncDir = sync
+	t.Cleanup(func() { dirs.Fsync = (*os.File).Sync })
+	dirs.Fsync = func(dir *os.File) error { return sync(dir.Name()) }
 }
 
 // An agent does not recreate the directory of a volume, so the directory must be as durable as the record of it.
@@ -27,7 +27,7 @@ func TestNewVolumeIsSyncedWithItsParents(t *testing.T) {
 	replaceSync(t, func(dir string) error {
 		require.DirExists(t, volume)
 		synced = append(synced, dir)
-		return dirs.Sync(dir)
+		return nil
 	})
 
 	for range 2 { // the first agent may have crashed before its sync

@@ -10,11 +10,13 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/protocol/wiring"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/agent/dirstore"
 )
@@ -117,4 +119,23 @@ func TestSaveWaitsForRoom(t *testing.T) {
 	require.NoError(t, err)
 	requireContent(t, s, map[string][]byte{"large": large.Value})
 	require.NoError(t, s.Close())
+}
+
+func TestWaitOnAFullDiskHasItsOwnLimit(t *testing.T) {
+	disk := smallDisk(t)
+	synctest.Test(t, func(t *testing.T) {
+		s, err := dirstore.Open(disk + "/checkpoint")
+		require.NoError(t, err)
+		defer s.Close()
+
+		wiring.LimitFullDiskWait(s, time.Second)
+		fill(t, disk)
+
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+
+		began := time.Now()
+		require.ErrorIs(t, s.Save(ctx, []agent.Record{{Key: "large", Value: make([]byte, 3<<19)}}), syscall.ENOSPC)
+		require.Equal(t, time.Second, time.Since(began).Round(time.Second))
+	})
 }

@@ -112,6 +112,14 @@ func TestPairsOfSets(t *testing.T) {
 		require.Equal(t, outside == nil, b.HasAll(a))
 		require.Equal(t, a.Len() == 0, a.IsEmpty())
 
+		got := amount.Set(words.Draw(t, "from"))
+		want := slices.Clone(got)
+		for _, i := range common {
+			want.Drop(i)
+		}
+		got.DropCommon(a, b)
+		require.Equal(t, want, got)
+
 		n := rapid.IntRange(0, 200).Draw(t, "n")
 		missing := n
 		for a.Has(int32(missing)) {

@@ -109,3 +109,20 @@ func TestSurvivorsWithTheSameID(t *testing.T) {
 	r.step(msg.SurvivorsGone{Processes: "12"})
 	require.Equal(t, []msg.Holder{e1}, released(r))
 }
+
+// A new master does not know of the removal, and would pass TASK_RUNNING on to a scheduler that returns.
+func TestRemovedFrameworkRepeatsOnlyTerminalUpdates(t *testing.T) {
+	r := registered(t)
+	r.master(run(true, "runs", "ended"))
+	r.subscribe(execLink, "e1")
+	r.update(execLink, "runs", msg.TaskRunning, 1)
+	r.update(execLink, "ended", msg.TaskFinished, 2)
+	r.master(msg.ShutdownFramework{Framework: "F1"})
+
+	r.step(msg.Leader{})
+	report := r.reregister()
+	r.master(msg.AgentReregistered{Agent: report.Info.ID})
+
+	require.Len(t, r.updates(), 1)
+	require.Equal(t, msg.TaskFinished, r.updates()[0].Status.State)
+}

@@ -12,6 +12,7 @@ import (
 // children.
 func buildQueues(claims map[string]Claim) (top, all []*queue, err error) {
 	queues := make([]queue, 0, len(claims))
+	top = make([]*queue, 0, len(claims))
 	children := map[string][]*queue{}
 	for name, claim := range claims { // the order of siblings does not matter: sums are integers, and names break ties
 		if checkClaim(name, claim, claims) != nil {
@@ -19,11 +20,15 @@ func buildQueues(claims map[string]Claim) (top, all []*queue, err error) {
 		}
 
 		queues = append(queues, queue{Claim: claim, name: name})
-		children[claim.Parent] = append(children[claim.Parent], &queues[len(queues)-1])
+		q := &queues[len(queues)-1]
+		if q.Parent == "" {
+			top = append(top, q)
+		} else {
+			children[q.Parent] = append(children[q.Parent], q)
+		}
 	}
 
-	top = children[""]
-	all = slices.Clone(top)
+	all = top                       // it has the capacity for all
 	for i := 0; i < len(all); i++ { // breadth first
 		q := all[i]
 		q.children = children[q.name]

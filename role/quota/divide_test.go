@@ -78,6 +78,21 @@ func TestDivideWithEachKindOfMinimum(t *testing.T) {
 	}
 }
 
+// This is the advice in the comment of Divide.
+func TestASecondDivisionHandsOutWhatNobodyWants(t *testing.T) {
+	claims := queues{"a": {Weight: 1}, "x": {Parent: "a", Weight: 1, Demand: 4}, "y": {Parent: "a", Weight: 1}, "b": {Weight: 3}}
+	for name, amount := range mustDivide(t, 12, claims) { // each has its own entry
+		claim := claims[name]
+		claim.Base = amount
+		if name != "a" {
+			claim.Demand = math.MaxInt64
+		}
+		claims[name] = claim
+	}
+
+	require.Equal(t, units{"a": 4 + 2, "x": 4 + 1, "y": 1, "b": 6}, mustDivide(t, 12, claims))
+}
+
 // Webster's method, which gives each next unit to the poorest queue, would give all 50 to the large one.
 func TestDivideRoundsByLessThanAUnitBesideManySmallQueues(t *testing.T) {
 	claims := queues{"large": busy(100)}

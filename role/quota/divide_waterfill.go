@@ -1,7 +1,6 @@
 package quota
 
 import (
-	"cmp"
 	"math"
 	"math/bits"
 	"slices"
@@ -13,6 +12,8 @@ import (
 //
 // The method is known as variable fixing: divide in proportion to the weights, fix the shares that are sure to end at a bound, and repeat
 // with the others. It computes in integers, because floats would lose units, and round differently where a CPU has fused multiply-add.
+//
+// A few rounds are usual. Weights that span the whole range of float64 can take some hundreds.
 func waterFill(siblings []*queue, available int64, goalOf func(*queue) goal) {
 	p := pool{amount: available, shares: make([]share, 0, len(siblings))}
 	for _, q := range siblings {
@@ -99,14 +100,14 @@ func (p *pool) fixAtBounds() bool {
 
 	before := p.shares
 	p.shares = p.shares[:0]
-	for _, s := range before {
-		switch {
+	for i := range before {
+		switch s := &before[i]; {
 		case mustRise && s.isFull():
 			p.settle(s, s.upper)
 		case !mustRise && s.isBelowBounds():
 			p.settle(s, s.lower)
 		default:
-			p.shares = append(p.shares, s)
+			p.shares = append(p.shares, *s)
 		}
 	}
 	return len(p.shares) < len(before)
@@ -133,32 +134,42 @@ func (p *pool) levelMustRise() bool {
 
 // roundByLargestRemainder rounds all shares down, and gives the units that are left to those with the largest remainders.
 func (p *pool) roundByLargestRemainder() {
-	type candidate struct {
-		queue     *queue
-		remainder int64
-	}
-
-	candidates := make([]candidate, 0, len(p.shares))
-	for _, s := range p.shares {
+	remainders := make([]int64, len(p.shares))
+	for i := range p.shares {
+		s := &p.shares[i]
 		p.settle(s, s.units)
-		if s.remainder > 0 {
-			candidates = append(candidates, candidate{s.queue, millionths(s.remainder, p.totalWeight)})
+		remainders[i] = millionths(s.remainder, p.totalWeight)
+	}
+
+	left := int(p.amount) // less than one unit for each share
+	if left == 0 {
+		return
+	}
+
+	// Sorting names is slow, so find the smallest remainder that gets a unit, and sort only those that tie with it.
+	ascending := slices.Clone(remainders)
+	slices.Sort(ascending)
+	cutoff := ascending[len(ascending)-left]
+
+	var tied []*queue
+	for i, s := range p.shares {
+		switch {
+		case remainders[i] > cutoff:
+			s.queue.amount++
+			left--
+		case remainders[i] == cutoff && s.remainder > 0:
+			tied = append(tied, s.queue)
 		}
 	}
 
-	slices.SortFunc(candidates, func(a, b candidate) int {
-		if a.remainder != b.remainder {
-			return cmp.Compare(b.remainder, a.remainder)
-		}
-		return strings.Compare(a.queue.name, b.queue.name)
-	})
-	for _, c := range candidates[:p.amount] {
-		c.queue.amount++
+	slices.SortFunc(tied, func(a, b *queue) int { return strings.Compare(a.name, b.name) })
+	for _, q := range tied[:left] {
+		q.amount++
 	}
 }
 
 // settle takes the final size of a share out of the pool, and raises its queue to that.
-func (p *pool) settle(s share, units int64) {
+func (p *pool) settle(s *share, units int64) {
 	p.amount -= units
 	s.queue.amount += units - s.lower
 }

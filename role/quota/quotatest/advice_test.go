@@ -43,7 +43,7 @@ func TestRareFailuresAreShrunkFully(t *testing.T) {
 		"a panic":        func([]claim) { panic("no") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			for seed := range long.Or(t, 40, 8) {
+			for seed := range long.Or(t, 40, 4) {
 				random := rand.New(rand.NewPCG(uint64(seed), 0))
 				reports := reportsOf(few, func(total amounts, claims []claim) result {
 					if len(claims) > 1 && random.IntN(8) == 0 {

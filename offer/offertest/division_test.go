@@ -16,7 +16,6 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// This is the test of docs/own-scheduler.md.
 func TestLoopIsFair(t *testing.T) {
 	divide := func(free resource.Quantities, task map[role.Name]resource.Quantities, weights []role.Weight) map[role.Name]int {
 		shares := drf.NewShares(free)

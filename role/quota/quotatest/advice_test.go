@@ -36,7 +36,7 @@ func TestAnEndlessLoopIsNotBlamedOnSize(t *testing.T) {
 	})
 }
 
-// A map with two keys yields them in the other order in one of eight loops. These bugs need two queues, and no feature.
+// A bug that depends on the order of a map shows only in some calls. These bugs need two queues, and no feature.
 func TestRareFailuresAreShrunkFully(t *testing.T) {
 	for name, bug := range map[string]func([]claim){ // each case stands alone
 		"another result": slices.Reverse[[]claim],
@@ -45,8 +45,8 @@ func TestRareFailuresAreShrunkFully(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for seed := range long.Or(t, 40, 4) {
 				random := rand.New(rand.NewPCG(uint64(seed), 0))
-				reports := reportsOf(few, func(total amounts, claims []claim) result {
-					if len(claims) > 1 && random.IntN(8) == 0 {
+				reports := reportsOf(100, func(total amounts, claims []claim) result {
+					if len(claims) > 1 && random.IntN(24) == 0 {
 						bug(claims)
 					}
 					return scheduler{isWhole: true}.divide(total, claims)

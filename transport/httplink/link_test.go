@@ -184,3 +184,22 @@ func TestDialIsBounded(t *testing.T) {
 		require.Equal(t, 10*time.Second, time.Since(start), "Close does not wait for an answer")
 	})
 }
+
+// tunnel is a connection whose Close interrupts nothing, like an SSH channel to a silent peer.
+type tunnel struct{ net.Conn }
+
+func (tunnel) Close() error { return nil }
+
+func TestSilentTunnelEndsItsLink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		here, peer := net.Pipe()
+		defer peer.Close()
+		dial := func(context.Context, string, string) (net.Conn, error) { return tunnel{here}, nil }
+		_, port, in := open(t, httplink.Config{DialContext: dial}, "agent-1")
+
+		_, err := port.Dial("master")
+		require.NoError(t, err)
+		require.ErrorContains(t, in.next(t).(error), "no answer in 10s")
+		require.NoError(t, port.Close())
+	})
+}

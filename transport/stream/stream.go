@@ -33,6 +33,9 @@ type Stream struct {
 	// Close ends the stream, so that Send and Recv return on both sides. It is called once. It may be nil if the end of the dial's
 	// context does this, or the return of the handler that calls Serve, as in gRPC.
 	//
+	// If Send, Recv or Close still block 6 s after the end of the link, the node goes on without them. Their goroutines stay until they
+	// return. That happens with an SSH channel whose peer is silent.
+	//
 	// A handler of net/http needs a Close that sets both deadlines to now. Otherwise a frozen peer keeps Send running after the handler
 	// has returned, and that crashes the program. See the example of [Transport.Serve].
 	Close func() error

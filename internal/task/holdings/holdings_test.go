@@ -118,3 +118,48 @@ func TestNothingIsAddedToAStatedAmountOrBeyondTheMachine(t *testing.T) {
 		require.Empty(t, held.Missing(found.Resources, found.Measured).Names())
 	}
 }
+
+func TestAReservedMachineStartsWithALittleLessMemory(t *testing.T) {
+	large := detect.Fixed{Memory: 9 << 30}                                                        // it offers 8,192 MiB
+	container := detect.Fixed{Memory: 9 << 30, Limits: detect.CgroupLimits{MemoryBytes: 1 << 30}} // 512 MiB
+
+	for name, c := range map[string]struct {
+		machine         detect.Fixed
+		stated          string
+		reserved, added int64
+		want            error
+	}{
+		"one page less":       {machine: detect.Fixed{Memory: 9<<30 - 4096}, reserved: 8192, added: 1},
+		"partly reserved":     {machine: large, reserved: 8000},
+		"512 MiB less":        {machine: large, reserved: 8192 + 512, added: 512},
+		"513 MiB less":        {machine: large, reserved: 8192 + 513, want: agent.ErrIncompatible},
+		"an eighth":           {machine: container, reserved: 512 + 64, added: 64},
+		"more than an eighth": {machine: container, reserved: 512 + 65, want: agent.ErrIncompatible},
+		"stated":              {machine: large, stated: "mem:8191", reserved: 8192, want: agent.ErrIncompatible},
+	} {
+		t.Run(name, func(t *testing.T) {
+			store := withReservedMemory(t, c.reserved)
+			found := detected(t, c.machine, c.stated)
+
+			missing := holdings.Read(t.Context(), store).Missing(found.Resources, found.Measured)
+			require.Equal(t, resource.Whole(c.added), missing.Quantity("mem"))
+			require.ErrorIs(t, start(t, store, found.Resources.Add(missing), false), c.want)
+		})
+	}
+}
+
+// withReservedMemory returns the checkpoint of an agent whose whole memory is reserved.
+func withReservedMemory(t *testing.T, mib int64) *agent.Memory {
+	all := resource.MustParse(fmt.Sprint("mem:", mib))
+	reserved, err := all.PushReservation(resource.Reservation{Type: resource.Dynamic, Role: "db"})
+	require.NoError(t, err)
+
+	info, err := msg.MarshalKept(msg.KeptAgent{Info: msg.AgentInfo{ID: "a", Hostname: "w", Resources: all}})
+	require.NoError(t, err)
+	total, err := msg.MarshalKept(msg.KeptTotal{Saved: reserved})
+	require.NoError(t, err)
+
+	store := agent.NewMemory()
+	require.NoError(t, store.Save(t.Context(), []agent.Record{{Key: "agent", Value: info}, {Key: "total", Value: total}}))
+	return store
+}

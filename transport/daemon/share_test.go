@@ -94,6 +94,15 @@ func TestShareTypedTexts(t *testing.T) {
 	require.Contains(t, warnings[0], `did you mean "cpus"?`)
 }
 
+func TestShareWarnsOfAPortWithTwoRoles(t *testing.T) {
+	worker := Worker{Resources: "ports:[31000-32000];ports(web):[31000-31009]"}
+	_, warnings, err := shareHost(t.Context(), detect.Fixed{}, 1, worker, t.TempDir())
+	require.NoError(t, err)
+
+	require.Len(t, warnings, 1)
+	require.Contains(t, warnings[0], `"ports:[31000-31009]" is stated for several roles`)
+}
+
 // threeGPUs is this machine with three gpus.
 type threeGPUs struct{ detect.Prober }
 

@@ -69,6 +69,32 @@ func zipOf(t *testing.T, members []member) []byte {
 	return b.Bytes()
 }
 
+// emptyZipOf returns a zip whose entries have no content.
+func emptyZipOf(t *testing.T, headers ...zip.FileHeader) []byte {
+	var b bytes.Buffer
+	w := zip.NewWriter(&b)
+	for _, h := range headers {
+		_, err := w.CreateHeader(&h)
+		require.NoError(t, err)
+	}
+
+	require.NoError(t, w.Close())
+	return b.Bytes()
+}
+
+// windowsZipOf writes names as Windows PowerShell does. Links become files.
+func windowsZipOf(t *testing.T, members []member) []byte {
+	var headers []zip.FileHeader
+	for _, m := range members {
+		name := strings.ReplaceAll(m.name, "/", `\`)
+		if m.kind == tar.TypeDir {
+			name += `\`
+		}
+		headers = append(headers, zip.FileHeader{Name: name})
+	}
+	return emptyZipOf(t, headers...)
+}
+
 func compressed(t *testing.T, kind string, data []byte) []byte {
 	var b bytes.Buffer
 	var w io.WriteCloser
@@ -134,6 +160,7 @@ func TestUnpackingStaysInTheSandbox(t *testing.T) {
 			return strings.Join(all, "/")
 		}
 		require.NoError(t, os.Symlink(outside+"/a", box+"/volume"))
+		var all []member
 		for range 2 { // the second archive finds the links of the first
 			members := make([]member, 1+random.IntN(4))
 			for i := range members {
@@ -148,7 +175,13 @@ func TestUnpackingStaysInTheSandbox(t *testing.T) {
 				unpacked++
 			}
 			require.Equal(t, before, describe(t, top, box), "seed %d: %q", seed, members)
+			all = append(all, members...)
 		}
+
+		random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+		_ = unpackIn(t, box, "x.zip", windowsZipOf(t, all)) // it may be refused
+		require.Equal(t, before, describe(t, top, box), "seed %d, from Windows: %q", seed, all)
+
 		volume, _ := os.Readlink(box + "/volume")
 		require.Equal(t, outside+"/a", volume, "seed %d", seed)
 		entries, err := os.ReadDir(box)
@@ -277,4 +310,79 @@ func TestDownloads(t *testing.T) {
 		require.ErrorIs(t, err, ErrCommand, uri)
 		require.NotContains(t, err.Error(), "cret", uri)
 	}
+}
+
+func TestZipsOfOtherSystems(t *testing.T) {
+	const (
+		windows, unix, os2 = 0 << 8, 3 << 8, 6 << 8
+		readOnly, folder   = 0x01, 0x10
+	)
+
+	for _, c := range []struct {
+		name       string
+		system     uint16
+		attributes uint32
+		wantName   string
+		wantMode   fs.FileMode
+	}{
+		{`app\conf\site.ini`, windows, 0, "app/conf/site.ini", 0o644},
+		{`app\一覧表.csv`, windows, 0, "app/一覧表.csv", 0o644},
+		{`app\empty\`, windows, 0, "app/empty", fs.ModeDir | 0o755},
+		{`\absolute`, windows, 0, "absolute", 0o644},
+		{`units/my\x2ddata.mount`, windows, 0, `units/my\x2ddata.mount`, 0o644},
+		{"META-INF/", windows, 0, "META-INF", fs.ModeDir | 0o755},
+		{"folder", windows, folder, "folder", fs.ModeDir | 0o755},
+		{"read-only", windows, readOnly, "read-only", 0o444},
+		{"plain", os2, 0, "plain", 0o644},
+		{"no-mode", unix, 0, "no-mode", 0o644},
+		{`a\b`, unix, 0o100775 << 16, `a\b`, 0o775},
+		{"-", unix, 0o010600 << 16, "-", 0o600}, // a pipe
+	} {
+		dir := t.TempDir()
+		archive := emptyZipOf(t, zip.FileHeader{Name: c.name, CreatorVersion: c.system, ExternalAttrs: c.attributes})
+		require.NoError(t, unpackIn(t, dir, "x.zip", archive), c.name)
+
+		info, err := os.Lstat(filepath.Join(dir, c.wantName))
+		require.NoError(t, err)
+		if c.wantMode.IsDir() { // the umask may have removed permissions
+			require.True(t, info.IsDir(), c.name)
+			require.Zero(t, info.Mode().Perm()&^c.wantMode, c.name)
+		} else {
+			require.Equal(t, c.wantMode, info.Mode(), c.name)
+		}
+	}
+}
+
+// The test writes no file, because macOS refuses such a name.
+func TestZippedNameInShiftJISStaysWhole(t *testing.T) {
+	const name = "\x88\xea\x97\x97\x95\x5c.csv" // 一覧表.csv
+	require.Equal(t, name, zippedName(&zip.File{FileHeader: zip.FileHeader{Name: name}}))
+}
+
+func TestBackslashesDoNotLeaveTheSandbox(t *testing.T) {
+	top := t.TempDir()
+	box := filepath.Join(top, "box")
+	require.NoError(t, os.Mkdir(box, 0o755))
+	require.NoError(t, os.Symlink(top, filepath.Join(box, "volume")))
+	before := describe(t, top, box)
+
+	for _, name := range []string{`..\outside`, `..\outside\`, `\..\outside`, `a\..\..\outside`, `volume\outside`} {
+		require.Error(t, unpackIn(t, box, "x.zip", emptyZipOf(t, zip.FileHeader{Name: name})), name)
+		require.Equal(t, before, describe(t, top, box), name)
+	}
+}
+
+func TestDownloadAcceptsAnyType(t *testing.T) {
+	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.Header.Get("Accept") != "*/*":
+			w.WriteHeader(http.StatusNotAcceptable)
+		case r.URL.Path == "/moved":
+			http.Redirect(w, r, "/here", http.StatusFound)
+		}
+	}))
+	defer web.Close()
+
+	uris := []msg.URI{{Value: web.URL + "/moved"}}
+	require.NoError(t, new(Launcher).fetch(t.Context(), reaper.Command{Dir: t.TempDir()}, uris))
 }

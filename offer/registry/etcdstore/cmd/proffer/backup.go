@@ -121,7 +121,7 @@ func useMember(ctx context.Context, dir string, asOf *time.Time, read storeUser)
 		return fmt.Errorf("found no member of etcd: %w", err)
 	}
 	defer reportPanic(&err, damagedMember)()
-	db, err := bbolt.Open(datadir.ToBackendFileName(dir), 0, &bbolt.Options{ReadOnly: true, Timeout: time.Millisecond})
+	db, file, err := openDatabase(dir)
 	if errors.Is(err, bolterrors.ErrTimeout) { // its master has locked it
 		socket := socketOf(dir)
 		if err = useRunning(ctx, clientv3.Config{Endpoints: []string{socket.String()}}, defaultPrefix, read); errors.Is(err, errNoAnswer) {
@@ -132,6 +132,8 @@ func useMember(ctx context.Context, dir string, asOf *time.Time, read storeUser)
 		return fmt.Errorf("cannot open its database: %w", err)
 	}
 	defer db.Close()
+	defer unlock(file) // bbolt unlocks only a writable database
+
 	scratch, err := os.MkdirTemp("", "proffer-backup-")
 	if err != nil {
 		return err
@@ -144,6 +146,20 @@ func useMember(ctx context.Context, dir string, asOf *time.Time, read storeUser)
 		return err
 	}
 	return runAlone(ctx, scratch, func(s *etcdstore.Store) error { return read(ctx, s) })
+}
+
+// openDatabase opens the database of a stopped member for reading. It also returns the file that holds its lock.
+func openDatabase(dir string) (*bbolt.DB, *os.File, error) {
+	name := datadir.ToBackendFileName(dir)
+	var locked *os.File
+	openFile := func(path string, flag int, mode os.FileMode) (*os.File, error) {
+		file, err := os.OpenFile(path, flag, mode)
+		locked = cmp.Or(locked, file) // bbolt opens other files later, for a copy
+		return file, err
+	}
+
+	db, err := bbolt.Open(name, 0, &bbolt.Options{ReadOnly: true, Timeout: time.Millisecond, OpenFile: openFile})
+	return db, locked, err
 }
 
 const damagedMember = "its data is damaged; use the directory of another master"
@@ -214,6 +230,8 @@ func createMember(ctx context.Context, dir, name string, all types.URLsMap, fill
 	if err == nil {
 		err = os.Rename(datadir.ToMemberDir(work), datadir.ToMemberDir(dir))
 	}
+
+	unlock(lock.File)
 	if err = errors.Join(err, lock.Close()); err != nil {
 		return err
 	}

@@ -16,6 +16,11 @@ func newTerminal(t *testing.T) *os.File {
 	control, tty, err := pty.Open()
 	require.NoError(t, err)
 	t.Cleanup(func() { control.Close(); tty.Close() })
+
+	// macOS adds the flag PENDIN when a terminal leaves raw mode. So do that once, before a test compares modes.
+	cooked, err := term.MakeRaw(int(tty.Fd()))
+	require.NoError(t, err)
+	require.NoError(t, term.Restore(int(tty.Fd()), cooked))
 	return tty
 }
 

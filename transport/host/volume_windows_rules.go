@@ -19,7 +19,8 @@ const errNoPrivilege = syscall.Errno(1314)
 // isNameless reports whether the id or the role in a volume's path has only dots and spaces. Windows drops those at the end of a name,
 // so the volume "..." would be the directory of its whole role.
 func isNameless(dir string) bool {
-	id, role := filepath.Base(dir), filepath.Base(filepath.Dir(dir))
+	id := filepath.Base(dir)
+	role := filepath.Base(filepath.Dir(dir))
 	return strings.Trim(id, ". ") == "" || strings.Trim(role, ". ") == ""
 }
 

@@ -28,13 +28,23 @@ import (
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
-// BenchmarkLargeCluster loads a real proffer master over loopback. This process has the agents, whose executors are Go functions, and a
-// scheduler that uses the HTTP API. Run it with -benchtime 1x. Each agent needs an open file in both processes.
+// BenchmarkLargeCluster loads a real proffer master over loopback. This process has the agents, whose executors are Go functions, and the
+// schedulers. Run it with -benchtime 1x. Each agent needs an open file in both processes.
+//
+// The part "throughput" has one scheduler that uses the HTTP API. The part "waits" has many teams, and measures how long a call waits.
 func BenchmarkLargeCluster(b *testing.B) {
 	for _, agents := range []int{1000, 10_000} {
-		b.Run(fmt.Sprint("agents=", agents), func(b *testing.B) {
+		b.Run(fmt.Sprint("throughput/agents=", agents), func(b *testing.B) {
 			for b.Loop() {
 				measureLargeCluster(b, agents)
+			}
+		})
+	}
+
+	for _, agents := range []int{200, 2000, 10_000} {
+		b.Run(fmt.Sprint("waits/agents=", agents), func(b *testing.B) {
+			for b.Loop() {
+				measureWaits(b, agents, min(agents/2, 1000))
 			}
 		})
 	}

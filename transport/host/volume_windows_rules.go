@@ -7,9 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-	"time"
 
-	"github.com/proffer-go/proffer/internal/base/dirs"
 	"github.com/proffer-go/proffer/internal/base/winpath"
 )
 
@@ -44,11 +42,4 @@ func linkOnWindows(box *os.Root, name, target string, symlink func(target, path 
 		return fmt.Errorf("%w: %w; turn on Developer Mode in the settings of Windows, which allows symbolic links", ErrVolume, err)
 	}
 	return err
-}
-
-// retryWhileOpen repeats an attempt for about two seconds, as long as Windows refuses it because the file is open elsewhere.
-func retryWhileOpen(attempt func() error) {
-	for wait := time.Millisecond; dirs.IsOpenElsewhere(attempt()) && wait < 2*time.Second; wait *= 2 {
-		time.Sleep(wait)
-	}
 }

@@ -48,26 +48,29 @@ func TestTimeoutsForWrites(t *testing.T) {
 	require.Equal(t, time.Minute, joined.agents[0].node.Machine().RecordTimeout())
 }
 
-// deadDisk ignores the context of a commit, as a system call does.
 type deadDisk struct {
 	registry.Memory
 	returns <-chan struct{}
 }
 
-func (d *deadDisk) Commit(context.Context, registry.Revision, []registry.Op) (registry.Revision, error) {
-	<-d.returns
+func (d *deadDisk) Commit(ctx context.Context, _ registry.Revision, _ []registry.Op) (registry.Revision, error) {
+	select {
+	case <-d.returns:
+	case <-ctx.Done():
+	}
 	return 0, os.ErrDeadlineExceeded
 }
 
 func TestHealthFailsOnlyAfterTheMasterHasResigned(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		store := host.WithStore(&deadDisk{returns: t.Context().Done()})
+		store := host.WithStore(ownDirectory{&deadDisk{returns: t.Context().Done()}})
 		quiet := host.Observe(func(host.Observation) {})
 		node, err := host.OpenMaster(t.Context(), inproc.NewLive(inproc.Config{}), master.Config{}, store, quiet)
 		require.NoError(t, err)
-		go func() { _ = node.Run(t.Context()) }()
 
-		c := &nodes{server: new(server), master: node}
+		c := &nodes{server: new(server), master: node, ended: make(chan error, 1)}
+		c.run("the master", node.Run)
+
 		probe := func(hasElection bool) int {
 			answer := httptest.NewRecorder()
 			healthy := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
@@ -81,6 +84,7 @@ func TestHealthFailsOnlyAfterTheMasterHasResigned(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		require.Equal(t, http.StatusServiceUnavailable, probe(false))
 		require.Equal(t, http.StatusOK, probe(true), "it becomes a standby")
+		require.Empty(t, c.ended, "the daemon would close its port")
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/proffer-go/proffer/internal/jobs/runs"
 	"github.com/proffer-go/proffer/offer/master"
+	"github.com/proffer-go/proffer/offer/registry"
 )
 
 const (
@@ -46,6 +47,14 @@ func (s *server) watchHealth(health func(context.Context) error) (stop func()) {
 		cancel()
 		watching.Wait()
 	}
+}
+
+// ownDirectory is a registry whose Commit waits until its disk returns. The master still resigns in time. Its process could not exit
+// earlier anyway, so it keeps its port open, and tells probes the cause.
+type ownDirectory struct{ registry.Store }
+
+func (d ownDirectory) Commit(ctx context.Context, at registry.Revision, ops []registry.Op) (registry.Revision, error) {
+	return d.Store.Commit(context.WithoutCancel(ctx), at, ops)
 }
 
 var errResigned = errors.New("the master has resigned, because it could not store a change; check the registry's disk")

@@ -121,7 +121,8 @@ func (t *teardowns) stepped() error {
 
 // knows reports false for an agent without a session, because it is told when it returns.
 func (t *teardowns) knows(a master.AgentReport, id offer.FrameworkID) bool {
-	s, machine := t.session(t.by, a.Node), t.w.c.Agent(a.Node)
+	s := t.session(t.by, a.Node)
+	machine := t.w.c.Agent(a.Node)
 	if s == nil || machine == nil || !a.Connected {
 		return false
 	}

@@ -3,7 +3,7 @@ module github.com/proffer-go/proffer/offer/registry/etcdstore
 go 1.26.0
 
 require (
-	github.com/proffer-go/proffer v0.0.0-20270103084609-be08543ec7a2
+	github.com/proffer-go/proffer v0.0.0-20270103191320-00acd33fb22e
 	github.com/stretchr/testify v1.12.1
 	go.etcd.io/bbolt v1.5.0
 	go.etcd.io/etcd/api/v3 v3.7.4

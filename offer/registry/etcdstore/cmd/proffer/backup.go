@@ -213,7 +213,10 @@ func createMember(ctx context.Context, dir, name string, all types.URLsMap, fill
 	if err := errors.Join(sandbox.MakePrivate(dir), sandbox.MakePrivate(work)); err != nil {
 		return err
 	}
-	backup.SyncDir(dir)
+	if err := backup.SyncDir(dir); err != nil {
+		return err
+	}
+
 	lock, err := fileutil.TryLockFile(filepath.Join(work, "lock"), os.O_WRONLY|os.O_CREATE, 0o600)
 	if errors.Is(err, fileutil.ErrLocked) {
 		return errors.New("another restore is writing it")
@@ -235,8 +238,10 @@ func createMember(ctx context.Context, dir, name string, all types.URLsMap, fill
 	if err = errors.Join(err, lock.Close()); err != nil {
 		return err
 	}
-	backup.SyncDir(dir)
-	backup.SyncDir(filepath.Dir(dir))
+
+	if err := errors.Join(backup.SyncDir(dir), backup.SyncDir(filepath.Dir(dir))); err != nil {
+		return err
+	}
 	return os.RemoveAll(work)
 }
 

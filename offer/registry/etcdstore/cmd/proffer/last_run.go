@@ -8,6 +8,8 @@ import (
 	"go.etcd.io/bbolt"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/schema"
+
+	"github.com/proffer-go/proffer/internal/base/dirs"
 )
 
 // This file tells how old the data of a stopped member is. The files of etcd cannot tell it: an idle member does not write them, and a
@@ -32,10 +34,9 @@ func (m *member) noteRun() {
 	if m.server.Server.Leader() == 0 || m.stopped() != nil {
 		return
 	}
-	name := lastRunFile(m.dir)
-	if os.WriteFile(name+".part", []byte(time.Now().UTC().Format(time.RFC3339)), 0o600) == nil {
-		_ = os.Rename(name+".part", name)
-	}
+
+	file := dirs.Replacement{Path: lastRunFile(m.dir), Durability: dirs.Volatile}
+	_ = file.Write([]byte(time.Now().UTC().Format(time.RFC3339)))
 }
 
 // lastRun returns when the stopped member in dir last ran with the others. It returns zero if there are no others: then no data is newer.

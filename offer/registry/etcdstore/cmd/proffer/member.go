@@ -26,6 +26,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
+	"github.com/proffer-go/proffer/internal/base/errno"
 	"github.com/proffer-go/proffer/internal/command/cli"
 	"github.com/proffer-go/proffer/internal/jobs/backup"
 	"github.com/proffer-go/proffer/internal/task/sandbox"
@@ -281,7 +282,7 @@ func isTranslated(ip net.IP) bool {
 	if err == nil {
 		l.Close()
 	}
-	return errors.Is(err, syscall.EADDRNOTAVAIL)
+	return errno.Is(err, syscall.EADDRNOTAVAIL)
 }
 
 // bindable returns the address on which the member with the URL u listens: its IP address, or all addresses if u has a host name.

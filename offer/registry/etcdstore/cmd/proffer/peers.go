@@ -19,6 +19,8 @@ import (
 
 	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
+
+	"github.com/proffer-go/proffer/internal/base/dirs"
 )
 
 // This file keeps a member of etcd out of a cluster that does not fit its directory.
@@ -153,15 +155,7 @@ func (m marks) write(dir string) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return err
 	}
-	f, err := os.OpenFile(name+".part", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), name)
+	return dirs.Replacement{Path: name}.Write(text)
 }
 
 // published returns the marks of the members that have one, by their names.

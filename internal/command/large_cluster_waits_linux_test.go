@@ -4,7 +4,9 @@ import (
 	"bufio"
 	"context"
 	"fmt"
+	"io"
 	"log"
+	"net/http"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -15,9 +17,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/proffer-go/proffer/offer/msg"
-	"github.com/proffer-go/proffer/transport/mesosv1"
 )
 
 // A busyCluster is a real master with real agents and scheduler drivers. large_cluster_teams_linux_test.go describes its workload.
@@ -134,18 +133,30 @@ func runWaitProbe(address string) {
 	defer stop()
 	fmt.Println("ready")
 
-	client := &mesosv1.Client{URL: "http://" + address}
+	const pause = 20 * time.Millisecond
 	var longest time.Duration
 	for ctx.Err() == nil {
 		began := time.Now()
-		if _, err := client.Ask(context.Background(), msg.GetWeights{}); err != nil {
-			log.Panic(err)
+		for !answersWeights(address) {
+			time.Sleep(pause) // a new master does not lead yet
 		}
 
 		longest = max(longest, time.Since(began))
-		time.Sleep(20 * time.Millisecond)
+		time.Sleep(pause)
 	}
 	fmt.Println(longest.Nanoseconds())
+}
+
+// answersWeights uses plain HTTP, because mesosv1.Client would give up during a long stall.
+func answersWeights(address string) bool {
+	answer, err := http.Get("http://" + address + "/weights")
+	if err != nil {
+		log.Panic(err)
+	}
+	defer answer.Body.Close()
+
+	_, err = io.Copy(io.Discard, answer.Body)
+	return err == nil && answer.StatusCode == http.StatusOK
 }
 
 func startWaitProbe(b *testing.B, address string) (stop func() (longest time.Duration)) {

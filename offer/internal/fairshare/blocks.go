@@ -20,9 +20,9 @@ func (w *Wish) inBlocks() bool {
 
 // block sums up the room of blockSize agents. Room only shrinks, so an outdated block hides none.
 type block struct {
-	unreserved summary
-	withPools  summary // only of the agents that have pools
-	outdated   bool
+	unreserved   summary
+	withEarmarks summary // only of the agents that have earmarks
+	outdated     bool
 }
 
 // summary is an upper bound for the room in a block.
@@ -48,14 +48,14 @@ func (s *summary) candidates(among uint64, unit *amount.Vec) uint64 {
 	return among
 }
 
-// findPlaces sets Node.pooled and Wish.places.
+// findPlaces sets Node.earmarked and Wish.places.
 func (c *Cluster) findPlaces(clients []*Node) {
 	var placeOf []int32               // made on first use
 	known := map[*uint64]amount.Set{} // many wishes share one set
 
 	for _, client := range clients {
 		for kind := range client.Kinds.All() {
-			client.pooled.AddAll(c.pooled[kind])
+			client.earmarked.AddAll(c.earmarked[kind])
 		}
 
 		for _, w := range client.Wishes {
@@ -106,7 +106,7 @@ func (c *Cluster) beginSearches(clients []*Node) {
 	c.smallest = c.Root.limit.Clone()
 	for _, client := range clients {
 		for _, w := range client.Wishes {
-			w.firstFree, w.firstPooled = 0, 0
+			w.firstFree, w.firstEarmarked = 0, 0
 			if w.inBlocks() {
 				c.smallest = amount.Lowest(&c.smallest, &w.Unit)
 			}
@@ -131,15 +131,15 @@ func (c *Cluster) sumUp(i int, agents uint64) {
 		bit := bits.TrailingZeros64(agents)
 		g := &c.Agents[i*blockSize+bit]
 		b.unreserved.add(bit, &g.free, &c.smallest)
-		if g.pools == nil {
+		if g.earmarks == nil {
 			continue
 		}
 
 		room := g.free.Clone()
-		for p := range g.pools {
-			room.Add(&g.pools[p].free)
+		for p := range g.earmarks {
+			room.Add(&g.earmarks[p].free)
 		}
-		b.withPools.add(bit, &room, &c.smallest)
+		b.withEarmarks.add(bit, &room, &c.smallest)
 	}
 }
 
@@ -148,7 +148,7 @@ type scope uint8
 
 const (
 	allAgents scope = iota
-	withOwnPool
+	withOwnEarmark
 )
 
 // nextPlace returns the first place, from this one on, that has room for a task of s. It returns len(c.Agents) if there is none.
@@ -165,7 +165,7 @@ func (c *Cluster) nextPlace(s *search, from int, in scope) int {
 		}
 
 		b := &c.blocks[i]
-		candidates := b.withPools.candidates(among&s.client.pooled.Word(i), &w.Unit)
+		candidates := b.withEarmarks.candidates(among&s.client.earmarked.Word(i), &w.Unit)
 		if in == allAgents {
 			candidates |= b.unreserved.candidates(among, &w.Unit)
 		}
@@ -178,7 +178,7 @@ func (c *Cluster) nextPlace(s *search, from int, in scope) int {
 			return place
 		}
 		if b.outdated {
-			c.sumUp(i, b.unreserved.open|b.withPools.open)
+			c.sumUp(i, b.unreserved.open|b.withEarmarks.open)
 		}
 	}
 	return len(c.Agents)
@@ -188,7 +188,7 @@ func (c *Cluster) nextPlace(s *search, from int, in scope) int {
 func (c *Cluster) nextPlaceWithoutBlocks(s *search, from int, in scope) int {
 	for place := from; place < len(c.Agents); place++ {
 		isAllowed := s.wish.Only == nil || s.wish.places.Has(int32(place))
-		isInScope := in == allAgents || s.client.pooled.Has(int32(place))
+		isInScope := in == allAgents || s.client.earmarked.Has(int32(place))
 
 		if isAllowed && isInScope && c.Agents[place].hasRoom(s.client, &s.wish.Unit) {
 			return place

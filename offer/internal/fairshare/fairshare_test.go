@@ -107,7 +107,7 @@ func TestServicesStayAndCount(t *testing.T) {
 func TestReservationsAreUsedFirstAndOnlyByTheirOwner(t *testing.T) {
 	s := newSite(2, 4, 100)
 	owner := s.role(1)
-	s.AddPool(0, new(vec(2, 0)), owner)
+	s.AddEarmark(0, new(vec(2, 0)), owner)
 	two := cpus(1)
 	two.Tasks = 2
 	s.client(owner, two).Kinds.Add(0)

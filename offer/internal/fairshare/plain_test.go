@@ -35,7 +35,7 @@ type sample struct {
 	pick    func(n int) int
 	gpus    int // the number of that name
 	racks   [4]amount.Set
-	roles   []*Node // each owns the pools of its index
+	roles   []*Node // each owns the earmarks of its index
 	clients []*Node
 	wishes  []*Wish
 }
@@ -112,7 +112,7 @@ func (s *sample) addAgent(index int32) {
 	s.Add(index, s.amounts(12))
 	for s.pick(4) == 0 {
 		owner := s.pick(len(s.roles))
-		s.AddPool(int32(owner), s.amounts(8), s.roles[owner])
+		s.AddEarmark(int32(owner), s.amounts(8), s.roles[owner])
 	}
 }
 
@@ -226,14 +226,14 @@ func (s *sample) placePlainly(client *Node, w *Wish) bool {
 // findPlainly tries one agent after another.
 func (s *sample) findPlainly(x *search) {
 	w := x.wish
-	for at := w.firstPooled; at < len(s.Agents) && x.found < x.most; at++ {
+	for at := w.firstEarmarked; at < len(s.Agents) && x.found < x.most; at++ {
 		g := &s.Agents[at]
-		pooled := g.pooled(x.client)
-		if useful := amount.Lowest(&pooled, &w.Unit); !useful.IsZero() {
-			x.try(g, max(amount.Fits(&pooled, &useful), 1))
+		earmarked := g.earmarked(x.client)
+		if useful := amount.Lowest(&earmarked, &w.Unit); !useful.IsZero() {
+			x.try(g, max(amount.Fits(&earmarked, &useful), 1))
 		}
 		if x.found == 0 {
-			w.firstPooled = at + 1
+			w.firstEarmarked = at + 1
 		}
 	}
 

@@ -14,7 +14,7 @@ func (s *search) withinSurplus(g *Agent, n int) int {
 	if g.Surplus == nil || n == 0 {
 		return n
 	}
-	if g.Surplus == s.usedUp && g.pools == nil { // a large guarantee leaves many agents empty, and each wish passes them all
+	if g.Surplus == s.usedUp && g.earmarks == nil { // a large guarantee leaves many agents empty, and each wish passes them all
 		return 0
 	}
 
@@ -47,8 +47,8 @@ func (s *search) returnSurplus() {
 
 // surplusFor returns how much of the surplus of g so many further tasks need.
 func (s *search) surplusFor(g *Agent, tasks int) amount.Vec {
-	pooled := g.pooled(s.client)
-	unreserved := amount.Less(new(amount.Scaled(&s.wish.Unit, tasks)), &pooled)
+	earmarked := g.earmarked(s.client)
+	unreserved := amount.Less(new(amount.Scaled(&s.wish.Unit, tasks)), &earmarked)
 	unreserved.Add(&s.taken)
 
 	need := s.client.beyondGuarantees(&unreserved)

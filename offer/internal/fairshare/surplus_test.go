@@ -55,7 +55,7 @@ func TestAGangThatDoesNotFitTakesNoSurplus(t *testing.T) {
 func TestReservationsNeedNoSurplus(t *testing.T) {
 	s := newSite(2, 8, 100)
 	owner := s.role(1)
-	s.AddPool(0, new(vec(3, 0)), owner)
+	s.AddEarmark(0, new(vec(3, 0)), owner)
 
 	surplus := vec(2, 200)
 	s.Agents[0].Surplus = &surplus

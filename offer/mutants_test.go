@@ -16,7 +16,7 @@ import (
 var mutantSuite = []string{
 	"stand_test.go", "worked_test.go", "worked_filters_test.go", "schedule_test.go", "gates_test.go", "quota_test.go",
 	"granularity_test.go", "refusals_test.go", "updates_test.go", "ties_test.go", "keep_test.go", "backfill_test.go",
-	"script_test.go", "script_inverse_test.go",
+	"backfill_reserved_test.go", "script_test.go", "script_inverse_test.go",
 }
 
 // Every fault of testdata/mutants is found: each is a wrong version of one place that the tests of

@@ -14,7 +14,7 @@ func buildQueues(claims map[string]Claim) (top, all []*queue, err error) {
 	queues := make([]queue, 0, len(claims))
 	top = make([]*queue, 0, len(claims))
 	children := map[string][]*queue{}
-	for name, claim := range claims { // the order of siblings does not matter: sums are integers, and names break ties
+	for name, claim := range claims { // any order: sums are integers, and names break ties
 		if checkClaim(name, claim, claims) != nil {
 			return nil, nil, firstClaimError(claims)
 		}

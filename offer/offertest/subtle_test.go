@@ -58,6 +58,8 @@ func (s *sloppy) StatusUpdate(d framework.Driver, u msg.TaskStatus) {
 // docs/frameworks.md
 func TestSubtleBugsAreFound(t *testing.T) {
 	long.Only(t, "needs many runs")
+	offertest.MakeAllDefaultRuns(t)
+
 	for _, b := range []bug{"reconciles once", "names no task", "asks only for its server", "kills once"} {
 		for first := range uint64(long.OrMore(t, 5, 1)) {
 			report := check(func(c *offertest.Cluster) func() error {

@@ -155,13 +155,11 @@ func (l *hangLab) outcome(wait time.Duration) error {
 }
 
 func (l *hangLab) ResourceOffers(d framework.Driver, offers []msg.Offer) {
-	var operations []msg.Operation
+	reply := framework.Reply{RefuseFor: 500 * time.Millisecond}
 	if len(l.wanted) > 0 {
-		task := <-l.wanted
-		task.Agent = offers[0].Agent
-		operations = append(operations, msg.Launch(task))
+		reply.Tasks = append(reply.Tasks, <-l.wanted)
 	}
-	_ = d.Accept([]msg.OfferID{offers[0].ID}, operations, msg.Filters{Refuse: 500 * time.Millisecond})
+	_ = framework.Answer(d, reply, offers[0])
 }
 
 func (l *hangLab) StatusUpdate(_ framework.Driver, s msg.TaskStatus) {

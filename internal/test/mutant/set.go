@@ -55,8 +55,7 @@ func Load(t *testing.T, root string) *Set {
 func (s *Set) Text(fault string) string { return s.texts[fault] }
 
 // Command returns a command that runs a program with a fault, or with none if fault is "". build has the arguments of the go command,
-// which runs in the test's folder; the last is the package. The program tries all its cases, however late it is (see package long): the
-// fault may need a rare one.
+// which runs in the test's folder; the last is the package.
 func (s *Set) Command(t *testing.T, fault string, build []string, args ...string) *exec.Cmd {
 	t.Helper()
 	files, key := s.merged, ""

@@ -7,6 +7,7 @@ import (
 	"io"
 	"log"
 	"net/http"
+	"net/url"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -59,6 +60,7 @@ func measureWaits(b *testing.B, agents, teams int) {
 	c.master = startLoadedMaster(b, c.registry, c.master.address)
 	c.measure("failover", c.awaitReturn)
 	c.measure("teardown", c.tearDown)
+	c.tearDownTheRest()
 }
 
 // measure plays a scene, and reports the longest wait of a call and the number of messages to each agent.
@@ -109,13 +111,30 @@ func (c *busyCluster) awaitReturn() {
 	c.awaitCount("schedulers", &c.subscriptions, len(c.teams))
 }
 
-// tearDown does not wait for the last tasks. An overloaded master can lose a scheduler's link, and so its teardown.
+// tearDown does not wait for the last tasks, because a driver that has no connection at that moment sends no teardown.
 func (c *busyCluster) tearDown() {
 	few := c.runningTasks.Load() / 50
 	for _, team := range c.teams {
 		team.tearDown()
 	}
 	c.await("the end of the tasks", func() bool { return c.runningTasks.Load() <= few })
+}
+
+// tearDownTheRest removes the frameworks of such drivers as an operator, and requires that no task is left.
+func (c *busyCluster) tearDownTheRest() {
+	for _, team := range c.teams {
+		team.mu.Lock()
+		form := url.Values{"frameworkId": {string(team.id)}}
+		team.mu.Unlock()
+
+		answer, err := http.PostForm("http://"+c.master.address+"/teardown", form) // most are refused, because they are gone
+		require.NoError(c.b, err)
+		require.NoError(c.b, answer.Body.Close())
+		if answer.StatusCode == http.StatusOK {
+			c.b.Logf("the teardown of %s had not arrived", team.name)
+		}
+	}
+	c.await("the end of all tasks", func() bool { return c.runningTasks.Load() == 0 })
 }
 
 // asWaitProbe is a variable with a master's address. It turns the test binary into a probe, because a goroutine beside thousands of busy

@@ -7,6 +7,7 @@ import (
 	"io"
 	"sync"
 	"sync/atomic"
+	"testing"
 	"time"
 
 	"github.com/proffer-go/proffer/offer/msg"
@@ -20,18 +21,22 @@ type fault string
 // broken is the transport of package inproc, with one broken promise.
 type broken struct {
 	transport.Transport
+	t     *testing.T
 	fault fault
 
 	mu    sync.Mutex
 	boxes map[msg.Node]*badInbox
 }
 
-func newBroken(f fault) *broken {
+func newBroken(t *testing.T, f fault) *broken {
 	cfg := inproc.Config{}
-	if f == "never full" {
+	switch f {
+	case "never full":
 		cfg.Queue = 1 << 30
+	case "hang loses":
+		cfg.Latency = time.Millisecond // or all messages may have arrived before Hang
 	}
-	return &broken{Transport: inproc.NewLive(cfg), fault: f, boxes: map[msg.Node]*badInbox{}}
+	return &broken{Transport: inproc.NewLive(cfg), t: t, fault: f, boxes: map[msg.Node]*badInbox{}}
 }
 
 func (b *broken) Open(ctx context.Context, self msg.Node, in transport.Inbox) (transport.Port, error) {
@@ -50,6 +55,7 @@ func (b *broken) Open(ctx context.Context, self msg.Node, in transport.Inbox) (t
 	if err != nil {
 		return nil, err
 	}
+	b.t.Cleanup(func() { p.Close() }) // some faults leave it open
 	b.mu.Lock()
 	b.boxes[self] = box
 	b.mu.Unlock()

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -64,7 +65,7 @@ func (b *badElection) Contend(ctx context.Context, self msg.Node, c transport.Ca
 		case "nobody follows":
 			return
 		case "withdraw waits":
-			bad.calls.Wait()
+			bad.calls.wait()
 		case "withdrawn hears":
 			time.AfterFunc(45*time.Millisecond, func() { c.Lost(transport.ErrDeposed) })
 		case "withdraw twice":
@@ -91,10 +92,10 @@ func (b *badElection) Detect(ctx context.Context, self msg.Node, found func(msg.
 	if b.fault == "asks without context" {
 		ctx = context.WithoutCancel(ctx)
 	}
-	last, calls := msg.Node("?"), sync.WaitGroup{}
+	last, calls := msg.Node("?"), &running{}
 	stop, err := b.Election.Detect(ctx, self, func(leader msg.Node) {
 		calls.Add(1)
-		defer calls.Done()
+		defer calls.Add(-1)
 		switch {
 		case b.fault == "wrong leader" && leader != "":
 			leader = "somebody"
@@ -123,7 +124,7 @@ func (b *badElection) Detect(ctx context.Context, self msg.Node, found func(msg.
 		case "stopped hears":
 			return
 		case "stop waits":
-			calls.Wait()
+			calls.wait()
 		case "stop twice":
 			b.mu.Lock()
 			latest := b.asking
@@ -136,16 +137,26 @@ func (b *badElection) Detect(ctx context.Context, self msg.Node, found func(msg.
 	}, nil
 }
 
+// running counts the calls that are under way.
+type running struct{ atomic.Int32 }
+
+// wait outlasts the patience of a check if a call is under way. To wait for ever would be a deadlock in virtual time.
+func (r *running) wait() {
+	if r.Load() > 0 {
+		time.Sleep(time.Minute)
+	}
+}
+
 // badCandidate breaks promises about the calls of candidates.
 type badCandidate struct {
 	transport.Candidate
 	of    *badElection
-	calls sync.WaitGroup
+	calls running
 }
 
 func (c *badCandidate) Elected() {
 	c.calls.Add(1)
-	defer c.calls.Done()
+	defer c.calls.Add(-1)
 	switch c.of.fault {
 	case "elected twice":
 		c.Candidate.Elected()
@@ -159,7 +170,7 @@ func (c *badCandidate) Elected() {
 
 func (c *badCandidate) Lost(cause error) {
 	c.calls.Add(1)
-	defer c.calls.Done()
+	defer c.calls.Add(-1)
 	switch c.of.fault {
 	case "deposed not told":
 		return
@@ -239,14 +250,15 @@ func TestBrokenElections(t *testing.T) {
 		for _, name := range strings.Fields(names) {
 			covered[name] = true
 			t.Run(string(f)+"/"+name, func(t *testing.T) {
-				t.Parallel()
-				e := transporttest.Elections{Patience: 300 * time.Millisecond, Open: func() transporttest.Election {
+				e := transporttest.Elections{Patience: time.Second, Open: func() transporttest.Election {
 					if f == "racing" {
 						return &racing{Election: inproc.NewElection()}
 					}
 					return &badElection{Election: inproc.NewElection(), fault: f}
 				}}
-				require.NotEmpty(t, recordElection(electionCheck(t, name), e), "nobody noticed")
+				inVirtualTime(t, func(t *testing.T) {
+					require.NotEmpty(t, recordElection(electionCheck(t, name), e), "nobody noticed")
+				})
 			})
 		}
 	}

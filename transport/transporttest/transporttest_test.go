@@ -58,6 +58,14 @@ func complaints(check func(*recorder)) []string {
 	return r.errors
 }
 
+// inVirtualTime runs a test of something broken, so that the speed of the machine neither hides the fault nor passes for it.
+func inVirtualTime(t *testing.T, test func(*testing.T)) {
+	synctest.Test(t, func(t *testing.T) {
+		defer time.Sleep(time.Hour) // for the goroutines that the fault leaves behind
+		test(t)
+	})
+}
+
 func checkNamed(t *testing.T, name string) transporttest.Check {
 	for _, c := range transporttest.Checks() {
 		if c.Name == name {
@@ -71,7 +79,6 @@ func checkNamed(t *testing.T, name string) transporttest.Check {
 // Every check finds a transport that only breaks its promise.
 // docs/design.md §5
 func TestEveryCheckFailsABrokenTransport(t *testing.T) {
-	long.Only(t, "waits for the timeouts of broken transports")
 	faults := map[string][]fault{
 		"DialUp":             {"two ups", "no up"},
 		"DialDown":           {"dial unanswered", "two downs"},
@@ -107,17 +114,13 @@ func TestEveryCheckFailsABrokenTransport(t *testing.T) {
 		c := checkNamed(t, name)
 		for _, f := range fs {
 			t.Run(name+"/"+strings.ReplaceAll(string(f), " ", "-"), func(t *testing.T) {
-				h := transporttest.Harness{Quiet: 10 * time.Millisecond, Patience: 300 * time.Millisecond, Fill: 20_000,
-					Open: func() transport.Transport { return newBroken(f) }}
-				if name == "OpenContext" { // another goroutine closes the port, and may be late
-					h.Quiet, h.Patience = 300*time.Millisecond, time.Second
-				}
-				if name == "Cluster" { // in virtual time, so that a slow machine is not taken for the fault
-					h.Patience = time.Minute
-					synctest.Test(t, func(t *testing.T) { require.NotEmpty(t, record(c, h)) })
-					return
-				}
-				require.NotEmpty(t, record(c, h), "the check lets a transport pass that breaks: %s", c.Promise)
+				inVirtualTime(t, func(t *testing.T) {
+					h := transporttest.Harness{Patience: time.Second, Fill: 20_000, Open: func() transport.Transport { return newBroken(t, f) }}
+					if name == "Cluster" {
+						h.Patience = time.Minute
+					}
+					require.NotEmpty(t, record(c, h), "the check lets a transport pass that breaks: %s", c.Promise)
+				})
 			})
 		}
 	}
@@ -126,26 +129,32 @@ func TestEveryCheckFailsABrokenTransport(t *testing.T) {
 // If a transport delivers every message twice, the check reports this once.
 // docs/design.md §5
 func TestABrokenPromiseIsSaidOnce(t *testing.T) {
-	h := transporttest.Harness{Quiet: 5 * time.Millisecond, Fill: 20_000,
-		Open: func() transport.Transport { return newBroken("all doubled") }}
-	var said []string
-	for _, c := range transporttest.Checks() {
-		if c.Name != "Cluster" { // it needs all promises
-			said = append(said, record(c, h)...)
+	inVirtualTime(t, func(t *testing.T) {
+		h := transporttest.Harness{Fill: 20_000, Open: func() transport.Transport { return newBroken(t, "all doubled") }}
+		var said []string
+		for _, c := range transporttest.Checks() {
+			if c.Name != "Cluster" { // it needs all promises
+				said = append(said, record(c, h)...)
+			}
 		}
-	}
-	require.Equal(t, []string{"message 0 arrived twice (and 299 more like it)"}, said)
+		require.Equal(t, []string{"message 0 arrived twice (and 299 more like it)"}, said)
 
-	h.Open = func() transport.Transport { return newBroken("re-entry") }
-	all := strings.Join(record(checkNamed(t, "Order"), h), "\n") // with this fault, calls may also overlap
-	require.Equal(t, 1, strings.Count(all, "on the sender's stack"), all)
+		h.Open = func() transport.Transport { return newBroken(t, "re-entry") }
+		all := strings.Join(record(checkNamed(t, "Order"), h), "\n") // with this fault, calls may also overlap
+		require.Equal(t, 1, strings.Count(all, "on the sender's stack"), all)
+	})
 }
 
 // Without a fault, the wrapper keeps all promises. So the checks above find the fault and not the wrapper.
 // docs/design.md §5
 func TestNoCheckFailsASoundTransport(t *testing.T) {
-	transporttest.Run(t, transporttest.Harness{Quiet: 10 * time.Millisecond, Fill: 20_000,
-		Open: func() transport.Transport { return newBroken("none") }})
+	for _, c := range transporttest.Checks() {
+		t.Run(c.Name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				c.Run(t, transporttest.Harness{Patience: time.Second, Fill: 20_000, Open: func() transport.Transport { return newBroken(t, "none") }})
+			})
+		})
+	}
 }
 
 // The nodes of the cluster retry at random times. That must not fail a sound transport, even if it is slower than the retries.

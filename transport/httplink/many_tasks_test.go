@@ -35,10 +35,7 @@ func TestAgentWithMuchToReportComesBack(t *testing.T) {
 		}
 		comesBack(t, 20, msg.TaskInfo{Labels: labels})
 	})
-	t.Run("tasks", func(t *testing.T) {
-		long.Only(t, "runs 100,000 tasks")
-		comesBack(t, 100_000, msg.TaskInfo{})
-	})
+	t.Run("tasks", func(t *testing.T) { comesBack(t, long.Or(t, 100_000, 10_000), msg.TaskInfo{}) })
 }
 
 // comesBack has an agent run so many tasks like the one given, and then turn to a master that knows nothing of them.

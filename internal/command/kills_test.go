@@ -197,9 +197,13 @@ func TestKills(t *testing.T) {
 	agent.end(t, syscall.SIGKILL)
 	clean, lines := startProffer(t, agent.args...) // it finds what the others have left
 	require.True(t, lines.Scan(), "the agent does not start again")
+	var emptied []string
+	if long.AllCases() { // the agent keeps these files for two minutes
+		emptied = []string{"containers", "frameworks"}
+	}
 	require.EventuallyWithT(t, func(t *assert.CollectT) {
 		require.Empty(t, inSandboxes(work), "processes are left")
-		for _, dir := range []string{"containers", "frameworks"} {
+		for _, dir := range emptied {
 			left, err := os.ReadDir(filepath.Join(work, dir))
 			require.NoError(t, err)
 			require.Empty(t, left, dir)

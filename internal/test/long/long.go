@@ -108,7 +108,7 @@ func OrMore(t testing.TB, all, some int) int {
 	return some
 }
 
-// AllCases reports whether random tests try all their cases. It is for init functions; tests call Or.
+// AllCases reports whether random tests try all their cases. A test must call Only or Or before it, because of Go's test cache.
 func AllCases() bool {
 	level := os.Getenv("PROFFER_TESTS")
 	return level != "" && level != few

@@ -89,6 +89,17 @@ func inSandboxes(work string) map[int]string {
 	return found
 }
 
+// openFilesIn lists the files below dir that any process has open.
+func openFilesIn(dir string) (found []string) {
+	descriptors, _ := filepath.Glob("/proc/[0-9]*/fd/*")
+	for _, descriptor := range descriptors {
+		if file, err := os.Readlink(descriptor); err == nil && strings.HasPrefix(file, dir+"/") {
+			found = append(found, file)
+		}
+	}
+	return found
+}
+
 // tasksIn names the tasks of the executor with that sandbox: its id names them.
 func tasksIn(sandbox string) []string {
 	_, rest, _ := strings.Cut(sandbox, "/executors/")
@@ -203,6 +214,7 @@ func TestKills(t *testing.T) {
 	}
 	require.EventuallyWithT(t, func(t *assert.CollectT) {
 		require.Empty(t, inSandboxes(work), "processes are left")
+		require.Empty(t, openFilesIn(filepath.Join(work, "containers")), "executors or their parents are left")
 		for _, dir := range emptied {
 			left, err := os.ReadDir(filepath.Join(work, dir))
 			require.NoError(t, err)

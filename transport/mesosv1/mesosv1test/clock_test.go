@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -43,6 +44,30 @@ func TestAdvanceWaitsForTheClient(t *testing.T) {
 			fault(c)
 			c.Advance(5 * time.Minute)
 			c.Do(func(o *offertest.Cluster) { o.CheckTask("server-1", msg.TaskRunning) })
+		})
+	}
+}
+
+// The client asks for the leader before it subscribes, so it cannot return during a pause. Its time to do so must be left afterwards.
+func TestALongPauseOfTheMasterIsNoFaultOfTheClient(t *testing.T) {
+	long.Only(t, "waits for a client to reconnect")
+	t.Parallel()
+
+	short := info
+	short.FailoverTimeout = 2 * time.Minute
+	start := func(ctx context.Context, c *mesosv1test.Cluster) func() error {
+		go host.RunScheduler(ctx, &mesosv1.Client{URL: c.URL()}, short, &supervisor{})
+		c.AwaitTask("server-1", msg.TaskRunning)
+		return oneServer(c)
+	}
+
+	for name, faults := range map[string]string{
+		"it resumes":  "1s pause master for 10m",
+		"it is ended": "1s pause master for 10m\n3m kill master for 1s",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			mesosv1test.CheckScheduler(t, start, offertest.WithFaults(faults), offertest.WithRuns(1))
 		})
 	}
 }

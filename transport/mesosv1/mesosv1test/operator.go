@@ -28,12 +28,19 @@ const (
 // A pause can last minutes, so ask does not wait for its end. In a bubble, that would hang a framework that asks under a mutex.
 func (c *Cluster) ask(ctx context.Context, _ string, call msg.OperatorCall) (master.Result, error) {
 	answers := make(chan master.Answer, 1)
-	answered := func(a any) { answers <- a.(master.Answer) }
 
 	var isPaused bool
 	c.Do(func(o *offertest.Cluster) {
-		taken := pace.SubmitAsk(o, call, answered)
+		leader, paused := o.Leader(), c.sessions.paused
+		taken := pace.SubmitAsk(o, call, func(a any) {
+			delete(paused, leader)
+			answers <- a.(master.Answer)
+		})
+
 		isPaused = !taken && len(answers) == 0
+		if isPaused {
+			paused[leader] = true
+		}
 	})
 	if isPaused {
 		return nil, errPaused

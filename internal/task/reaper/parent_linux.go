@@ -57,31 +57,67 @@ func beganAt(pid int) string {
 	return string(fields[19])
 }
 
-// descendantsOf returns the running descendants of a process. All processes descend from 0.
-func descendantsOf(ancestor int) (found []relative) {
+// processes returns the ids of all processes, in ascending order.
+func processes() (pids []int) {
 	proc, err := os.Open("/proc")
 	if err != nil {
 		return nil
 	}
 	defer proc.Close()
+
 	names, _ := proc.Readdirnames(-1)
-	children := map[int][]relative{}
-	dead := map[int]bool{}
 	for _, name := range names {
-		pid, err := strconv.Atoi(name)
-		if err != nil {
+		if pid, err := strconv.Atoi(name); err == nil {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
+}
+
+// processStat is a part of /proc/PID/stat.
+type processStat struct {
+	parent, group int
+	isDead        bool
+}
+
+// statOf returns false if the process has just ended.
+func statOf(pid int) (processStat, bool) {
+	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
+	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
+	if len(fields) < 18 {
+		return processStat{}, false
+	}
+
+	parent, _ := strconv.Atoi(fields[1])
+	group, _ := strconv.Atoi(fields[2])
+	threads, _ := strconv.Atoi(fields[17])
+	isDead := (fields[0] == "Z" || fields[0] == "X") && threads <= 1 // the state is that of the main thread only
+	return processStat{parent: parent, group: group, isDead: isDead}, true
+}
+
+// killNewChildren kills the children of this process that are not among known, a result of processes. It kills each as soon as it
+// sees it. A process that keeps forking and exiting has moved on before a search through all processes is over.
+func killNewChildren(known []int) {
+	self := os.Getpid()
+	for _, pid := range slices.Backward(processes()) {
+		if _, isKnown := slices.BinarySearch(known, pid); isKnown {
 			continue
 		}
-		stat, _ := os.ReadFile("/proc/" + name + "/stat")
-		fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-		if len(fields) < 18 {
-			continue // it has just ended
+		if stat, ok := statOf(pid); ok && stat.parent == self {
+			_ = syscall.Kill(pid, syscall.SIGKILL)
 		}
-		parent, _ := strconv.Atoi(fields[1])
-		group, _ := strconv.Atoi(fields[2])
-		threads, _ := strconv.Atoi(fields[17])
-		dead[pid] = (fields[0] == "Z" || fields[0] == "X") && threads <= 1 // the state is that of the main thread only
-		children[parent] = append(children[parent], relative{pid: pid, group: group})
+	}
+}
+
+// descendantsOf returns the running descendants of a process. All processes descend from 0.
+func descendantsOf(ancestor int) (found []relative) {
+	children := map[int][]relative{}
+	dead := map[int]bool{}
+	for _, pid := range processes() {
+		if stat, ok := statOf(pid); ok {
+			dead[pid] = stat.isDead
+			children[stat.parent] = append(children[stat.parent], relative{pid: pid, group: stat.group})
+		}
 	}
 	for next := []relative{{pid: ancestor}}; len(next) > 0; next = next[1:] {
 		for _, r := range children[next[0].pid] {

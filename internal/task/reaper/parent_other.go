@@ -30,6 +30,10 @@ func inGroup(group int) bool { return !errors.Is(syscall.Kill(-group, 0), syscal
 // descendantsOf returns nil: on these systems only the command's own group is known.
 func descendantsOf(int) []relative { return nil }
 
+// processes and killNewChildren do nothing: on these systems no orphan becomes a child.
+func processes() []int      { return nil }
+func killNewChildren([]int) {}
+
 // boot and beganAt return "". So if a parent process was killed and this program restarts, it does not search for the rest of the group.
 func boot() string       { return "" }
 func beganAt(int) string { return "" }

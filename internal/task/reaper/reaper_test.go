@@ -107,12 +107,19 @@ func TestParentDies(t *testing.T) {
 	require.Eventually(t, func() bool { return syscall.Kill(pid, 0) == syscall.ESRCH }, 10*time.Second, time.Millisecond)
 }
 
-// Processes that fork all the time are killed as well.
+// Processes that fork all the time are killed as well, even if a search through all processes takes longer than each of them lives.
 func TestForks(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("elsewhere only the group is killed")
 	}
 	dir := t.TempDir()
+
+	bystanders, err := reaper.Start(shell(dir, "for i in $(seq 300); do sleep 300 & done; echo $! > bystander; wait"), nil, nil)
+	require.NoError(t, err)
+	defer bystanders.Wait()
+	defer bystanders.Signal(true)
+	bystander := numberIn(t, dir, "bystander")
+
 	p, err := reaper.Start(shell(dir, `echo 'echo $$ > last; sleep 0.001; setsid sh ./again & exit' > again; sh ./again; sleep 300`), nil, nil)
 	require.NoError(t, err)
 	require.Eventually(t, func() bool {
@@ -128,6 +135,7 @@ func TestForks(t *testing.T) {
 	after, err := os.ReadFile(filepath.Join(dir, "last"))
 	require.NoError(t, err)
 	require.Equal(t, before, after)
+	require.NoError(t, syscall.Kill(bystander, 0), "another command's processes live on")
 }
 
 // A script that names no interpreter is run by the shell.

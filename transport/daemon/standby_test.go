@@ -69,6 +69,46 @@ type attendedRegistry struct{ *ownRegistry }
 
 func (attendedRegistry) Attend(_ context.Context, others func(int)) { others(1) }
 
+// lingeringRegistry keeps a master that has lost the lead from closing, until its daemon is stopped.
+type lingeringRegistry struct {
+	*ownRegistry
+	closing, stopped chan struct{}
+}
+
+func (r lingeringRegistry) Attend(ctx context.Context, _ func(int)) {
+	<-ctx.Done()
+	close(r.stopped)
+}
+
+func (r lingeringRegistry) Detect(ctx context.Context, self msg.Node, found func(msg.Node)) (func(), error) {
+	stop, err := r.Election.Detect(ctx, self, found)
+	return func() {
+		close(r.closing)
+		<-r.stopped
+		stop()
+	}, err
+}
+
+func TestStopRightAfterALostLeadIsClean(t *testing.T) {
+	t.Parallel()
+	shared := lingeringRegistry{
+		ownRegistry: &ownRegistry{Memory: registry.NewMemory(), Election: inproc.NewElection()},
+		closing:     make(chan struct{}),
+		stopped:     make(chan struct{}),
+	}
+	d := started(t)(daemon.StartMaster(t.Context(), daemon.MasterConfig{Registry: shared}))
+	await(t, d, daemon.Leading)
+
+	require.True(t, shared.Depose())
+	select {
+	case <-shared.closing:
+	case <-time.After(time.Minute):
+		t.Fatal("the deposed master does not close")
+	}
+
+	require.NoError(t, d.Stop(t.Context()))
+}
+
 // gate forwards connections. When it is shut, it silently drops all that they carry.
 type gate struct {
 	net.Listener

@@ -31,15 +31,15 @@ func (c *Cluster) ask(ctx context.Context, _ string, call msg.OperatorCall) (mas
 
 	var isPaused bool
 	c.Do(func(o *offertest.Cluster) {
-		leader, paused := o.Leader(), c.sessions.paused
+		leader := o.Leader()
 		taken := pace.SubmitAsk(o, call, func(a any) {
-			delete(paused, leader)
+			delete(c.sessions.paused, leader)
 			answers <- a.(master.Answer)
 		})
 
 		isPaused = !taken && len(answers) == 0
 		if isPaused {
-			paused[leader] = true
+			c.sessions.paused[leader] = true
 		}
 	})
 	if isPaused {

@@ -163,3 +163,25 @@ func withReservedMemory(t *testing.T, mib int64) *agent.Memory {
 	require.NoError(t, store.Save(t.Context(), []agent.Record{{Key: "agent", Value: info}, {Key: "total", Value: total}}))
 	return store
 }
+
+// After a crash of its machine, the checkpoint still lists the tasks as running.
+func TestTasksThatARebootHasEndedGetNoMemory(t *testing.T) {
+	found := detected(t, detect.Fixed{Memory: 9 << 30}, "") // it offers 8,192 MiB
+
+	for reserved, added := range map[int64]int64{1: 0, 8200: 8} {
+		store := withReservedMemory(t, reserved)
+		keep := func(key string, k msg.Kept) {
+			value, err := msg.MarshalKept(k)
+			require.NoError(t, err)
+			require.NoError(t, store.Save(t.Context(), []agent.Record{{Key: key, Value: value}}))
+		}
+
+		former := msg.AgentInfo{ID: "a", Hostname: "w", Resources: resource.MustParse("mem:8700")}
+		task := msg.TaskInfo{ID: "t", Resources: resource.MustParse(fmt.Sprint("mem:", 8700-reserved))}
+		keep("agent", msg.KeptAgent{Info: former})
+		keep("task/f/t", msg.KeptTask{Framework: "f", Executor: "e", Container: "c", Info: task})
+
+		missing := holdings.Read(t.Context(), store).Missing(found.Resources, found.Measured)
+		require.Equal(t, resource.Whole(added), missing.Quantity("mem"), "with %d MiB reserved", reserved)
+	}
+}

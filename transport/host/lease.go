@@ -18,7 +18,8 @@ import (
 // a row, the master's timeout may be shorter, and the node itself blocks when it makes a sandbox. Only the host sees all of these. It
 // relies on one fact: after each answer, a master keeps the agent for at least the timeout that it named at the registration.
 type lease struct {
-	renewed time.Time // when the last answer was sent
+	renewed   time.Time // when the last answer was sent, or after a lapse when the disk was last idle
+	hasLapsed bool      // it has expired since the last answer, and not because of the disk
 
 	// Both are durations, which the goroutine of a write uses too.
 	term atomic.Int64 // the master's timeout; 0: the agent has not registered
@@ -27,15 +28,31 @@ type lease struct {
 
 func (l *lease) renew(now time.Time) {
 	l.renewed = now
+	l.hasLapsed = false
 	l.hung.Store(0)
+}
+
+func (l *lease) hasExpired(now time.Time) bool {
+	term := time.Duration(l.term.Load())
+	return term > 0 && now.Sub(l.renewed) >= term
 }
 
 // isLostToDisk reports whether the lease has expired, with the disk as a cause. An agent must outlast other causes, such as the outage of
 // its master, or a pause of both.
 func (l *lease) isLostToDisk(now time.Time) bool {
-	term := l.term.Load()
-	hasExpired := term > 0 && now.Sub(l.renewed) >= time.Duration(term)
-	return hasExpired && l.hung.Load() >= term/4
+	return l.hasExpired(now) && l.hung.Load() >= l.term.Load()/4
+}
+
+// noteIdleDisk keeps short hangs from adding up during an outage. Once that has cost the lease, only a hang of a whole term counts.
+func (l *lease) noteIdleDisk(now time.Time) {
+	if l.isLostToDisk(now) {
+		return
+	}
+
+	if l.hasLapsed || l.hasExpired(now) {
+		l.renew(now)
+		l.hasLapsed = true
+	}
 }
 
 // countHang adds the time until stop to hung. It counts in steps, so that neither healthy writes nor pauses of the process add up.
@@ -85,6 +102,10 @@ func (n *AgentNode) checkLease(rd *agent.Ready) error {
 	}
 
 	now := n.leaseTime()
+	if !n.records.busy {
+		n.lease.noteIdleDisk(now)
+	}
+
 	isLost := n.lease.isLostToDisk(now)
 	if isLost && n.hasTaskToStart(rd) {
 		return fmt.Errorf("%w: the disk has hung, and the agent was silent for %v, so its master may have given up the tasks that wait to start; "+
@@ -101,6 +122,13 @@ func (n *AgentNode) checkLease(rd *agent.Ready) error {
 		n.lease.renew(now)
 	}
 	return nil
+}
+
+// noteFailedDial forgets the hangs that are over and have not cost the lease: the agent cannot reach its master without them either.
+func (n *AgentNode) noteFailedDial() {
+	if n.records != nil && !n.records.busy && !n.lease.isLostToDisk(n.leaseTime()) {
+		n.lease.hung.Store(0)
+	}
 }
 
 // leaseTime reads the clock of a live node, because n.now stands still while the node blocks.

@@ -84,6 +84,7 @@ type hangLab struct {
 	wanted  chan msg.TaskInfo
 	tasks   int
 	lost    sync.Map
+	drivers sync.Map // by task
 	started atomic.Int64
 
 	mu  sync.Mutex
@@ -141,6 +142,13 @@ func (l *hangLab) launch(executor msg.ExecutorID) {
 	time.Sleep(time.Second)
 }
 
+// write makes the agent store an update of the first task, which takes so long.
+func (l *hangLab) write(takes time.Duration) {
+	l.disk.saves <- takes
+	driver, _ := l.drivers.Load(msg.TaskID("t1"))
+	require.NoError(l.t, driver.(framework.ExecutorDriver).SendStatus(msg.TaskStatus{Task: "t1", State: msg.TaskRunning}))
+}
+
 // outcome waits until the hangs are over, and returns the agent's error. An agent that has ended gets a successor.
 func (l *hangLab) outcome(wait time.Duration) error {
 	time.Sleep(wait)
@@ -195,8 +203,14 @@ func (e *labExecutor) LaunchTask(d framework.ExecutorDriver, task msg.TaskInfo) 
 	assert.False(e.lab.t, isLost, "%s starts after its master has given it up", task.ID)
 
 	e.lab.started.Add(1)
-	_ = d.SendStatus(msg.TaskStatus{Task: task.ID, State: msg.TaskRunning})
+	e.lab.drivers.Store(task.ID, d)
+	if task.Executor.ID != stagingExecutor {
+		_ = d.SendStatus(msg.TaskStatus{Task: task.ID, State: msg.TaskRunning})
+	}
 }
+
+// stagingExecutor leaves its tasks in TASK_STAGING, as a long download does.
+const stagingExecutor = "staging"
 
 func TestHungAgentStartsNoLostTask(t *testing.T) {
 	const s = time.Second
@@ -282,6 +296,60 @@ func TestHungAgentWithoutWaitingTasksReturns(t *testing.T) {
 		l.launch("warm")
 		require.NoError(t, l.outcome(5*time.Second))
 		require.EqualValues(t, 2, l.started.Load())
+	})
+}
+
+// The outage is what silences the agent. It would have outlived its hangs.
+func TestAgentOutlastsShortHangsInAnOutage(t *testing.T) {
+	const s = time.Second
+
+	for name, c := range map[string]struct {
+		hasLeader bool // so the agent dials
+		after     time.Duration
+		writes    int
+		each      time.Duration
+	}{
+		"early hang":           {hasLeader: true, after: 2 * s, writes: 1, each: 7 * s},
+		"late hang":            {hasLeader: true, after: 40 * s, writes: 1, each: 19 * s},
+		"slow disk":            {hasLeader: true, writes: 60, each: s / 4},
+		"no leader, late hang": {after: 40 * s, writes: 1, each: 19 * s},
+		"no leader, slow disk": {writes: 60, each: s / 4},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := newHangLab(t, production.EmbeddedMaster(offer.Config{}), 0)
+				l.launch(stagingExecutor)
+				l.network.Cut("agent-1", host.DefaultMaster)
+				if !c.hasLeader {
+					l.agent.SetLeader("")
+				}
+
+				time.Sleep(c.after)
+				for range c.writes {
+					l.write(c.each)
+					time.Sleep(2 * s)
+				}
+				time.Sleep(time.Minute)
+
+				l.network.Heal("agent-1", host.DefaultMaster)
+				l.agent.SetLeader(host.DefaultMaster)
+				require.NoError(t, l.outcome(time.Minute))
+				require.Empty(t, l.disk.saves)
+			})
+		})
+	}
+}
+
+// The master may have been paused, and then gives the agent up only during this hang.
+func TestALongHangCountsInAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newHangLab(t, production.EmbeddedMaster(offer.Config{}), time.Hour)
+		l.launch(stagingExecutor)
+		l.network.Cut("agent-1", host.DefaultMaster)
+
+		time.Sleep(time.Minute)
+		l.write(30 * time.Second)
+		require.ErrorIs(t, l.outcome(time.Minute), agent.ErrCheckpoint)
 	})
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 // runChattyDaemon runs a daemon that writes to both streams, and then fails.
-func runChattyDaemon(stdout, stderr io.Writer) (status int) {
+func runChattyDaemon(stdout, stderr io.Writer, args ...string) (status int) {
 	flags := func(f *cli.Flags) (check, run cli.Action) {
 		server := serverFlags(f, new(daemon.Server), "127.0.0.1:0", "")
 
@@ -27,7 +27,7 @@ func runChattyDaemon(stdout, stderr io.Writer) (status int) {
 		}
 	}
 
-	call := cli.Call{Args: []string{"chatty"}, Stdout: stdout, Stderr: stderr}
+	call := cli.Call{Args: append([]string{"chatty"}, args...), Stdout: stdout, Stderr: stderr}
 	return cli.Run([]cli.Command{{Name: "chatty", Flags: flags}}, call)
 }
 
@@ -54,5 +54,20 @@ func TestLastLinesOutlastAPauseOfTheLog(t *testing.T) {
 		text, err := io.ReadAll(reader)
 		require.NoError(t, err)
 		require.Regexp(t, "(?s)started.*last words", string(text))
+	})
+}
+
+func TestErrorOfAFlagOutlastsAPauseOfTheLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		reader, stderr := io.Pipe()
+		go func() {
+			runChattyDaemon(io.Discard, stderr, "--listen=")
+			stderr.Close()
+		}()
+
+		time.Sleep(4 * time.Second)
+		text, err := io.ReadAll(reader)
+		require.NoError(t, err)
+		require.Contains(t, string(text), "--listen is empty")
 	})
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/proffer-go/proffer/internal/task/cgroup"
 	"github.com/proffer-go/proffer/internal/task/reaper"
@@ -159,7 +158,7 @@ func (l *Launcher) watch(c msg.ContainerID, lasting bool, exited func(host.Exit)
 		delete(l.programs, c)
 		if lasting && err == nil {
 			l.over[c] = true
-			time.AfterFunc(recorded, func() { l.clean(c) })
+			l.cleanLater(c)
 		}
 	})
 	return nil

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -105,4 +106,29 @@ func TestIdleAgentWithACachedDescription(t *testing.T) {
 
 	r.runToEnd(i.ID, "cached")
 	require.Equal(t, i.Roles, last[msg.FrameworkUpdated](r, "cached").Framework.Roles)
+}
+
+// No report has the answer about a lost launch. Without an announcement, its agent takes up to ten minutes to repeat it.
+func TestAnnouncementReachesAnswersOutsideTheBooks(t *testing.T) {
+	r, i := newRig(t), info("web")
+	i.ID = "f"
+	answer := status(i.ID, "lost", msg.TaskDropped, 1)
+	answer.Status.Source = msg.SourceAgent
+
+	r.arrive("early", msg.ReregisterAgent{})
+	require.ErrorIs(t, r.try("early", answer), master.ErrNoFramework)
+
+	running := msg.TaskReport{Framework: i.ID, Role: "web", Info: task("t", "task", "cpus:1"), State: msg.TaskRunning}
+	r.arrive("task", msg.ReregisterAgent{Frameworks: []msg.FrameworkInfo{i}, Tasks: []msg.TaskReport{running}})
+	r.arrive("late", msg.ReregisterAgent{})
+	r.say("late", answer)
+
+	r.scheduler("s", i)
+	require.Equal(t, []string{"early", "late", "task"}, receivers[msg.FrameworkUpdated](r))
+
+	r.say("s", msg.Subscribe{Framework: i})
+	require.Equal(t, []string{"task"}, receivers[msg.FrameworkUpdated](r), "the others have not repeated their answers")
+
+	r.say("s", msg.Teardown{})
+	require.Equal(t, []string{"early", "late", "task"}, receivers[msg.ShutdownFramework](r))
 }

@@ -21,6 +21,9 @@ type lease struct {
 	renewed   time.Time // when the last answer was sent, or after a lapse when the disk was last idle
 	hasLapsed bool      // it has expired since the last answer, and not because of the disk
 
+	isCutOff   bool  // a dial has failed since renewed
+	hungBefore int64 // the value of hung at the first of these dials
+
 	// Both are durations, which the goroutine of a write uses too.
 	term atomic.Int64 // the master's timeout; 0: the agent has not registered
 	hung atomic.Int64 // how long the disk has hung since the last answer
@@ -29,6 +32,7 @@ type lease struct {
 func (l *lease) renew(now time.Time) {
 	l.renewed = now
 	l.hasLapsed = false
+	l.isCutOff = false
 	l.hung.Store(0)
 }
 
@@ -124,10 +128,18 @@ func (n *AgentNode) checkLease(rd *agent.Ready) error {
 	return nil
 }
 
-// noteFailedDial forgets the hangs that are over and have not cost the lease: the agent cannot reach its master without them either.
+// noteFailedDial forgets the hangs between two failed dials, unless they have cost the lease: the agent could not have reached its master
+// without them either. Earlier hangs may have kept back an answer, so they still count.
 func (n *AgentNode) noteFailedDial() {
-	if n.records != nil && !n.records.busy && !n.lease.isLostToDisk(n.leaseTime()) {
-		n.lease.hung.Store(0)
+	l := &n.lease
+	if !l.isCutOff {
+		l.isCutOff = true
+		l.hungBefore = l.hung.Load()
+		return
+	}
+
+	if n.records != nil && !n.records.busy && !l.isLostToDisk(n.leaseTime()) {
+		l.hung.Store(l.hungBefore)
 	}
 }
 

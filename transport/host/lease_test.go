@@ -340,6 +340,22 @@ func TestAgentOutlastsShortHangsInAnOutage(t *testing.T) {
 	}
 }
 
+// The hang has used up most of the master's patience, so a short outage is enough to lose the task.
+func TestAHangBeforeAnOutageCounts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newHangLab(t, production.EmbeddedMaster(offer.Config{}), 0)
+		l.launch(stagingExecutor)
+		l.write(14 * time.Second)
+
+		time.Sleep(13 * time.Second)
+		l.network.Cut("agent-1", host.DefaultMaster)
+		time.Sleep(12 * time.Second)
+		l.network.Heal("agent-1", host.DefaultMaster)
+
+		require.ErrorIs(t, l.outcome(time.Minute), agent.ErrCheckpoint)
+	})
+}
+
 // The master may have been paused, and then gives the agent up only during this hang.
 func TestALongHangCountsInAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -31,6 +31,7 @@ func TestWhichVolumesAreCompared(t *testing.T) {
 		{"db/pg:1", "db/pg:2", onWindows},
 		{"db/long-name", "db/LONG-N~1", onWindows},
 		{"db/data", "db/data:$I30:$INDEX_ALLOCATION", onWindows},
+		{"db/data", `web-1\..\db/data`, onWindows},
 	} {
 		dir := "/disk/volumes/roles/" + c.dir
 		other := "/disk/volumes/roles/" + c.other

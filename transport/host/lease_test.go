@@ -92,6 +92,12 @@ type hangLab struct {
 }
 
 func newHangLab(t *testing.T, cfg master.Config, record time.Duration, opts ...host.Option) *hangLab {
+	l := newHangLabWithoutAgent(t, cfg, record)
+	l.startWarmAgent(opts...)
+	return l
+}
+
+func newHangLabWithoutAgent(t *testing.T, cfg master.Config, record time.Duration) *hangLab {
 	l := &hangLab{
 		t:        t,
 		network:  inproc.NewLive(inproc.Config{}),
@@ -109,12 +115,15 @@ func newHangLab(t *testing.T, cfg master.Config, record time.Duration, opts ...h
 
 	info := msg.FrameworkInfo{Name: "f", Roles: []role.Name{"r"}, Checkpoint: true}
 	l.running.Go(func() { _ = host.RunScheduler(t.Context(), l.network, info, l, l.logOption()) })
+	return l
+}
 
+// startWarmAgent starts the agent, and a first task on the executor "warm".
+func (l *hangLab) startWarmAgent(opts ...host.Option) {
 	l.startAgent(opts...)
 	l.launch("warm")
 	time.Sleep(3 * time.Second)
-	require.EqualValues(t, 1, l.started.Swap(0))
-	return l
+	require.EqualValues(l.t, 1, l.started.Swap(0))
 }
 
 func (l *hangLab) startAgent(opts ...host.Option) {
@@ -122,9 +131,8 @@ func (l *hangLab) startAgent(opts ...host.Option) {
 	cfg.Timeouts.Record = l.record
 	cfg.Info.Resources = resource.MustParse("cpus:100;mem:10000")
 
-	executors := host.Executors{"": func(host.StartInfo) framework.Executor { return &labExecutor{lab: l} }}
 	opts = append(opts, l.logOption(), host.WithCheckpoint(&l.disk), host.WithVolumes(&l.disk))
-	node, err := host.OpenAgent(l.t.Context(), l.network, cfg, executors, opts...)
+	node, err := host.OpenAgent(l.t.Context(), l.network, cfg, l.executors(), opts...)
 	require.NoError(l.t, err)
 
 	l.agent = node
@@ -196,6 +204,25 @@ func (l *hangLab) timesLogged(text string) int {
 type labExecutor struct {
 	framework.NopExecutor
 	lab *hangLab
+}
+
+func (l *hangLab) executors() host.Executors {
+	return host.Executors{"": func(host.StartInfo) framework.Executor { return &labExecutor{lab: l} }}
+}
+
+// slowExecutor needs longer for its start than the master waits for a silent agent.
+const slowExecutor = "slow"
+
+// labLauncher delays the start of slowExecutor, without blocking the agent.
+type labLauncher struct{ *host.FunctionLauncher }
+
+func (l labLauncher) Start(s agent.Start, exited func(host.Exit)) error {
+	if s.Executor.ID != slowExecutor {
+		return l.FunctionLauncher.Start(s, exited)
+	}
+
+	time.AfterFunc(35*time.Second, func() { _ = l.FunctionLauncher.Start(s, exited) })
+	return nil
 }
 
 func (e *labExecutor) LaunchTask(d framework.ExecutorDriver, task msg.TaskInfo) {
@@ -367,6 +394,40 @@ func TestALongHangCountsInAnOutage(t *testing.T) {
 		l.write(30 * time.Second)
 		require.ErrorIs(t, l.outcome(time.Minute), agent.ErrCheckpoint)
 	})
+}
+
+// The outage alone is too short to lose the task.
+func TestRandomHangAndOutageStartNoLostTask(t *testing.T) {
+	const s = time.Second
+
+	for seed := range long.Or(t, 200, 30) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				random := rand.New(rand.NewPCG(uint64(seed), 2))
+				upTo := func(limit time.Duration) time.Duration { return time.Duration(random.Int64N(int64(limit))) }
+
+				l := newHangLabWithoutAgent(t, production.EmbeddedMaster(offer.Config{}), 0)
+				launcher := labLauncher{host.NewFunctionLauncher(l.network, l.executors(), l.logOption())}
+				defer launcher.Close()
+
+				l.startWarmAgent(host.WithLauncher(launcher))
+				time.Sleep(upTo(4 * s))
+				l.launch(slowExecutor)
+
+				hang := 12*s + upTo(8*s)
+				l.write(hang)
+				time.Sleep(hang - s)
+
+				l.network.Cut("agent-1", host.DefaultMaster)
+				time.Sleep(s + upTo(8*s))
+				l.network.Heal("agent-1", host.DefaultMaster)
+
+				if err := l.outcome(90 * s); err != nil {
+					require.ErrorIs(t, err, agent.ErrCheckpoint)
+				}
+			})
+		})
+	}
 }
 
 func TestRandomHangsStartNoLostTask(t *testing.T) {

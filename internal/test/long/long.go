@@ -9,12 +9,11 @@
 //
 // Random tests start from seed 1. RAPID_SEED=N chooses another seed, and RAPID_SEED=0 a fresh one each time.
 //
-// Go's test cache notices these variables only if a test calls Only, Or, OrMore or Rand. So pass -count=1 when you set one.
+// Go's test cache notices these variables only if a test calls a function of this package. So pass -count=1 when you set one.
 package long
 
 import (
 	"flag"
-	"math/rand/v2"
 	"os"
 	"runtime/debug"
 	"slices"
@@ -43,19 +42,6 @@ func init() {
 	if err := flag.Set("rapid.seed", "1"); err != nil {
 		panic(err)
 	}
-}
-
-// Rand returns the random numbers for a test that does not use rapid. They follow rapid's seed.
-func Rand(t testing.TB) *rand.Rand {
-	t.Helper()
-	addVariablesToCacheKey()
-
-	seed := flag.Lookup("rapid.seed").Value.(flag.Getter).Get().(uint64)
-	if seed == 0 {
-		seed = rand.Uint64()
-		t.Logf("RAPID_SEED=%d repeats these random numbers", seed)
-	}
-	return rand.New(rand.NewPCG(seed, 0))
 }
 
 // Tests allocate much and keep little, so they spend a fifth of their time in the garbage collector. The variable GOGC overrides this.

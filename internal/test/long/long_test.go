@@ -66,3 +66,15 @@ func runAlone(t *testing.T, test string, env ...string) string {
 	require.NoError(t, err, "%s", out)
 	return string(out)
 }
+
+func TestOneVariableChoosesAllSeeds(t *testing.T) {
+	require.Contains(t, runAlone(t, "TestSeedsInUse", "PROFFER_TESTS=long", "RAPID_SEED=1"), "seed 1, seeds [0 1 2]")
+	require.Contains(t, runAlone(t, "TestSeedsInUse", "PROFFER_TESTS=long", "RAPID_SEED=70"), "seed 70, seeds [70 71 72]")
+	require.Contains(t, runAlone(t, "TestSeedsInUse", "PROFFER_TESTS=long", "RAPID_SEED=0"), "repeats these random numbers")
+}
+
+// TestSeedsInUse prints what TestOneVariableChoosesAllSeeds reads.
+func TestSeedsInUse(t *testing.T) {
+	long.Only(t, "is a part of TestOneVariableChoosesAllSeeds")
+	t.Logf("seed %d, seeds %v", long.Seed(t), slices.Collect(long.Seeds(t, 3)))
+}

@@ -1,0 +1,54 @@
+package long
+
+import (
+	"flag"
+	"iter"
+	"math/rand/v2"
+	"testing"
+)
+
+// This file has the seeds of tests that do not use rapid. They follow rapid's seed, so one variable reaches all random tests.
+// .ci/hunt finds these tests by their calls.
+
+const (
+	defaultSeed = 1
+	freshSeeds  = 1 << 30 // so that a seed fits an int on every platform
+)
+
+// Seed returns rapid's seed.
+func Seed(t testing.TB) uint64 {
+	t.Helper()
+	addVariablesToCacheKey()
+
+	seed := flag.Lookup("rapid.seed").Value.(flag.Getter).Get().(uint64)
+	if seed == 0 {
+		seed = 1 + rand.Uint64N(freshSeeds)
+		t.Logf("RAPID_SEED=%d repeats these random numbers", seed)
+	}
+	return seed
+}
+
+// Rand returns random numbers from [Seed].
+func Rand(t testing.TB) *rand.Rand {
+	t.Helper()
+	return rand.New(rand.NewPCG(Seed(t), 0))
+}
+
+// Seeds yields n consecutive seeds. By default they begin with 0. With another [Seed] they begin with that one, so RAPID_SEED=N plays the
+// case N first.
+func Seeds(t testing.TB, n int) iter.Seq[uint64] {
+	t.Helper()
+
+	first := Seed(t)
+	if first == defaultSeed {
+		first = 0
+	}
+
+	return func(yield func(uint64) bool) {
+		for i := range uint64(n) {
+			if !yield(first + i) {
+				return
+			}
+		}
+	}
+}

@@ -21,6 +21,7 @@ func TestTextsThatReleasesReadStayTheSame(t *testing.T) {
 		"There is nothing at this path.":  httpclient.NoSuchPath,
 		"This agent serves":               httpclient.AgentServes,
 		" is not known: ":                 strictjson.UnknownField,
+		"Framework has been removed by ":  taskmeta.RemovedBy,
 
 		"Command exited with status ":     taskmeta.CommandPrefix + taskmeta.ExitedWithStatus,
 		"Command terminated with signal ": taskmeta.CommandPrefix + taskmeta.TerminatedWithSignal,

@@ -54,3 +54,21 @@ func TestRegistriesThatFail(t *testing.T) {
 		require.Len(t, c.Snapshot().Master.Agents, 3)
 	})
 }
+
+// In production, standbys share etcd, and only a single master waits minutes for its disk.
+func TestOnlyADeploymentWithStandbysReplacesALeaderWithASlowRegistry(t *testing.T) {
+	for standbys, isReplaced := range map[int]bool{0: false, 2: true} {
+		c := offertest.New(t, offertest.WithDeployment(offertest.DeployDaemons), offertest.WithStandbys(standbys))
+		c.Advance(5 * time.Second)
+		first := c.Leader()
+
+		c.SlowCommits(30 * time.Second)
+		c.AddAgent("late", "cpus:1;mem:128")
+		c.Advance(25 * time.Second)
+		c.HealCommits()
+		c.Advance(time.Minute)
+
+		require.NotEmpty(t, c.Leader())
+		require.Equal(t, isReplaced, c.Leader() != first, "%d standbys", standbys)
+	}
+}

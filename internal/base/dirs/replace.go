@@ -50,6 +50,9 @@ func (r Replacement) Fill(write func(*os.File) error) error {
 
 	file, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, cmp.Or(r.Mode, 0o600))
 	if err != nil {
+		if _, missing := os.Lstat(temporary); missing != nil { // otherwise a leftover is in the way, and the user needs its name
+			err = withoutName(temporary, err)
+		}
 		return fmt.Errorf("cannot create a file in %s: %w", filepath.Clean(dir), err)
 	}
 
@@ -59,7 +62,7 @@ func (r Replacement) Fill(write func(*os.File) error) error {
 	}
 	if err != nil {
 		_ = os.Remove(temporary) // the first error has the cause
-		return fmt.Errorf("%s was not written: %w", r.Path, err)
+		return fmt.Errorf("%s was not written: %w", r.Path, withoutName(temporary, err))
 	}
 
 	if r.Durability != Durable {
@@ -78,6 +81,17 @@ func (r Replacement) complete(file *os.File, write func(*os.File) error) error {
 		err = Fsync(file)
 	}
 	return errors.Join(err, file.Close())
+}
+
+// withoutName returns only the cause of an error that names the temporary file, because the user would not find that file.
+func withoutName(temporary string, err error) error {
+	if failed, ok := errors.AsType[*fs.PathError](err); ok && failed.Path == temporary {
+		return failed.Err
+	}
+	if failed, ok := errors.AsType[*os.LinkError](err); ok && failed.Old == temporary {
+		return failed.Err
+	}
+	return err
 }
 
 // IsUnwritten reports whether data is what a power failure leaves of a file that was not synced: nothing, or only zeros.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -107,4 +108,59 @@ func TestRetriesEndAfterTwoSeconds(t *testing.T) {
 		require.ErrorIs(t, retryWhile(isTransient, func() error { return errDisk }), errDisk)
 		require.Equal(t, 2*time.Second, time.Since(began).Round(time.Second))
 	})
+}
+
+// The temporary file is gone when the user reads the error.
+func TestErrorsNameNoTemporaryFile(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.MkdirAll(filepath.Join(dir, "full", "child"), 0o700))
+
+	writeNothing := func(*os.File) error { return nil }
+	writeClosed := func(file *os.File) error {
+		require.NoError(t, file.Close())
+		_, err := file.WriteString("new")
+		return err
+	}
+
+	for step, c := range map[string]struct {
+		path  string
+		write func(*os.File) error
+		cause error
+	}{
+		"create": {"missing/state", writeNothing, fs.ErrNotExist},
+		"write":  {"state", writeClosed, fs.ErrClosed},
+		"sync":   {"state", (*os.File).Close, fs.ErrClosed},
+		"rename": {"full", writeNothing, nil}, // the cause differs among systems
+	} {
+		synctest.Test(t, func(t *testing.T) { // Windows retries a rename
+			err := Replacement{Path: filepath.Join(dir, c.path), Temporary: "x.part"}.Fill(c.write)
+			require.ErrorContains(t, err, dir, step)
+			require.NotContains(t, err.Error(), "x.part", step)
+			if c.cause != nil {
+				require.ErrorIs(t, err, c.cause, step)
+			}
+		})
+	}
+}
+
+func TestErrorNamesALeftoverThatIsInTheWay(t *testing.T) {
+	file := Replacement{Path: filepath.Join(t.TempDir(), "state")}
+	require.NoError(t, os.Mkdir(file.Path+".new", 0o700))
+
+	require.ErrorContains(t, file.Write(nil), "state.new")
+}
+
+func TestReplacementWorksOnSharesThatCannotSyncADirectory(t *testing.T) {
+	for _, refusal := range []error{syscall.EBADF, syscall.ENOENT} {
+		path := oldFile(t, func(name string) error {
+			if name == "dir" {
+				return &fs.PathError{Op: "sync", Path: name, Err: refusal}
+			}
+			return nil
+		})
+
+		require.NoError(t, Replacement{Path: path}.Write([]byte("new")))
+		require.Equal(t, "new", textOf(t, path))
+		require.ErrorIs(t, Sync("missing"), fs.ErrNotExist)
+	}
 }

@@ -23,6 +23,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 
+	"github.com/proffer-go/proffer/internal/base/dirs"
 	"github.com/proffer-go/proffer/internal/jobs/backup"
 	"github.com/proffer-go/proffer/internal/task/sandbox"
 	"github.com/proffer-go/proffer/offer/registry"
@@ -213,7 +214,7 @@ func createMember(ctx context.Context, dir, name string, all types.URLsMap, fill
 	if err := errors.Join(sandbox.MakePrivate(dir), sandbox.MakePrivate(work)); err != nil {
 		return err
 	}
-	if err := backup.SyncDir(dir); err != nil {
+	if err := dirs.SyncIfAllowed(dir); err != nil {
 		return err
 	}
 
@@ -239,7 +240,7 @@ func createMember(ctx context.Context, dir, name string, all types.URLsMap, fill
 		return err
 	}
 
-	if err := errors.Join(backup.SyncDir(dir), backup.SyncDir(filepath.Dir(dir))); err != nil {
+	if err := errors.Join(dirs.SyncIfAllowed(dir), dirs.SyncIfAllowed(filepath.Dir(dir))); err != nil {
 		return err
 	}
 	return os.RemoveAll(work)

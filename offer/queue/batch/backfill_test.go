@@ -163,6 +163,24 @@ func TestBackfillDelaysNoJob(t *testing.T) {
 	require.GreaterOrEqual(t, borrowed, long.Or(t, 40, 1))
 }
 
+// Bob's gang needs three of four agents, so one is spare. After 19 minutes, Ann's gang without a time limit fits on a kept agent and the
+// unkept one. It must not get both.
+func TestABorrowingGangTakesSpareRoomOnlyOnce(t *testing.T) {
+	const m = time.Minute
+
+	l := newLab(t, 4, 4)
+	l.submit("ann", 1, work{cpus: 3, runs: 20 * m, limit: 20 * m})
+	l.submit("ann", 1, work{cpus: 3, runs: 19 * m, limit: 23 * m})
+	l.submit("ann", 1, work{cpus: 3, runs: 5 * m, limit: 9 * m})
+	l.submit("ann", 1, work{cpus: 3, runs: 17 * m, limit: 24 * m})
+	l.submit("bob", 1, work{cpus: 4, agents: 3, runs: time.Hour})
+
+	l.submit("eve", 1, work{cpus: 1, runs: 9 * m, limit: 9 * m})
+	l.submit("ann", 1, work{cpus: 2, agents: 2, runs: 12 * m})
+	l.submit("ann", 2, work{cpus: 1, agents: 2, runs: 12 * m, limit: 12 * m})
+	l.startsBy("bob", 24*m)
+}
+
 func TestTheGracePeriodIsPartOfTheTimeLimit(t *testing.T) {
 	l := gathering(t, 1)
 	l.submit("eve", 1, work{cpus: 1, runs: time.Minute, limit: 20 * time.Minute, grace: 15 * time.Minute})

@@ -80,6 +80,15 @@ func look(t *testing.T, c *Console, principal, view string) string {
 	}
 }
 
+// The first books of a feed can arrive between the two steps of a page: it has found no version to read the roles for, and then finds books.
+func TestAPageIsNotReadyWithoutItsRoles(t *testing.T) {
+	c := startCluster(t, master.Config{})
+	f := &feed{node: c.node, books: new(books)}
+
+	_, _, ready := c.document(t.Context(), f, query{view: "overview", limit: defaultRows})
+	require.False(t, ready)
+}
+
 // The page shows to each principal what the master's rules let it see. What the allocator says may name anybody, so it is for those who
 // may see everybody.
 func TestViewersSeeWhatTheyMay(t *testing.T) {

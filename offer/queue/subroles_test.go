@@ -187,6 +187,10 @@ func TestPropertyAHolderOfGPUsStarvesNobody(t *testing.T) {
 			f.hold(1, gpuJob)
 		}
 
+		if cfg.HalfLife > 0 {
+			f.pass(30 * 24 * time.Hour) // Config.HalfLife promises less while the GPU jobs are young
+		}
+
 		for _, name := range tree.waiters {
 			f.add(1, name, 0, 0, gpuJob.needs)
 		}

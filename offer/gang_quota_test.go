@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/role"
 	"github.com/proffer-go/proffer/role/quota"
@@ -25,7 +26,7 @@ func underV2(t *testing.T) *stand {
 // Quota leaves role ml just so many unreserved agents. On an idle cluster, its gang starts if it fits into these and its reservations,
 // wherever those are in the order of agents.
 func TestAGangUsesTheReservationsThatItsQuotaRequires(t *testing.T) {
-	for seed := range uint64(120) {
+	for seed := range long.Seeds(t, 120) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		reserved, allowed := 1+random.IntN(3), 1+random.IntN(3)
 		plain := allowed + 1 + random.IntN(4)

@@ -26,10 +26,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-var (
-	kills     = flag.Int("kills", 0, "how many processes TestKills kills (default: 20, or 200 with PROFFER_TESTS=long-and-more)")
-	killsSeed = flag.Uint64("kills.seed", 1, "seed of TestKills")
-)
+var kills = flag.Int("kills", 0, "how many processes TestKills kills (default: 20, or 200 with PROFFER_TESTS=long-and-more)")
 
 // victim is a process that is started again whenever it ends.
 type victim struct {
@@ -140,8 +137,7 @@ func freePort(t *testing.T, random *rand.Rand) string {
 func TestKills(t *testing.T) {
 	long.Only(t, "kills processes of a cluster, and waits until it has recovered")
 	count := cmp.Or(*kills, long.OrMore(t, 200, 20))
-	t.Logf("repeat it with -kills %d -kills.seed %d", count, *killsSeed)
-	random := rand.New(rand.NewPCG(*killsSeed, 0))
+	random := long.Rand(t)
 	ports := rand.New(rand.NewPCG(uint64(os.Getpid()), 0))
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	require.NoError(t, err)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -51,7 +52,7 @@ func (h *gpuHost) deviceOf(s agent.Start) string {
 
 // No two tasks get one card, although each restart changes the indexes, and may leave out a card that is in use.
 func TestCardsAreExclusiveUnderAnyNumbering(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range long.Seeds(t, 20) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		h, cardOf := newGPUHost(t, numbering(0, 1, 2, 3)), map[msg.ContainerID]string{}
 		for step := range 25 {

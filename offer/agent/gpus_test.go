@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -106,7 +107,7 @@ func (h *gpuHost) check() {
 // No two tasks share a device: not with any kind of executor, not after a restart, and not if the master gives gpus away whose tasks are
 // still ending. Every task gets its devices in the end.
 func TestGPUsAreExclusive(t *testing.T) {
-	for seed := range uint64(25) {
+	for seed := range long.Seeds(t, 25) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		h := &gpuHost{rig: registered(t, fourGPUs), links: execLink, tasks: map[msg.ContainerID][]msg.TaskInfo{}, waiting: map[msg.TaskID]offer.FrameworkID{}}
 		for step := range 20 {

@@ -36,7 +36,7 @@ func (releasing) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 
 // Misfits and restarts reserve nothing, and Release restores the agent.
 func TestLaunchReservedReservesExactlyOneTask(t *testing.T) {
-	for seed := range uint64(long.Or(t, 150, 8)) {
+	for seed := range long.Seeds(t, long.Or(t, 150, 8)) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		c := offertest.New(t, rulesV2, offertest.WithAgents(1, fmt.Sprintf(
 			"cpus:8;cpus(a/b):%d;cpus(a):%d;mem:999;disk:500;disk(a/b):%d;ports:[1-9]", r.IntN(2), r.IntN(2), 100*r.IntN(2))))
@@ -113,7 +113,7 @@ func TestLaunchReservedDoesNothingIfItCannotReserve(t *testing.T) {
 
 // The disks are made to measure, so an assignment exists, and usually only one.
 func TestVolumesFitInAnyOrder(t *testing.T) {
-	for seed := range uint64(long.Or(t, 2000, 50)) {
+	for seed := range long.Seeds(t, long.Or(t, 2000, 50)) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		sizes := []int{300, 0, 0} // the first is the agent's own disk, which also has the sandbox
 		var volumes []framework.Volume

@@ -37,7 +37,7 @@ func (r *rig) alive(d time.Duration, agents ...string) {
 
 // Whatever another principal does with a framework's id before the agent is back, the owner keeps the framework and its task.
 func TestAFrameworkKeepsItsOwnerOverAFailover(t *testing.T) {
-	for seed := range uint64(long.Or(t, 200, 30)) {
+	for seed := range long.Seeds(t, long.Or(t, 200, 30)) {
 		rnd := rand.New(rand.NewPCG(seed, 3))
 		first, i := newRig(t), info("*")
 		a := first.agent("a", "cpus:4;mem:1024")
@@ -115,7 +115,7 @@ func TestANewMasterWaitsForASchedulerAndThenEndsItsTasks(t *testing.T) {
 
 // All peers give up their links during a pause of the master, at random moments, and return soon after it.
 func TestAPauseOfTheMasterCostsNoTask(t *testing.T) {
-	for seed := range uint64(long.Or(t, 200, 4)) {
+	for seed := range long.Seeds(t, long.Or(t, 200, 4)) {
 		rnd := rand.New(rand.NewPCG(seed, 9))
 		i := info("*")
 		i.Checkpoint, i.Capabilities.PartitionAware = rnd.IntN(2) == 0, rnd.IntN(2) == 0
@@ -176,7 +176,7 @@ func TestEveryEndOfATaskIsCountedOnce(t *testing.T) {
 		tasks = append(tasks, task(msg.TaskID(fmt.Sprint("t", n)), a, "cpus:1"))
 	}
 	r.launch("s", o, append(tasks, task("too-large", a, "cpus:99"))...)
-	want, rnd := map[string]float64{"error": 1, "finished": 0, "failed": 0, "killed": 10, "lost": 0, "staging": 0}, rand.New(rand.NewPCG(1, 8))
+	want, rnd := map[string]float64{"error": 1, "finished": 0, "failed": 0, "killed": 10, "lost": 0, "staging": 0}, rand.New(rand.NewPCG(long.Seed(t), 8))
 	for n, x := range tasks[:20] {
 		end := rnd.IntN(3)
 		want[[]string{"finished", "failed", "killed"}[end]]++

@@ -48,7 +48,7 @@ func TestTeardownReachesAgentsThatKnowOnlyTheID(t *testing.T) {
 
 // Agents come and go at random, so they reuse each other's bits. At the teardown, the books have no task.
 func TestTeardownGoesExactlyToInformedAgents(t *testing.T) {
-	for seed := range uint64(long.Or(t, 300, 20)) {
+	for seed := range long.Seeds(t, long.Or(t, 300, 20)) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		r, i := newRig(t), info("web")
 		i.ID = r.scheduler("s", i)

@@ -31,7 +31,7 @@ func limitOf(t *testing.T, n int) resource.Limits {
 
 // Each situation has one obstacle. The reason must name it, and the framework must get its offer when the obstacle is gone.
 func TestTheReasonForWaitingIsTheTrueOne(t *testing.T) {
-	for seed := range uint64(long.Or(t, 350, 35)) {
+	for seed := range long.Seeds(t, long.Or(t, 350, 35)) {
 		rnd := rand.New(rand.NewPCG(seed, 29))
 		size := 4 + rnd.IntN(8)
 		need := 2 + rnd.IntN(size-2)

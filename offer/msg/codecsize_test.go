@@ -56,7 +56,7 @@ func oddValue[T any](r *rand.Rand) (x T) {
 }
 
 func TestCheckAgreesWithTheCodec(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 0))
+	r := long.Rand(t)
 	for range long.Or(t, 2000, 100) {
 		for _, m := range []msg.Message{oddValue[msg.Accept](r), oddValue[msg.RunTasks](r), oddValue[msg.SetHint](r), oddValue[msg.Subscribe](r),
 			oddValue[msg.ExecutorUpdate](r), oddValue[msg.Reconcile](r)} {

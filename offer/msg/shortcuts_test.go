@@ -31,7 +31,7 @@ func TestPlansWriteWhatReflectionWrites(t *testing.T) {
 }
 
 func TestEstimatesOfFrequentMessagesAgreeWithReflection(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 0))
+	random := long.Rand(t)
 	for range long.Or(t, 3000, 150) {
 		checkEstimates[msg.Accept](t, random)
 		checkEstimates[msg.RunTasks](t, random)
@@ -72,7 +72,7 @@ func damage(random *rand.Rand, text []byte) []byte {
 }
 
 func TestQuickReaderAgreesWithTheFullReader(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 0))
+	random := long.Rand(t)
 	var codec msg.Codec
 	quick := 0
 

@@ -34,7 +34,7 @@ func plainDRF(total size, _ []role.Weight, users []busyUser) error {
 
 // The allowance for whole tasks is also large enough with gpus, which are few and which some users do not need.
 func TestDRFPassesTheCasesWithGPUsOfAnySeed(t *testing.T) {
-	for seed := range uint64(long.OrMore(t, 2000, long.Or(t, 100, 5))) {
+	for seed := range long.Seeds(t, long.OrMore(t, 2000, long.Or(t, 100, 5))) {
 		s := newSearch(func(m market) (taskCounts, error) { return m.play(plainDRF) })
 		markets := marketsWithGPUs(seed)
 

@@ -106,7 +106,7 @@ func TestVerdictsDoNotDependOnTheSeed(t *testing.T) {
 		"asset": {func(t [2]float64, _ [][2]float64) float64 { return t[0] + t[1] }, []Property{SharingIncentive, BottleneckFairness, ResourceMonotonicity}},
 		"CEEI":  {marketCost, []Property{StrategyProofness, PopulationMonotonicity, ResourceMonotonicity}},
 	} {
-		for seed := range uint64(long.OrMore(t, 200, long.Or(t, 30, 1))) {
+		for seed := range long.Seeds(t, long.OrMore(t, 200, long.Or(t, 30, 1))) {
 			s, markets := model(p.oneTask), randomMarkets(seed)
 			for _, c := range fairnessChecks {
 				text := s.counterexample(markets, func(m market) loss { return c.check(s, m) })

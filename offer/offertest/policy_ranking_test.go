@@ -104,7 +104,7 @@ func TestRankingsPass(t *testing.T) {
 				if name == "overlapping" || name == "first come" { // the others need the names of the site, or only sort
 					offertest.CheckPolicy(r, x.policy)
 				}
-				for seed := range *sites {
+				for seed := range long.Seeds(t, *sites) {
 					offertest.CheckPolicyOn(r, x.policy, randomSite(seed)...)
 				}
 			}).reports)

@@ -31,11 +31,11 @@ var twoZones = []offertest.PolicyOption{
 }
 
 // randomSite returns a cluster with several zones, some spot machines, and a team prod. That of seed 0 is twoZones.
-func randomSite(seed int) (options []offertest.PolicyOption) {
+func randomSite(seed uint64) (options []offertest.PolicyOption) {
 	if seed == 0 {
 		return twoZones
 	}
-	random := rand.New(rand.NewPCG(uint64(seed), 0))
+	random := rand.New(rand.NewPCG(seed, 0))
 	kinds := []string{
 		"cpus:1;mem:512", "cpus:8;mem:8192", "cpus:96;mem:786432;gpus:8", "cpus:4;mem:16384;gpus:1", "cpus:2.5", "slots:2", "gpus:4",
 		"cpus:24;mem:24576;disk:409600;ports:[21000-24000];bugs:{a,b}", "cpus:4;mem:2048;cpus(dev):8;mem(dev):4096", "cpus(prod):4;mem(prod):512",
@@ -122,7 +122,7 @@ func TestCheckPolicyOnFindsMistakes(t *testing.T) {
 		"no spot":        {forgetting(isSpot), offertest.Conserving},
 	} {
 		t.Run(mistake, func(t *testing.T) {
-			for seed := range cmp.Or(*sites, long.Or(t, 3, 1)) {
+			for seed := range long.Seeds(t, cmp.Or(*sites, long.Or(t, 3, 1))) {
 				r := checkOn(t, x.policy, randomSite(seed)...)
 				require.Equal(t, 1, r.said(x.breaks), "seed %d", seed)
 				report := r.about(x.breaks)
@@ -153,7 +153,7 @@ func TestCheckPolicyOnAcceptsCorrectPolicies(t *testing.T) {
 	long.Only(t, "is one of many whole checks")
 	needsAZone := forgetting(func(g offer.Agent) bool { return attributeOf(g, "zone") == "" })
 	policies := []offer.Policy{needsAZone, offer.ByUnits(), nil, offer.Pack(), offer.Spread(), ranked{rank: fairRank}}
-	for seed := range cmp.Or(*sites, 3) {
+	for seed := range long.Seeds(t, cmp.Or(*sites, 3)) {
 		for i, p := range policies {
 			t.Run(fmt.Sprintf("policy%d/seed%d", i, seed), func(t *testing.T) { require.False(t, checkOn(t, p, randomSite(seed)...).Failed()) })
 		}

@@ -328,10 +328,10 @@ func TestSemaphoresInRandomHistories(t *testing.T) {
 		{Reclaim: queue.ForGuarantees | queue.ForPriority, MinRun: 3 * time.Second, Quota: guarantee},
 	}
 
-	for seed := range long.Or(t, 150, 2) {
+	for seed := range long.Seeds(t, long.Or(t, 150, 2)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			rng := rand.New(rand.NewPCG(uint64(seed), 0))
-			r := newSlotRig(t, configs[seed%len(configs)], "m1", "m2")
+			rng := rand.New(rand.NewPCG(seed, 0))
+			r := newSlotRig(t, configs[seed%uint64(len(configs))], "m1", "m2")
 			for range 100 {
 				r.disturb(rng)
 				r.pass(time.Duration(rng.IntN(3)) * time.Second)

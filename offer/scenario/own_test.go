@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/scenario"
 	"github.com/proffer-go/proffer/resource"
 )
@@ -102,7 +103,7 @@ func TestOwnSeed(t *testing.T) {
 	}
 	c := caseOf(t, "", append(steps, `{"op":"resume"}`)...)
 	seen := make(map[string]bool)
-	for seed := range uint64(8) {
+	for seed := range long.Seeds(t, 8) {
 		one := last(play(t, scenario.Default(seed), c))
 		require.Equal(t, one, last(play(t, scenario.Default(seed), c)))
 		seen[one] = true

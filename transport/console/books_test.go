@@ -68,7 +68,7 @@ func TestEventsKeepBooksCurrent(t *testing.T) {
 	m.SubmitSubscribe("", 1_000_000, func(s *host.EventStream, err error) { require.NoError(t, err); stream = s })
 	c.Advance(time.Second)
 	b := newBooks(stream.State)
-	random := rand.New(rand.NewPCG(1, 2))
+	random := rand.New(rand.NewPCG(long.Seed(t), 2))
 	seen, leftovers := 0, 0
 	for i := range 40 {
 		switch {

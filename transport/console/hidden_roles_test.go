@@ -338,7 +338,7 @@ func TestRestrictedReaderSeesHerOwnLimit(t *testing.T) {
 }
 
 func TestRandomClustersRevealNoHiddenRole(t *testing.T) {
-	for seed := range uint64(long.Or(t, 300, 10)) {
+	for seed := range long.Seeds(t, long.Or(t, 300, 10)) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		pick := func(choices ...string) string { return choices[random.IntN(len(choices))] }
 		cpus := func() string { return fmt.Sprint("cpus:", 1+random.IntN(7)) }

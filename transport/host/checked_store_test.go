@@ -149,9 +149,9 @@ func (p *busyPool) setWeight() error {
 func TestMarkFollowsLargeJobsThroughFullDisks(t *testing.T) {
 	faults := []diskFault{{}, {err: errNoSpace}, {err: errNoSpace, writes: allOps}}
 
-	for seed := range long.Or(t, 200, 6) {
+	for seed := range long.Seeds(t, long.Or(t, 200, 6)) {
 		synctest.Test(t, func(t *testing.T) {
-			random := rand.New(rand.NewPCG(uint64(seed), 0))
+			random := rand.New(rand.NewPCG(seed, 0))
 			p := startBusyPool(t)
 
 			var cancel func() // of the large job that waits

@@ -26,7 +26,7 @@ type storedSandbox struct {
 // A crash loop and a user with much output fill a disk. The small outputs of others stay, although they are the oldest. Of a service at
 // most the last three attempts stay, also if there is room.
 func TestSandboxesOfOthersAreSpared(t *testing.T) {
-	for seed := range uint64(long.Or(t, 6, 2)) {
+	for seed := range long.Seeds(t, long.Or(t, 6, 2)) {
 		random, root := rand.New(rand.NewPCG(seed, 0)), t.TempDir()
 		var all []storedSandbox
 		for n := range 4 {

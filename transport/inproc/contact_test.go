@@ -51,7 +51,7 @@ func TestContactThatComesBackLosesNoTask(t *testing.T) {
 		for _, pings := range []master.Config{{}, {PingTimeout: 3 * time.Second, MaxPings: 5}, {PingTimeout: 20 * time.Second, MaxPings: 1}, {PingTimeout: 2 * time.Minute, MaxPings: 3}} {
 			t.Run(fmt.Sprintf("%s/%v x %d", name, pings.PingTimeout, pings.MaxPings), func(t *testing.T) {
 				t.Parallel()
-				for seed := range uint64(long.Or(t, 5, 1)) {
+				for seed := range long.Seeds(t, long.Or(t, 5, 1)) {
 					survives(t, seed+1, pings, outage)
 				}
 			})

@@ -18,7 +18,7 @@ import (
 // wait, or while it sends.
 // docs/failures.md §7
 func TestADeposedLeaderNeverSends(t *testing.T) {
-	for seed := range uint64(long.Or(t, 60, 1)) {
+	for seed := range long.Seeds(t, long.Or(t, 60, 1)) {
 		deposeAtRandom(t, seed, true)
 		deposeAtRandom(t, seed, false)
 	}

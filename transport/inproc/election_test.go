@@ -257,8 +257,8 @@ func kills(t *testing.T) int {
 func TestKilledLeaders(t *testing.T) {
 	long.Only(t, "plays many failovers")
 	n := kills(t)
-	for seed := range n {
-		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) { killLeader(t, uint64(seed)) })
+	for seed := range long.Seeds(t, n) {
+		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) { killLeader(t, seed) })
 	}
 	t.Logf("%d leaders killed", n)
 }

@@ -127,7 +127,7 @@ func TestRolesCrossTheLinkOfAnAgentOnce(t *testing.T) {
 func TestFailoverAfterAChangeOfRolesLosesNothing(t *testing.T) {
 	agents := []msg.Node{"agent-1", "agent-2"}
 
-	for seed := range uint64(long.Or(t, 100, 2)) {
+	for seed := range long.Seeds(t, long.Or(t, 100, 2)) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		l := newLandlord(t, seed, 30-int(seed%25), agents...) // short lists are not cached
 		c := l.cluster

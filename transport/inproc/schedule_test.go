@@ -22,7 +22,7 @@ import (
 func TestSchedulesAreText(t *testing.T) {
 	targets := inproc.Targets{Masters: []msg.Node{"master"}, Agents: []msg.Node{"agent-1", "agent-2"}, Schedulers: []msg.Node{"web"}, Over: time.Hour}
 	seen := map[inproc.Kind]bool{}
-	for seed := range uint64(50) {
+	for seed := range long.Seeds(t, 50) {
 		s := inproc.RandomSchedule(seed, 20, targets)
 		require.Equal(t, s, inproc.RandomSchedule(seed, 20, targets))
 		read, err := inproc.ParseSchedule("# drawn\n\n" + s.String())

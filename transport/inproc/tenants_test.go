@@ -40,7 +40,7 @@ func (l *landlord) rolesAfterRestart() []role.Name {
 }
 
 func TestAgentStoresNoIdleTenant(t *testing.T) {
-	for seed := range uint64(long.Or(t, 200, 4)) {
+	for seed := range long.Seeds(t, long.Or(t, 200, 4)) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		l := newLandlord(t, seed, 1, "agent-1")
 		busy := l.info.Roles[0]

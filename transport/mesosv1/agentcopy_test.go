@@ -58,7 +58,7 @@ func isSubsequence(part, whole []byte) bool {
 // Whatever happens between two reads, each byte that the command wrote is either copied, in order, or counted as missing.
 func TestCopyAccountsForEveryByte(t *testing.T) {
 	whole, incomplete := 0, 0
-	for seed := range uint64(long.Or(t, 600, 30)) {
+	for seed := range long.Seeds(t, long.Or(t, 600, 30)) {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			api, box := newSandbox(t)

@@ -180,7 +180,7 @@ func bodyOf(t *testing.T, call msg.Message) string {
 // With any delays, each call arrives once, and after those that must precede it. If one is lost, so are those that must follow it.
 func TestCallsKeepTheOrdersThatMatter(t *testing.T) {
 	overtaken := 0
-	for seed := range uint64(long.Or(t, 400, 30)) {
+	for seed := range long.Seeds(t, long.Or(t, 400, 30)) {
 		synctest.Test(t, func(t *testing.T) {
 			r, network := rand.New(rand.NewPCG(seed, 1)), rand.New(rand.NewPCG(seed, 2))
 			m := &farMaster{delay: func() time.Duration { return time.Duration(network.ExpFloat64() * float64(10*time.Millisecond)) }}

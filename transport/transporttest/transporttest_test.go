@@ -159,7 +159,7 @@ func TestNoCheckFailsASoundTransport(t *testing.T) {
 
 // The nodes of the cluster retry at random times. That must not fail a sound transport, even if it is slower than the retries.
 func TestClusterPassesWithAnyLatency(t *testing.T) {
-	for seed := range uint64(long.Or(t, 300, 10)) {
+	for seed := range long.Seeds(t, long.Or(t, 300, 10)) {
 		synctest.Test(t, func(t *testing.T) {
 			cfg := inproc.Config{Seed: seed, Jitter: time.Millisecond << (seed % 10)}
 			checkNamed(t, "Cluster").Run(t, transporttest.Harness{Patience: time.Minute, Open: func() transport.Transport { return inproc.NewLive(cfg) }})

@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -13,11 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/command/cli"
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
 func TestTablesLookAsThoseOfATabwriter(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 0))
+	random := long.Rand(t)
 	words := []string{"", "a", "two words", "größer…", "\t", "\xff", "line\nbreak", strings.Repeat("long", 30)}
 
 	for range 50 {
@@ -44,7 +44,7 @@ func TestTablesLookAsThoseOfATabwriter(t *testing.T) {
 }
 
 func TestSortBySinceIsAStableSort(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 0))
+	random := long.Rand(t)
 	for count := range 40 {
 		rows := make([]taskRow, count)
 		for i := range rows {

@@ -73,8 +73,8 @@ func TestDemoOfOneSeedPrintsTheSameBytes(t *testing.T) {
 
 func TestTheStoryHoldsOnAnyMachine(t *testing.T) {
 	machines := []string{"cpus:0.5;mem:16", "cpus:13;mem:512;gpus:1", "mem:64", "cpus:1", "cpus:2;mem:1024;cpus(db):3", "cpus:64;mem:64", "cpus:384;mem:4000000"}
-	for seed := range long.Or(t, 28, 2) {
-		requireStory(t, 1, "--no-detect", "--seed", strconv.Itoa(seed), "--resources", machines[seed%len(machines)])
+	for seed := range long.Seeds(t, long.Or(t, 28, 2)) {
+		requireStory(t, 1, "--no-detect", "--seed", strconv.FormatUint(seed, 10), "--resources", machines[seed%uint64(len(machines))])
 	}
 	for range long.Or(t, 1, 0) {
 		requireStory(t, 2, "--no-detect", "--resources", "cpus:1152;mem:4000000")

@@ -260,7 +260,7 @@ func TestAnArrayGivesUpAfterADay(t *testing.T) {
 
 // Masters restart, commands are killed, and the disks return one by one. Launches stay rare, and every other command runs once.
 func TestProbesUnderRandomFaults(t *testing.T) {
-	for seed := range uint64(long.Or(t, 30, 1)) {
+	for seed := range long.Seeds(t, long.Or(t, 30, 1)) {
 		const count, steps = 40, 8
 		random := rand.New(rand.NewPCG(seed, 1))
 		agents := 1 + random.IntN(3)

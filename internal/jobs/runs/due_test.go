@@ -30,7 +30,7 @@ import (
 func TestEverybodyGetsTheirDue(t *testing.T) {
 	clusters, idle := long.OrMore(t, 240, long.Or(t, 24, 1)), 0.
 	var short []string
-	for seed := range uint64(clusters) {
+	for seed := range long.Seeds(t, clusters) {
 		s := drawSite(seed)
 		got, due := s.play(t), s.due()
 		idle += 1 / float64(clusters)
@@ -52,7 +52,7 @@ func TestEverybodyGetsTheirDue(t *testing.T) {
 // without that port on every agent, which says nothing about room with it.
 func TestUsersShareAFixedPort(t *testing.T) {
 	long.Only(t, "plays a long backlog")
-	for seed := range uint64(long.Or(t, 6, 1)) {
+	for seed := range long.Seeds(t, long.Or(t, 6, 1)) {
 		s := site{seed: seed, agents: 4, inRack: 1, weights: map[role.Name]int{"a": 1, "b": 1}}
 		s.users = []siteUser{{role: "a", cpus: 1, port: 31500}, {role: "a", cpus: 2}, {role: "b", cpus: 1, port: 31500}}
 		require.Greater(t, s.play(t)[0], .9, "seed %d", seed)

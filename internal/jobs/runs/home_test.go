@@ -97,7 +97,7 @@ func TestCommandFollowsItsVolumeToANewAgentID(t *testing.T) {
 		},
 	}
 
-	for seed := range uint64(long.Or(t, 24, 2)) {
+	for seed := range long.Seeds(t, long.Or(t, 24, 2)) {
 		w := newTwins(t, seed, []Options{restart, {Retries: 20}}[seed%2], [2]int{5051, 5052})
 		for _, i := range w.random.Perm(len(outages)) {
 			outages[i](w)

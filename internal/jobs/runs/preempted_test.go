@@ -27,7 +27,7 @@ func lendingWorld(t *testing.T, seed uint64, play func(*offertest.Task)) *world 
 // Regular runs of the same user stop a preemptible one three times, and the service crashes at a random moment of each stop. The attempts
 // count on, and the only retry is still there for a failure.
 func TestPreemptionsUseUpNoRetry(t *testing.T) {
-	for seed := range uint64(long.Or(t, 30, 2)) {
+	for seed := range long.Seeds(t, long.Or(t, 30, 2)) {
 		var attempts []int
 		w := lendingWorld(t, seed, func(task *offertest.Task) {
 			attempt := numberIn(task, "PROFFER_ATTEMPT")

@@ -18,7 +18,7 @@ import (
 // Bob may see Ann's runs, but not her sandboxes. So no answer to him has text from her commands, in any state of a run.
 func TestTextOfCommandsStaysPrivate(t *testing.T) {
 	const secret = "s3cret"
-	for seed := range uint64(long.Or(t, 10, 1)) {
+	for seed := range long.Seeds(t, long.Or(t, 10, 1)) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		w := newWorld(t, offertest.New(t, offertest.WithAgents(2, "cpus:2;mem:64;ports:[1-9]"), offertest.WithTasks(func(task *offertest.Task) {
 			task.Running()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -13,7 +14,7 @@ import (
 
 // With latency, the master allocates between a framework's subscription and its first hint.
 func TestFirstServiceOfAnOwnerIsSpread(t *testing.T) {
-	for seed := range uint64(10) {
+	for seed := range long.Seeds(t, 10) {
 		c := offertest.New(t, offertest.WithSeed(seed), offertest.WithRules(offer.DefaultRules(offer.V2)),
 			offertest.WithAgents(3, "cpus:16;mem:1024"), offertest.WithLatency(5*time.Millisecond, 20*time.Millisecond))
 		w := newWorld(t, c, seed)

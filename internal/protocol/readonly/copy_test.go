@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/protocol/readonly"
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/internal/test/randmsg"
 	"github.com/proffer-go/proffer/offer/msg"
 )
@@ -40,7 +41,7 @@ func spoil(v reflect.Value) {
 }
 
 func checkCopies[T any](t *testing.T, shortcut func(T) T) {
-	for seed := range uint64(60) {
+	for seed := range long.Seeds(t, 60) {
 		original := randmsg.Value[T](rand.New(rand.NewPCG(seed, 0)))
 		want := randmsg.Value[T](rand.New(rand.NewPCG(seed, 0)))
 

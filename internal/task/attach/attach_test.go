@@ -24,6 +24,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/test/long"
 )
 
 var task = Task{"F", "t"}
@@ -88,7 +90,7 @@ func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
 func TestAllBytesArrive(t *testing.T) {
 	r := newRig(t)
-	for seed := range uint64(12) {
+	for seed := range long.Seeds(t, 12) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		data := make([]byte, (1<<(2*seed))-1)
 		_, _ = rand.NewChaCha8([32]byte{byte(seed)}).Read(data)

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/task/output"
+	"github.com/proffer-go/proffer/internal/test/long"
 )
 
 // The files may be rotated or emptied between any two steps of a read. The bytes of a part are still those at its offset.
@@ -17,7 +18,7 @@ func TestReadWhileFilesRotate(t *testing.T) {
 	defer box.Close()
 	file, err := box.OpenFile("stdout", os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	require.NoError(t, err)
-	w, random := output.NewWriter(box, file, "stdout", 20, func(*os.File) {}), rand.New(rand.NewPCG(1, 2))
+	w, random := output.NewWriter(box, file, "stdout", 20, func(*os.File) {}), rand.New(rand.NewPCG(long.Seed(t), 2))
 	defer w.Close()
 	var written []byte
 	write := func() {

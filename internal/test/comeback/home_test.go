@@ -27,7 +27,7 @@ func crashedDatabase(t *testing.T, seed uint64) (c *cluster, db, batch *tenant) 
 }
 
 func TestAFrameworkWithoutHintsReturnsToItsVolume(t *testing.T) {
-	for seed := range uint64(long.Or(t, 8, 1)) {
+	for seed := range long.Seeds(t, long.Or(t, 8, 1)) {
 		revives := seed%2 == 0
 		t.Run(fmt.Sprintf("seed %d, revives %t", seed, revives), func(t *testing.T) {
 			c, db, _ := crashedDatabase(t, seed)

@@ -30,7 +30,7 @@ import (
 func TestTaskSeesItsWholeVolumeOrDoesNotStart(t *testing.T) {
 	system.NeedLinks(t)
 
-	for seed := range uint64(long.Or(t, 40, 1)) {
+	for seed := range long.Seeds(t, long.Or(t, 40, 1)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			s := newStorage(t, seed)
 			steps := []func(){s.create, s.create, s.destroy, s.recreate, s.changeDisk, s.changeDisk, s.restart, s.useOne, s.useOne, s.useOne}

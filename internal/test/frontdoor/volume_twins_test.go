@@ -130,7 +130,7 @@ func (s *twinSite) hasTwin(volumes []volumeName, v volumeName) bool {
 
 // An agent refuses exactly the twins. A directory stays as long as one of its volumes, and no longer.
 func TestVolumesNeverLoseFilesToATwin(t *testing.T) {
-	for seed := range uint64(long.Or(t, 50, 3)) {
+	for seed := range long.Seeds(t, long.Or(t, 50, 3)) {
 		synctest.Test(t, func(t *testing.T) {
 			t.Log("seed", seed)
 			changeTwins(t, rand.New(rand.NewPCG(seed, 0)))

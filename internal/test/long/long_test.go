@@ -70,6 +70,7 @@ func runAlone(t *testing.T, test string, env ...string) string {
 func TestOneVariableChoosesAllSeeds(t *testing.T) {
 	require.Contains(t, runAlone(t, "TestSeedsInUse", "PROFFER_TESTS=long", "RAPID_SEED=1"), "seed 1, seeds [0 1 2]")
 	require.Contains(t, runAlone(t, "TestSeedsInUse", "PROFFER_TESTS=long", "RAPID_SEED=70"), "seed 70, seeds [70 71 72]")
+	require.Contains(t, runAlone(t, "TestSeedsInUse", "PROFFER_TESTS=long-but-few", "RAPID_SEED=70"), "seed 70, seeds [0 1 2]")
 	require.Contains(t, runAlone(t, "TestSeedsInUse", "PROFFER_TESTS=long", "RAPID_SEED=0"), "repeats these random numbers")
 }
 

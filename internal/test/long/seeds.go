@@ -34,13 +34,13 @@ func Rand(t testing.TB) *rand.Rand {
 	return rand.New(rand.NewPCG(Seed(t), 0))
 }
 
-// Seeds yields n consecutive seeds. By default they begin with 0. With another [Seed] they begin with that one, so RAPID_SEED=N plays the
-// case N first.
+// Seeds yields n consecutive seeds, by default from 0. With RAPID_SEED=N they begin with N, but only from the level long on: the few cases
+// of a lower level are too few for a test's statistical bounds.
 func Seeds(t testing.TB, n int) iter.Seq[uint64] {
 	t.Helper()
 
 	first := Seed(t)
-	if first == defaultSeed {
+	if first == defaultSeed || !AllCases() {
 		first = 0
 	}
 

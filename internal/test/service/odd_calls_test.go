@@ -192,7 +192,7 @@ func runOverHTTP(t *testing.T, s framework.Scheduler, executors host.Executors) 
 
 // Whatever a framework sends, each task ends. It ends in the same way over a real link and in the harness.
 func TestOddCallsAreRepairedOrRefused(t *testing.T) {
-	for seed := range uint64(long.Or(t, 20, 2)) {
+	for seed := range long.Seeds(t, long.Or(t, 20, 2)) {
 		synctest.Test(t, func(t *testing.T) {
 			odd := func(stream uint64) oddities { return oddities{rand.New(rand.NewPCG(seed, stream)), seed%4 == 3} }
 			start := func(host.StartInfo) framework.Executor { return oddExecutor{oddities: odd(1)} }

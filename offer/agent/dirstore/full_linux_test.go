@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/protocol/wiring"
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/agent/dirstore"
 )
@@ -71,7 +72,7 @@ func requireContent(t *testing.T, s *dirstore.Store, want map[string][]byte) {
 
 // A store goes on, and opens again, while a task takes every byte that becomes free. It writes several times its reserve.
 func TestFullDisk(t *testing.T) {
-	disk, random, want := smallDisk(t), rand.New(rand.NewPCG(1, 1)), map[string][]byte{}
+	disk, random, want := smallDisk(t), rand.New(rand.NewPCG(long.Seed(t), 1)), map[string][]byte{}
 	s, err := dirstore.Open(disk + "/checkpoint")
 	require.NoError(t, err)
 	want["agent"] = []byte("S1")

@@ -141,7 +141,7 @@ func describe(t *testing.T, top, skip string) (all []string) {
 
 // Random archives change nothing outside their sandbox, nor in a volume that is linked into it.
 func TestUnpackingStaysInTheSandbox(t *testing.T) {
-	rounds := uint64(long.Or(t, 1500, 80))
+	rounds := long.Or(t, 1500, 80)
 	top := t.TempDir()
 	outside := filepath.Join(top, "1/2/3/4/5/6") // deep, so that even a bug stays in top
 	box := filepath.Join(outside, "box")
@@ -149,8 +149,8 @@ func TestUnpackingStaysInTheSandbox(t *testing.T) {
 	require.NoError(t, os.Mkdir(outside+"/a", 0o755))
 	require.NoError(t, os.WriteFile(outside+"/b", []byte("safe"), 0o600))
 	require.NoError(t, os.WriteFile(outside+"/a/b", []byte("safe"), 0o600))
-	before, unpacked := describe(t, top, box), uint64(0)
-	for seed := range rounds {
+	before, unpacked := describe(t, top, box), 0
+	for seed := range long.Seeds(t, rounds) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		name := func(parts ...string) string {
 			var all []string
@@ -242,7 +242,7 @@ func TestArchivesWithAnyName(t *testing.T) {
 
 // An archive that is cut off, or has a wrong byte, is never used with a wrong or missing part.
 func TestDamagedArchives(t *testing.T) {
-	random, dir := rand.New(rand.NewPCG(1, 2)), t.TempDir()
+	random, dir := rand.New(rand.NewPCG(long.Seed(t), 2)), t.TempDir()
 	all := archives(t)
 	for _, kind := range []string{"tar", "gz", "xz", "zst", "gz twice", "gz in parts"} {
 		data := all[kind]

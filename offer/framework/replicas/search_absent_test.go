@@ -48,7 +48,7 @@ func (e *registryEraser) killLeader(t *testing.T, c *offertest.Cluster) {
 
 func TestLostRegistryAndStateFoundNothing(t *testing.T) {
 	underBothRules(t, func(t *testing.T, rules offer.Rules) {
-		for seed := range uint64(long.Or(t, 10, 2)) {
+		for seed := range long.Seeds(t, long.Or(t, 10, 2)) {
 			var eraser registryEraser
 			c := offertest.New(t, site(rules, agentNames(16), offertest.WithSeed(seed), eraser.option())...)
 
@@ -64,7 +64,7 @@ func TestLostRegistryAndStateFoundNothing(t *testing.T) {
 
 // The operator moves the master's address 40 seconds after its start.
 func TestLostRegistryAndStateFoundNothingIfAgentsComeLate(t *testing.T) {
-	for seed := range uint64(long.Or(t, 10, 2)) {
+	for seed := range long.Seeds(t, long.Or(t, 10, 2)) {
 		var eraser registryEraser
 		c := offertest.New(t, site(v2, agentNames(16), offertest.WithSeed(seed), eraser.option())...)
 

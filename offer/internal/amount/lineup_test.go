@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/internal/amount"
 )
 
@@ -15,7 +16,7 @@ import (
 func TestLineupFollowsASort(t *testing.T) {
 	var lineup amount.Lineup
 
-	for seed := range uint64(100) {
+	for seed := range long.Seeds(t, 100) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		const count = 200
 		free, hashes := make([]int64, count), make([]uint64, count)

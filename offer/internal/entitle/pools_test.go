@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/proffer-go/proffer/internal/test/long"
 )
 
 // The largest flow equals the smallest cut: the free room of some roles' pools, and the needs of all other roles.
 func TestMatchFindsTheMostRoom(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
+	random := rand.New(rand.NewPCG(long.Seed(t), 2))
 	for range 2000 {
 		var p pools
 		var needs, free []int64

@@ -13,7 +13,7 @@ import (
 
 // Fill places each task where a filling without blocks, heaps and shortcuts does.
 func TestFillAgreesWithThePlainWay(t *testing.T) {
-	for seed := range uint64(long.Or(t, 600, 10)) {
+	for seed := range long.Seeds(t, long.Or(t, 600, 10)) {
 		fast, plain := newSample(seed, false), newSample(seed, true)
 		fast.Fill(fast.clients)
 		plain.fillPlainly()

@@ -133,7 +133,7 @@ var teams = []role.Name{"a", "a/x", "b", "c"}
 const randomAgents = 30
 
 func TestClassesAgreeWithThePlainWay(t *testing.T) {
-	for seed := range uint64(long.Or(t, 300, 5)) {
+	for seed := range long.Seeds(t, long.Or(t, 300, 5)) {
 		cfg := v2()
 		cfg.Seed = seed
 		cfg.Region = "here"

@@ -15,7 +15,7 @@ import (
 
 func TestSharedPlacesAgreeWithThePlainWay(t *testing.T) {
 	allShared := 0
-	for seed := range uint64(long.Or(t, 300, 20)) {
+	for seed := range long.Seeds(t, long.Or(t, 300, 20)) {
 		cfg := v2()
 		cfg.Seed = seed
 		if seed%3 == 0 {

@@ -2,12 +2,12 @@ package keep_test
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/role"
 )
@@ -115,7 +115,7 @@ func TestAServiceRestartsInKeptRoomOnlyIfThatCannotDelayTheJob(t *testing.T) {
 // Whichever of the other tasks end first, the job must fit beside the restarted service as soon as it would fit without it.
 func TestNoRestartInKeptRoomDelaysARandomJob(t *testing.T) {
 	const agentCPUs, serviceCPUs = 8, 1
-	random := rand.New(rand.NewPCG(1, 0))
+	random := long.Rand(t)
 
 	restarts := 0
 	for range 300 {

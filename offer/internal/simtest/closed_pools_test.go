@@ -52,7 +52,7 @@ func besideIdlePools(t *testing.T, seed uint64, skips bool) (history [][]int, re
 func TestClientsSkipClosedPools(t *testing.T) {
 	var withSkips, withoutSkips uint64
 
-	for seed := range uint64(long.Or(t, 20, 1)) {
+	for seed := range long.Seeds(t, long.Or(t, 20, 1)) {
 		want, all := besideIdlePools(t, seed, false)
 		got, few := besideIdlePools(t, seed, true)
 		require.Equal(t, want, got, "seed %d", seed)

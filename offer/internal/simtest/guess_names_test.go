@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 )
@@ -13,7 +14,7 @@ import (
 // The default minimum of an offer has mem. A guessed task with mem would fit no agent of a cluster that has none.
 func TestFrameworkWithoutAHintStartsWhateverAgentsLack(t *testing.T) {
 	for _, total := range []string{"cpus:8", "cpus:8;disk:1000", "cpus:8;mem:8192"} {
-		for seed := range uint64(3) {
+		for seed := range long.Seeds(t, 3) {
 			l := rankedLab(t, offer.Config{Seed: seed}, 0)
 			for range 3 {
 				l.agent(total)

@@ -34,7 +34,7 @@ func (l *lab) changeQuota(r, guarantee, limit string) {
 }
 
 func TestDecliningASmallAgentCostsNoTurn(t *testing.T) {
-	for seed := range uint64(long.Or(t, 10, 1)) {
+	for seed := range long.Seeds(t, long.Or(t, 10, 1)) {
 		l := newLabWithTimer(t, seed, 4, 4, 2)
 		plain := l.jobs(1000, 3, 10*time.Minute)
 		plain.lasts = l.between(8*time.Minute, 12*time.Minute)
@@ -55,7 +55,7 @@ func TestDecliningASmallAgentCostsNoTurn(t *testing.T) {
 
 // Eve's gangs leave no agent for Bob's job, and Ann keeps his team the richer one.
 func TestAJobWithinItsPartStartsBesideTheGangsOfAnotherTeam(t *testing.T) {
-	for seed := range uint64(long.Or(t, 30, 2)) {
+	for seed := range long.Seeds(t, long.Or(t, 30, 2)) {
 		l := newLabWithTimer(t, seed, 8, 8, 8)
 		if seed%2 == 1 {
 			service := l.jobs(1, 1, 1000*time.Hour)

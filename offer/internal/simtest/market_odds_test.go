@@ -40,7 +40,7 @@ func TestSkipsChangeNoOfferInVariedMarkets(t *testing.T) {
 			x.moreAgents = test.moreAgents
 			x.odds = test.odds
 
-			for seed := range uint64(long.OrMore(t, 1000, long.Or(t, 100, 2))) {
+			for seed := range long.Seeds(t, long.OrMore(t, 1000, long.Or(t, 100, 2))) {
 				require.Equal(t, playMarket(t, seed, x, true), playMarket(t, seed, x, false), "seed %d", seed)
 			}
 		})

@@ -84,7 +84,7 @@ func TestBacklogRefillsASlotAtOnce(t *testing.T) {
 
 // Tenants ask task by task, one after the other, within the usual wait. The cluster is empty, or all its tasks end during that time.
 func TestBurstsDivideByWeightAtALiveMaster(t *testing.T) {
-	for seed := range uint64(long.Or(t, 300, 30)) {
+	for seed := range long.Seeds(t, long.Or(t, 300, 30)) {
 		slots := 8 << (seed % 3)
 		w := newLiveWorld(t, seed, slots, nil)
 

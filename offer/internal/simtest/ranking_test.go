@@ -306,7 +306,7 @@ func TestRankingsOnRandomClusters(t *testing.T) {
 			require.True(t, allowed(x.user.team.name, x.host.id), c)
 		}
 	}
-	for seed := range uint64(long.Or(t, 40, 1)) {
+	for seed := range long.Seeds(t, long.Or(t, 40, 1)) {
 		for i, p := range []offer.Policy{r, planOf(r.Plan)} {
 			require.Equal(t, offersUnder(t, seed, p, true, inPools), offersUnder(t, seed, p, false, inPools), "seed %d, policy %d", seed, i)
 		}

@@ -32,7 +32,7 @@ func TestServicesAreSpreadOverIdleAgents(t *testing.T) {
 			l.join("", l.limitedRole(0, "cpus:4"), l.jobs(1000, 1, time.Minute))
 		},
 	} {
-		for seed := range uint64(10) {
+		for seed := range long.Seeds(t, 10) {
 			l := rankedLab(t, offer.Config{Seed: seed}, 9)
 			prepare(l)
 			l.run(time.Second)
@@ -108,7 +108,7 @@ func TestSpreadingCostsAServiceNoShare(t *testing.T) {
 		return replicas.running
 	}
 
-	for seed := range uint64(long.Or(t, 100, 10)) {
+	for seed := range long.Seeds(t, long.Or(t, 100, 10)) {
 		assert.GreaterOrEqual(t, play(seed, true), play(seed, false)*3/4, "seed %d", seed)
 	}
 }
@@ -177,7 +177,7 @@ func TestServicesRestartWhereAGangWaitsForOtherTasks(t *testing.T) {
 		return gang.starts
 	}
 
-	for seed := range uint64(long.Or(t, 30, 1)) {
+	for seed := range long.Seeds(t, long.Or(t, 30, 1)) {
 		undisturbed, starts := play(seed, false), play(seed, true)
 		require.Len(t, starts, 1, "seed %d", seed)
 		require.Equal(t, undisturbed, starts, "seed %d", seed)
@@ -186,7 +186,7 @@ func TestServicesRestartWhereAGangWaitsForOtherTasks(t *testing.T) {
 
 // Runners are declared as services, but exit every few minutes. A newcomer gets their room, also if it could wait for a long task instead.
 func TestServicesThatKeepEndingDoNotStarveANewcomer(t *testing.T) {
-	for seed := range uint64(long.Or(t, 30, 6)) {
+	for seed := range long.Seeds(t, long.Or(t, 30, 6)) {
 		l := rankedLab(t, offer.Config{Seed: seed}, 0)
 		l.agent("cpus:8;mem:32768")
 

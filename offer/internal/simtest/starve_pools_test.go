@@ -73,7 +73,7 @@ func (l *lab) requireGuaranteeIsFree(cpus int, story ...any) {
 
 // The idle partition has much room beyond the guarantee, but neither the large tasks nor prod may use it.
 func TestLargeTasksGetRoomBesideAnIdlePartition(t *testing.T) {
-	for seed := range uint64(long.Or(t, 5, 1)) {
+	for seed := range long.Seeds(t, long.Or(t, 5, 1)) {
 		l := partitions{main: []int{8, 8, 8, 8}, ml: []int{16, 16}, guarantee: 4}.start(t, seed)
 		small := l.backlogOf("small", 1, 1)
 		l.run(time.Minute)
@@ -115,7 +115,7 @@ func TestTeamsTakeTurnsInWhatTheGuaranteeLeavesOfTheirPartition(t *testing.T) {
 
 // The gang needs all agents. If the small tasks were due more than the 2 cpus beside it, they would keep an agent, and nothing would run.
 func TestAGangAndSmallTasksDoNotWaitForEachOtherInAPartition(t *testing.T) {
-	for seed := range uint64(long.Or(t, 5, 1)) {
+	for seed := range long.Seeds(t, long.Or(t, 5, 1)) {
 		l := partitions{main: []int{8, 8, 8, 8}, ml: []int{16}, guarantee: 6}.start(t, seed)
 		small := l.backlogOf("small", 1, 1)
 		l.backlogOf("ml", 1, 4)
@@ -427,7 +427,7 @@ func (s poolStory) play(t *testing.T, seed uint64, skips bool) poolOutcome {
 }
 
 func TestNoTeamStarvesBesidePoolsAndAGuarantee(t *testing.T) {
-	for seed := range uint64(long.Or(t, 100, 2)) {
+	for seed := range long.Seeds(t, long.Or(t, 100, 2)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			s := newPoolStory(seed)
 			got := s.play(t, seed, true)
@@ -450,7 +450,7 @@ func TestNoTeamStarvesBesidePoolsAndAGuarantee(t *testing.T) {
 }
 
 func TestShortcutsChangeNothingBesidePools(t *testing.T) {
-	for seed := range uint64(long.Or(t, 10, 1)) {
+	for seed := range long.Seeds(t, long.Or(t, 10, 1)) {
 		s := newPoolStory(seed)
 		require.Equal(t, s.play(t, seed, false), s.play(t, seed, true), "seed %d", seed)
 	}

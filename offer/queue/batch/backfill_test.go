@@ -136,7 +136,7 @@ func (l *lab) startsBy(user string, latest time.Duration) {
 // Whatever comes later, a job starts by the time that the master has named. Meanwhile its room is used.
 func TestBackfillDelaysNoJob(t *testing.T) {
 	borrowed := 0
-	for seed := range uint64(long.Or(t, 100, 3)) {
+	for seed := range long.Seeds(t, long.Or(t, 100, 3)) {
 		n := rand.New(rand.NewPCG(seed, 1)).IntN
 		agents := 1 + n(4)
 		l := newLab(t, seed, agents)
@@ -227,7 +227,7 @@ func TestKeptRoomOutlastsShortOutages(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			for seed := range uint64(long.Or(t, 30, 1)) {
+			for seed := range long.Seeds(t, long.Or(t, 30, 1)) {
 				l := gathering(t, seed)
 				l.submit("eve", 20, work{cpus: 1, runs: time.Hour})
 				l.Advance(20 * time.Minute)
@@ -263,7 +263,7 @@ func TestExplainNamesTheWaitAfterAFailover(t *testing.T) {
 
 // A gang waits while its user's earlier jobs end one by one. Later jobs do not take their room.
 func TestAnArrayDoesNotOvertakeItsUsersGang(t *testing.T) {
-	for seed := range uint64(long.Or(t, 20, 4)) {
+	for seed := range long.Seeds(t, long.Or(t, 20, 4)) {
 		random, l := rand.New(rand.NewPCG(seed, 1)), newLab(t, seed, 2)
 		for range 8 {
 			l.submit("ann", 1, work{cpus: 1, runs: time.Duration(60+random.IntN(60)) * time.Second})

@@ -355,7 +355,7 @@ func TestTenantsComeAndGo(t *testing.T) {
 
 // Each call ends with its own result, or with an error that it has earned. In the end no role and no task is left.
 func TestDoInRandomStories(t *testing.T) {
-	for seed := range uint64(long.Or(t, 100, 1)) {
+	for seed := range long.Seeds(t, long.Or(t, 100, 1)) {
 		r, places := rand.New(rand.NewPCG(seed, 0)), 3+int(seed%3)*8
 		onFarm(t, master.Config{Authorize: refuseBadRoles, Bounds: master.Bounds{Names: role.Bounds{Roles: places}}}, batch.Config{}, func(f *farm) {
 			var all sync.WaitGroup

@@ -149,7 +149,7 @@ func TestRandomFaultsInProduction(t *testing.T) {
 }
 
 func checkRandomJobs(t *testing.T, seeds int, adapt func(*msg.TaskInfo), more ...offertest.Option) {
-	for seed := range uint64(seeds) {
+	for seed := range long.Seeds(t, seeds) {
 		var programs []*program
 		play := func(k *offertest.Task) {
 			runs, _ := time.ParseDuration(string(k.Info.Data))

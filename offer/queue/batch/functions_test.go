@@ -86,7 +86,7 @@ func (u uncounted) StandingChanged(d framework.Driver, s msg.Standing) {
 
 // Workers restart with random functions while calls wait. A call on a worker without its function would fail.
 func TestCallsFindTheirFunctionsInRandomRollouts(t *testing.T) {
-	for seed := range uint64(long.Or(t, 30, 2)) {
+	for seed := range long.Seeds(t, long.Or(t, 30, 2)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
 				f.worker.Close()

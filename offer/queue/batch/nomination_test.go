@@ -101,7 +101,7 @@ func (n *nomination) requireStart() {
 }
 
 func TestVictimsDoNotRestartOnTheNominatedWorker(t *testing.T) {
-	for seed := range uint64(long.Or(t, 20, 2)) {
+	for seed := range long.Seeds(t, long.Or(t, 20, 2)) {
 		random := rand.New(rand.NewPCG(seed, 5))
 		rivalRuns := time.Duration(30+random.IntN(90)) * time.Second
 

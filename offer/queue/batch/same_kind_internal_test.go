@@ -1,18 +1,18 @@
 package batch
 
 import (
-	"math/rand/v2"
 	"reflect"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/internal/test/randmsg"
 	"github.com/proffer-go/proffer/offer"
 )
 
 func TestSameKindAgreesWithReflection(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 0))
+	random := long.Rand(t)
 	for range 500 {
 		x := randmsg.Value[offer.Shape](random)
 		y := x

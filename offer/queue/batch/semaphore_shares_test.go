@@ -63,8 +63,8 @@ func TestTenantsAtTheirLimitLeaveSlotsToOthers(t *testing.T) {
 // The jobs of ann need most of a worker's memory. cy needs no slot, and keeps all workers busy with short or long jobs.
 func TestLargeJobsGetTheirShareOfSlots(t *testing.T) {
 	long.OnlyOrRace(t, "plays a long backlog")
-	for seed := range long.Or(t, 20, 1) {
-		rng := rand.New(rand.NewPCG(uint64(seed), 0))
+	for seed := range long.Seeds(t, long.Or(t, 20, 1)) {
+		rng := rand.New(rand.NewPCG(seed, 0))
 		drain := []time.Duration{20 * time.Second, 3 * time.Minute}[seed%2]
 		takes := func(mean time.Duration, more string) func(*order) {
 			return func(o *order) {

@@ -259,10 +259,10 @@ func (v *vendor) disturb(rng *rand.Rand, limit int) {
 
 func TestSemaphoreThroughRandomFaults(t *testing.T) {
 	long.OnlyOrRace(t, "plays a backlog for twenty minutes")
-	for seed := range long.Or(t, 30, 2) {
+	for seed := range long.Seeds(t, long.Or(t, 30, 2)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			atVendor(t, master.Config{}, func(v *vendor) {
-				rng := rand.New(rand.NewPCG(uint64(seed), 0))
+				rng := rand.New(rand.NewPCG(seed, 0))
 				limit := 1 + rng.IntN(4)
 				v.addWorker()
 

@@ -303,7 +303,7 @@ func (w *farm) mustStart(k *task) bool {
 }
 
 func TestFunctionsNeverOverbookAndNextAgrees(t *testing.T) {
-	for seed := range uint64(long.Or(t, 300, 3)) {
+	for seed := range long.Seeds(t, long.Or(t, 300, 3)) {
 		synctest.Test(t, func(t *testing.T) {
 			w := &farm{t: t, rng: rand.New(rand.NewPCG(seed, 1)), keys: map[string]int{}, given: map[string][]queue.Start{}, taken: map[string][]queue.Start{}}
 			w.cfg = queue.Config{Pull: seed%2 == 0, Behind: queue.Behind(seed % 3), Fill: queue.Fill(w.rng.IntN(3))}

@@ -356,11 +356,11 @@ func (w *server) drain() {
 
 func TestHoldersOfStarts(t *testing.T) {
 	const cases, mostSeeds = 6, 1000
-	leastSeeds := uint64(long.Or(t, mostSeeds, 5))
+	leastSeeds := long.Or(t, mostSeeds, 5)
 
 	seen := map[string]int{}
-	for seed := range uint64(mostSeeds) {
-		if seed >= leastSeeds && len(seen) == cases { // a history depends on the order of goroutines, so a few can miss a rare case
+	for played, seed := range slices.Collect(long.Seeds(t, mostSeeds)) {
+		if played >= leastSeeds && len(seen) == cases { // a history depends on the order of goroutines, so a few can miss a rare case
 			break
 		}
 

@@ -223,7 +223,7 @@ func (w *world) check() {
 
 // synctest.Test also fails if a goroutine is left.
 func TestRandomHistories(t *testing.T) {
-	for seed := range uint64(long.Or(t, 2000, 10)) {
+	for seed := range long.Seeds(t, long.Or(t, 2000, 10)) {
 		synctest.Test(t, func(t *testing.T) {
 			w := &world{t: t, rng: rand.New(rand.NewPCG(seed, 0)), agents: map[offer.AgentID]int{}, used: map[offer.AgentID]int{}, held: map[role.Name]int{}}
 			w.cfg = queue.Config{Behind: queue.Behind(seed % 3)}

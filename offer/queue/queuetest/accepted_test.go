@@ -134,9 +134,10 @@ func TestSoundSettingsPass(t *testing.T) {
 			if *seeds > 0 {
 				histories = 100
 			}
-			for i := range cmp.Or(*seeds, 1) {
-				if report := check(t, *firstSeed+i, histories, c.cfg, c.options...); report != "" {
-					t.Errorf("seed %d: %s", *firstSeed+i, report)
+			for offset := range long.Seeds(t, cmp.Or(*seeds, 1)) {
+				seed := *firstSeed + int(offset)
+				if report := check(t, seed, histories, c.cfg, c.options...); report != "" {
+					t.Errorf("seed %d: %s", seed, report)
 				}
 			}
 		})

@@ -21,8 +21,8 @@ import (
 // Random settings keep the promises that users check. Guarantees and Pass are left out, because they may starve a job.
 func TestPropertySettingsKeepTheirPromises(t *testing.T) {
 	defer flag.Set("rapid.seed", flag.Lookup("rapid.seed").Value.String())
-	for i := range cmp.Or(*seeds, long.Or(t, 8, 2)) {
-		seed := uint64(*firstSeed + i)
+	for offset := range long.Seeds(t, cmp.Or(*seeds, long.Or(t, 8, 2))) {
+		seed := uint64(*firstSeed) + offset
 		require.NoError(t, flag.Set("rapid.seed", fmt.Sprint(1+seed*1_000_003))) // so that -seed repeats the histories, too
 		r := rand.New(rand.NewPCG(seed, 11))
 		cfg := queue.Config{

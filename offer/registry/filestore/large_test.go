@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/registry"
 	"github.com/proffer-go/proffer/offer/registry/filestore"
 )
@@ -17,7 +18,7 @@ import (
 // Large and small values replace each other, through compactions and restarts. The store has all of them, and only the small ones in memory.
 func TestLargeValuesStayOnTheDisk(t *testing.T) {
 	for _, reserve := range []int64{0, 1 << 20} {
-		random, dir, want := rand.New(rand.NewPCG(1, 2)), t.TempDir(), map[string][]byte{}
+		random, dir, want := rand.New(rand.NewPCG(long.Seed(t), 2)), t.TempDir(), map[string][]byte{}
 		var at registry.Revision
 		for range 8 {
 			s, err := filestore.Open(dir, filestore.CompactAt(400<<10), filestore.Reserve(reserve))

@@ -43,8 +43,8 @@ func TestRareFailuresAreShrunkFully(t *testing.T) {
 		"a panic":        func([]claim) { panic("no") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			for seed := range long.Or(t, 40, 4) {
-				random := rand.New(rand.NewPCG(uint64(seed), 0))
+			for seed := range long.Seeds(t, long.Or(t, 40, 4)) {
+				random := rand.New(rand.NewPCG(seed, 0))
 				reports := reportsOf(100, func(total amounts, claims []claim) result {
 					if len(claims) > 1 && random.IntN(24) == 0 {
 						bug(claims)

@@ -65,7 +65,7 @@ func TestEndsBehindUnacknowledgedUpdatesAreHeard(t *testing.T) {
 //
 // docs/failures.md §3
 func TestEndsAreHeardInDrawnPlans(t *testing.T) {
-	for seed := range uint64(long.OrMore(t, 60, long.Or(t, 6, 1))) {
+	for seed := range long.Seeds(t, long.OrMore(t, 60, long.Or(t, 6, 1))) {
 		plan := simulate.NewPlan(simulate.Config{Seed: 1 + seed, Masters: 1, Duration: 5 * time.Minute, Work: 20})
 		for i := range plan.Frameworks {
 			plan.Frameworks[i].Explicit = true

@@ -1,13 +1,13 @@
 package links
 
 import (
-	"math/rand/v2"
 	"testing"
 	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/protocol/readonly"
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
 )
@@ -74,7 +74,7 @@ func TestLocalLinkRefusesALaunchThatIsTooLarge(t *testing.T) {
 }
 
 func TestOutboxAgreesWithAList(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 0))
+	random := long.Rand(t)
 	var box outbox
 	var list []int
 	sum := 0

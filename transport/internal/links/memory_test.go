@@ -1,18 +1,18 @@
 package links
 
 import (
-	"math/rand/v2"
 	"reflect"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/internal/test/randmsg"
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
 func TestMemoryOfFrequentMessagesAgreesWithReflection(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 0))
+	random := long.Rand(t)
 	for range 100 {
 		for _, m := range []msg.Message{
 			randmsg.Value[msg.Offers](random), randmsg.Value[msg.Accept](random), randmsg.Value[msg.RunTasks](random),

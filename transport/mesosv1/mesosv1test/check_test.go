@@ -20,7 +20,7 @@ import (
 // docs/frameworks.md
 func TestDefaultRunsFindATaskThatReturns(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(long.OrMore(t, 4, 1)) {
+	for seed := range long.Seeds(t, long.OrMore(t, 4, 1)) {
 		f := &failures{T: t}
 		mesosv1test.CheckScheduler(f, func(ctx context.Context, c *mesosv1test.Cluster) func() error {
 			c.AllowTimers(0)

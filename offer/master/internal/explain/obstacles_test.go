@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 )
@@ -46,7 +47,7 @@ func readable(found survey, members int) survey {
 }
 
 func TestSkippedWorkersChangeNoAnswer(t *testing.T) {
-	for seed := range uint64(500) {
+	for seed := range long.Seeds(t, 500) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		owner := reachRoles[random.IntN(len(reachRoles))]
 		unit := resource.MustParse(fmt.Sprint("cpus:", 1+random.IntN(4))).Quantities()

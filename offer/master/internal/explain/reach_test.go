@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
@@ -23,7 +24,7 @@ func randomReservations(random *rand.Rand) (sum resource.Resources) {
 
 // Roles share a cached reach. In whatever order they ask, each must get what it may use itself.
 func TestACachedReachIsThatOfItsRole(t *testing.T) {
-	for seed := range uint64(300) {
+	for seed := range long.Seeds(t, 300) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		w := inspected{freeResources: randomReservations(random), usedResources: randomReservations(random)}
 		w.Spec.Total = w.freeResources.Add(randomReservations(random)) // it may lack what is used

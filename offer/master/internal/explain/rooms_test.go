@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/role"
 )
@@ -20,7 +21,7 @@ func randomRooms(random *rand.Rand) agentRooms {
 
 // Claimants share a cached room. In whatever order they ask, each must get what it may use itself.
 func TestACachedRoomIsThatOfItsClaimant(t *testing.T) {
-	for seed := range uint64(300) {
+	for seed := range long.Seeds(t, 300) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		finder := roomFinder{agents: []agentRooms{randomRooms(random), randomRooms(random)}}
 

@@ -117,7 +117,7 @@ func (s *site) after(d time.Duration) (starts []start) {
 
 func TestRunnersDieAtRandom(t *testing.T) {
 	repeated := 0
-	for seed := range uint64(long.Or(t, 100, 10)) {
+	for seed := range long.Seeds(t, long.Or(t, 100, 10)) {
 		onSite(t, func(s *site) {
 			rng, kills, builds := rand.New(rand.NewPCG(seed, 0)), make([]func(), 4), 0
 			for range 100 {

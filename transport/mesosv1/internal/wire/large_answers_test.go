@@ -28,7 +28,7 @@ func randomTasks(random *rand.Rand, count int) (r master.TasksResult) {
 
 // A large text has an outline and a cache of resources. They change no result and no error.
 func TestLargeTextsAreReadLikeSmallOnes(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 0))
+	random := long.Rand(t)
 	read := func(text []byte, large int) (r master.TasksResult, fault string) {
 		c := &codec{reading: true}
 		err := c.readJSON(text, large, func(o *Object) { tasksResult(o, &r) })

@@ -127,3 +127,28 @@ func GuardLikeWindows(t interface{ Cleanup(func()) }, name string) *Guard {
 	}
 	return g
 }
+
+// AfterRenamesAndSyncs calls f after each rename, and after each successful sync of a directory, until the end of the test.
+func AfterRenamesAndSyncs(t interface{ Cleanup(func()) }, f func()) {
+	realRename, realSync := rename, syncDir
+	t.Cleanup(func() { rename, syncDir = realRename, realSync })
+
+	after := func(err error) error {
+		if err == nil {
+			f()
+		}
+		return err
+	}
+	rename = func(from, to string) error { return after(realRename(from, to)) }
+	syncDir = func(dir string) error { return after(realSync(dir)) }
+}
+
+// IsIdle reports whether Close would not have to wait for a commit.
+func (s *Store) IsIdle() bool {
+	if !s.mu.TryLock() {
+		return false
+	}
+
+	s.mu.Unlock()
+	return true
+}

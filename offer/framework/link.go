@@ -29,7 +29,7 @@ func earliest(as ...alarm) (offer.Time, bool) {
 // peering is a session's link to its master or agent, with the attempts to get one.
 //
 // A session is never dialing while it has a link. retry is the time for the next attempt. With a link, it is the time
-// to give up waiting for the answer to the subscription.
+// to repeat the subscription, or to give the link up.
 type peering struct {
 	entropy [16]byte
 	peer    msg.Node

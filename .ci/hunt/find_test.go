@@ -11,7 +11,7 @@ import (
 func TestFindsTestsThatDrawThroughHelpers(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "a_test.go")
 	require.NoError(t, os.WriteFile(file, []byte(`package a
-func TestProperty(t *testing.T) { rapid.Check(t, property) }
+func TestProperty(t *testing.T) { long.CheckCovering(t, isCovered, property) }
 func TestLoop(t *testing.T)     { t.Run("a", func(t *testing.T) { newLab().eachSeed(t) }) }
 func TestGolden(t *testing.T)   { newLab().Check() }
 func (*lab) eachSeed(t *testing.T) { seedsOf[int](t) }

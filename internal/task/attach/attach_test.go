@@ -92,7 +92,7 @@ func TestAllBytesArrive(t *testing.T) {
 	r := newRig(t)
 	for seed := range long.Seeds(t, 12) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		data := make([]byte, (1<<(2*seed))-1)
+		data := make([]byte, (1<<(2*(seed%12)))-1)
 		_, _ = rand.NewChaCha8([32]byte{byte(seed)}).Read(data)
 		all := iotest.DataErrReader(bytes.NewReader(data))
 		c := NewClient(readerFunc(func(p []byte) (int, error) { return all.Read(p[:1+random.IntN(len(p))]) }))

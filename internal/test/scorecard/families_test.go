@@ -52,6 +52,7 @@ var families = []family{
 	{name: "gang-beside-runners", onCluster: 1, change: gangBesideRunners},
 	{name: "newcomer-beside-runners", onCluster: 1, change: newcomerBesideRunners},
 	{name: "replica-beside-wide", onCluster: 1, change: replicaBesideWideJobs},
+	{name: "rollouts", onCluster: 1, change: dailyRollouts},
 	{name: "reserved-gang", onCluster: 3, change: gangNeedsReservation},
 	{name: "wide-beside-light", onQueue: 3, change: wideBesideLight},
 	{name: "wide-beside-steady", onQueue: 1, change: wideBesideSteady},

@@ -158,6 +158,17 @@ func replicaBesideWideJobs(w *workload, _ dice) {
 	wide.framework = hinted
 }
 
+// dailyRollouts restarts all replicas of a service once a day. Their uptime must not delay the jobs for a whole agent, which are above
+// their tenant's share, and so wait for a few of the longest recent tasks.
+func dailyRollouts(w *workload, _ dice) {
+	const day = 24 * hour
+	w.empty(4, 4, 2*day+6*hour)
+
+	w.add(1, stream{callers: 3, cpus: 1, takes: day, pause: 1, isService: true, isExact: true})
+	w.add(5, stream{callers: w.totalCPUs() + 4, cpus: 1, begins: 20, takes: 30 * minute})
+	w.add(1, stream{callers: 1, cpus: w.cpus, begins: hour, takes: 30 * minute, pause: hour})
+}
+
 // gangNeedsReservation has a gang on an idle cluster. Its role's limit allows it only if it uses the role's reserved agents.
 func gangNeedsReservation(w *workload, d dice) {
 	members := d.pick(2, 3, 4)

@@ -48,6 +48,9 @@ type Unreserve struct{ Resources resource.Resources }
 //
 // The id in [resource.Persistence] names the volume's directory. So it must be a valid file name, and unique for the role on the agent. The
 // container path must be relative and stay inside the task's sandbox (its working directory), even through symbolic links.
+//
+// The size of a shared volume counts once for each role, so a parent can show less disk than its children together. Destroying such a
+// volume rescinds the offers that contain it.
 type Create struct{ Volumes resource.Resources }
 
 // Destroy is the operation that deletes persistent volumes. The agent permanently deletes all their files; on a MOUNT disk, that is

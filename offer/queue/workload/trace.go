@@ -92,6 +92,7 @@ const (
 //
 //   - AllocTRES has cpus, memory, gpus and nodes. Without it, older columns such as AllocCPUS, ReqMem and AllocGRES are read. GPUs that
 //     cannot be divided equally among the nodes are rounded up.
+//   - AllocGRES has gpus only up to Slurm 20.02.
 //   - Submit, or Eligible in its place, is when the job arrives. Without both, it arrives at its start.
 //   - Elapsed is the run time; for a running job, the time so far.
 //   - Timelimit is the estimate. UNLIMITED and Partition_Limit mean that there is no estimate.

@@ -18,11 +18,12 @@ var (
 // dice draws values. Each history has its own bias (swarm testing), so that rare values meet.
 type dice struct {
 	*rand.Rand
-	oddOneIn   int         // one in so many values is odd
-	roles      []role.Name // the roles in use
-	favourite  string      // a resource that agents and demands have more often than others
-	hugeAgents bool        // agents may have huge amounts
-	byUnits    bool        // the allocator has the policy ByUnits
+	oddOneIn   int           // one in so many values is odd
+	roles      []role.Name   // the roles in use
+	favourite  string        // a resource that agents and demands have more often than others
+	oddTime    time.Duration // an odd duration that is drawn more often than others
+	hugeAgents bool          // agents may have huge amounts
+	byUnits    bool          // the allocator has the policy ByUnits
 }
 
 func newDice(source rand.Source) *dice {
@@ -30,6 +31,7 @@ func newDice(source rand.Source) *dice {
 	d.oddOneIn = pick(d, 2, 4, 10, 30)
 	d.roles = roles[:2+d.IntN(len(roles)-1)]
 	d.favourite = pick(d, "disk", "disk", "disk", "gpus", "gpus", "ports", "licences", "custom")
+	d.oddTime = pick[time.Duration](d, 1, 1<<62, math.MaxInt64, math.MaxInt64)
 	d.hugeAgents = d.oneIn(3)
 	return d
 }
@@ -68,7 +70,8 @@ func (d *dice) number(usual ...int) int {
 }
 
 func (d *dice) duration(usual ...time.Duration) time.Duration {
-	return usually(d, pick(d, usual...), 0, 1, 72*time.Hour, 1<<61, 1<<62, math.MaxInt64-1, math.MaxInt64)
+	anyOdd := pick(d, 0, 1, 72*time.Hour, 1<<61, 1<<62, math.MaxInt64-1, math.MaxInt64)
+	return usually(d, pick(d, usual...), d.oddTime, anyOdd)
 }
 
 // origin returns the time at which a history begins.

@@ -102,6 +102,9 @@ func (h *history) accepted(err error) bool {
 	return false
 }
 
+// goTime returns the time of a synctest bubble, as a pool or a cluster in it counts.
+func goTime() offer.Time { return offer.Time(time.Now().UnixNano()) }
+
 // A state machine spins if it needs more than maxPolls within one instant. That also covers deadlines that only creep.
 const (
 	maxPolls = 1000

@@ -14,7 +14,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -32,7 +31,7 @@ func playOverHTTP(t *rapid.T) {
 		{14, func() { h.anyScheduler().answerOffers() }},
 		{5, func() { h.anyScheduler().setHint(agentsIn(h.state())) }},
 		{1, func() { h.anyScheduler().killTask() }},
-		{9, func() { h.operate(h.change(h.state(), offer.Time(time.Now().UnixNano()))) }},
+		{9, func() { h.operate(h.change(h.state(), goTime())) }},
 		{2, h.askQuestions},
 		{3, func() { h.server.Do(h.finishTask) }},
 		{3, func() { h.server.Advance(h.shortPause()) }},

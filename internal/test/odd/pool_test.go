@@ -8,7 +8,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/offer/queue/pool"
 )
@@ -152,7 +151,7 @@ func (h *poolHistory) cancel() {
 }
 
 func (h *poolHistory) addOrUpdateAgent() {
-	spec := h.queueAgent()
+	spec := h.queueAgent(goTime())
 	h.log("add or update agent", spec)
 	if !h.accepted(h.pool.AddAgent(spec)) {
 		h.accepted(h.pool.UpdateAgent(spec.ID, spec.Total))
@@ -166,7 +165,7 @@ func (h *poolHistory) removeAgent() {
 }
 
 func (h *poolHistory) planMaintenance() {
-	id, window := h.agent(), h.window(offer.Time(time.Now().UnixNano()))
+	id, window := h.agent(), h.window(goTime())
 	h.log("maintenance", id, window)
 	h.accepted(h.pool.SetWindow(id, window))
 }

@@ -48,10 +48,13 @@ func (d *dice) queueConfig() queue.Config {
 	}
 }
 
-func (d *dice) queueAgent() offer.AgentSpec {
+func (d *dice) queueAgent(now offer.Time) offer.AgentSpec {
 	spec := offer.AgentSpec{ID: d.agent(), Total: d.statedTotal(), Attributes: d.attributes()}
 	if d.oneIn(4) {
 		spec.Total = d.total()
+	}
+	if d.oneIn(3) {
+		spec.Window = d.window(now)
 	}
 	return spec
 }
@@ -127,7 +130,7 @@ func (h *queueHistory) poll() {
 }
 
 func (h *queueHistory) addOrUpdateAgent() {
-	spec := h.queueAgent()
+	spec := h.queueAgent(h.now)
 	h.log("add or update agent", spec)
 	if !h.accepted(h.queue.AddAgent(h.now, spec)) {
 		h.accepted(h.queue.UpdateAgent(h.now, spec.ID, spec.Total))

@@ -18,7 +18,7 @@ func lacksDescriptor(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
-// awaitDescriptor repeats a step while it gets no file descriptor, and somebody still waits for the commit.
+// awaitDescriptor retries step after EMFILE or ENFILE, until the commit's context ends or descriptorWait has passed.
 func (s *Store) awaitDescriptor(step func() error) error {
 	for waited := time.Duration(0); ; waited += descriptorPoll {
 		err := step()

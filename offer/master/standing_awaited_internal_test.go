@@ -25,11 +25,13 @@ func withDisconnectedAgents(t testing.TB, count int, owners ...role.Name) *stand
 		total = total.Add(volume)
 	}
 
-	agents := map[offer.AgentID]*agent{}
+	s := &standings{books: &books{agents: map[offer.AgentID]*agent{}}, census: newWorkerCensus()}
 	for i := range count {
-		agents[offer.AgentID(fmt.Sprint(i))] = &agent{total: total}
+		id := offer.AgentID(fmt.Sprint(i))
+		s.agents[id] = &agent{total: total}
+		s.noteAgent(id)
 	}
-	return &standings{books: &books{agents: agents}}
+	return s
 }
 
 func frameworkWithRoles(roles ...role.Name) *framework {

@@ -34,6 +34,8 @@ func TestSkipsChangeNoOfferInVariedMarkets(t *testing.T) {
 		{"lending", 0, odds{borrowed: 2, reserved: 3, gang: 3, lateHint: 6}},
 		{"pools", 4, odds{pools: 1}},
 		{"many agents", 24, odds{reserved: 2, otherRules: 2, backlog: 1}},
+		{"failovers", 4, odds{failover: 1, subGuarantee: 2, pools: 4, reserved: 3, gang: 3, lateHint: 4}},
+		{"trial offers", 0, odds{wrongHint: 3, lateHint: 3, ownMinimum: 3, reserved: 3, backlog: 2}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			x := usual
@@ -49,9 +51,9 @@ func TestSkipsChangeNoOfferInVariedMarkets(t *testing.T) {
 
 // odds say that one in so many has a feature; with 0, none has.
 type odds struct {
-	otherRules, pools, subGuarantee     int // of the markets
-	reserved, noMemory, borrowed        int // of the agents
-	lateHint, ownMinimum, gang, backlog int // of the buyers
+	otherRules, pools, subGuarantee, failover      int // of the markets
+	reserved, noMemory, borrowed                   int // of the agents
+	lateHint, wrongHint, ownMinimum, gang, backlog int // of the buyers
 }
 
 func (m *market) happens(odds int) bool { return odds > 0 && m.oneIn(odds) }
@@ -91,6 +93,17 @@ func (o odds) varyConfig(cfg *offer.Config) {
 		ranking.Cost = func(g offer.Agent) float64 { return float64(lastByte(g.ID()) % 3) }
 		cfg.Policy = ranking
 	}
+}
+
+// failOver lets the market begin after a failover. Some agents stay away, and room is withheld for the first half of its time.
+func (m *market) failOver() {
+	if !m.happens(m.mix.odds.failover) {
+		return
+	}
+
+	m.setQuota()
+	m.ok(m.a.Recover(m.now, pick(m.world, 13, 100), nil))
+	m.after(m.mix.length/2, func() { m.a.NoLargeJobWaited(m.now) })
 }
 
 func (m *market) varyAgent(spec *offer.AgentSpec) {
@@ -149,5 +162,8 @@ func (m *market) varyBuyer(b *buyer, spec *offer.FrameworkSpec) {
 	}
 	if m.happens(m.mix.odds.backlog) {
 		b.backlog = 8
+	}
+	if m.happens(m.mix.odds.wrongHint) {
+		b.omits = resource.MustParseQuantities("cpus:0.5")
 	}
 }

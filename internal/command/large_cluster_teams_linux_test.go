@@ -51,7 +51,7 @@ func (c *busyCluster) startAgent(index int) {
 		Attributes: attributes,
 	}
 
-	executors := host.Executors{"timed": func(host.StartInfo) framework.Executor { return &timedExecutor{running: &c.runningTasks} }}
+	executors := host.Executors{"timed": func(host.StartInfo) framework.Executor { return &timedExecutor{cluster: c} }}
 	options := []host.Option{host.As(msg.Node(info.Hostname)), host.Leader(msg.Node(c.master.address)), host.Observe(c.agentObserver())}
 	c.nodes.Go(func() {
 		_ = host.RunAgent(c.ctx, httplink.New(httplink.Config{}), agent.Config{Info: info}, executors, options...) // the end of ctx
@@ -110,27 +110,38 @@ func (c *busyCluster) setQuota() {
 // A timedExecutor ends each task after a random time. It ignores errors, which mean that it is being shut down.
 type timedExecutor struct {
 	framework.NopExecutor
-	running *atomic.Int64
+	cluster *busyCluster
 	ends    []*time.Timer
 }
 
 func (e *timedExecutor) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
-	e.running.Add(1)
+	e.cluster.runningTasks.Add(1)
 	_ = d.SendStatus(msg.TaskStatus{Task: t.ID, State: msg.TaskRunning})
 
 	runTime := time.Duration(rand.ExpFloat64() * float64(busyTaskMeanTime))
 	e.ends = append(e.ends, time.AfterFunc(runTime, func() {
-		e.running.Add(-1)
+		e.cluster.runningTasks.Add(-1)
 		_ = d.SendStatus(msg.TaskStatus{Task: t.ID, State: msg.TaskFinished})
 	}))
 }
 
-func (e *timedExecutor) Shutdown(framework.ExecutorDriver) {
+func (e *timedExecutor) Shutdown(framework.ExecutorDriver) { e.endTasks() }
+
+// Close also ends the tasks. On a busy machine, an agent may kill an executor after its grace period, before Shutdown has had its turn.
+func (e *timedExecutor) Close() error {
+	e.cluster.killedTasks.Add(e.endTasks())
+	return nil
+}
+
+func (e *timedExecutor) endTasks() (ended int64) {
 	for _, end := range e.ends {
 		if end.Stop() {
-			e.running.Add(-1)
+			ended++
 		}
 	}
+
+	e.cluster.runningTasks.Add(-ended)
+	return ended
 }
 
 // A busyTeam is a framework with one role in one pool. It ignores errors, which mean that a driver has stopped or lost its master.

@@ -1,19 +1,11 @@
 package command
 
 import (
-	"bufio"
 	"context"
-	"fmt"
-	"io"
-	"log"
 	"net/http"
 	"net/url"
-	"os"
-	"os/exec"
-	"os/signal"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -32,6 +24,7 @@ type busyCluster struct {
 
 	joins, subscriptions, messagesToAgents atomic.Int64 // in the current scene
 	runningTasks                           atomic.Int64
+	killedTasks                            atomic.Int64 // their executors have ended without Shutdown
 }
 
 func measureWaits(b *testing.B, agents, teams int) {
@@ -63,7 +56,7 @@ func measureWaits(b *testing.B, agents, teams int) {
 	c.tearDownTheRest()
 }
 
-// measure plays a scene, and reports the longest wait of a call and the number of messages to each agent.
+// measure plays a scene, and reports the longest waits of an operator and a scheduler, and the number of messages to each agent.
 func (c *busyCluster) measure(scene string, play func()) {
 	const aftermath = 5 * time.Second // for the cycles and messages that the scene has caused
 
@@ -72,7 +65,9 @@ func (c *busyCluster) measure(scene string, play func()) {
 	play()
 	time.Sleep(aftermath)
 
-	c.b.ReportMetric(stopProbe().Seconds(), "wait-s/"+scene)
+	longest := stopProbe()
+	c.b.ReportMetric(longest.operator.Seconds(), "wait-s/"+scene)
+	c.b.ReportMetric(longest.scheduler.Seconds(), "scheduler-wait-s/"+scene)
 	c.b.ReportMetric(float64(c.messagesToAgents.Swap(0))/float64(c.agents), "messages/"+scene)
 	c.b.Logf("%s took %.0f s; %d tasks run", scene, time.Since(began).Seconds(), c.runningTasks.Load())
 
@@ -111,13 +106,15 @@ func (c *busyCluster) awaitReturn() {
 	c.awaitCount("schedulers", &c.subscriptions, len(c.teams))
 }
 
-// tearDown does not wait for the last tasks, because a driver that has no connection at that moment sends no teardown.
+// tearDown does not wait for the last tasks, because a driver that has no connection at that moment sends no teardown. On a busy machine
+// these can be many, so it also gives up after a minute.
 func (c *busyCluster) tearDown() {
 	few := c.runningTasks.Load() / 50
+	deadline := time.Now().Add(time.Minute)
 	for _, team := range c.teams {
 		team.tearDown()
 	}
-	c.await("the end of the tasks", func() bool { return c.runningTasks.Load() <= few })
+	c.await("the end of the tasks", func() bool { return c.runningTasks.Load() <= few || time.Now().After(deadline) })
 }
 
 // tearDownTheRest removes the frameworks of such drivers as an operator, and requires that no task is left.
@@ -134,71 +131,7 @@ func (c *busyCluster) tearDownTheRest() {
 			c.b.Logf("the teardown of %s had not arrived", team.name)
 		}
 	}
+
 	c.await("the end of all tasks", func() bool { return c.runningTasks.Load() == 0 })
-}
-
-// asWaitProbe is a variable with a master's address. It turns the test binary into a probe, because a goroutine beside thousands of busy
-// agents would measure their load.
-const asWaitProbe = "PROFFER_TEST_WAIT_PROBE"
-
-func init() {
-	if address := os.Getenv(asWaitProbe); address != "" {
-		runWaitProbe(address)
-		os.Exit(0)
-	}
-}
-
-// runWaitProbe repeats a cheap call until SIGTERM, and prints its longest wait in nanoseconds.
-func runWaitProbe(address string) {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
-	defer stop()
-	fmt.Println("ready")
-
-	const pause = 20 * time.Millisecond
-	var longest time.Duration
-	for ctx.Err() == nil {
-		began := time.Now()
-		for !answersWeights(address) {
-			time.Sleep(pause) // a new master does not lead yet
-		}
-
-		longest = max(longest, time.Since(began))
-		time.Sleep(pause)
-	}
-	fmt.Println(longest.Nanoseconds())
-}
-
-// answersWeights uses plain HTTP, because mesosv1.Client would give up during a long stall.
-func answersWeights(address string) bool {
-	answer, err := http.Get("http://" + address + "/weights")
-	if err != nil {
-		log.Panic(err)
-	}
-	defer answer.Body.Close()
-
-	_, err = io.Copy(io.Discard, answer.Body)
-	return err == nil && answer.StatusCode == http.StatusOK
-}
-
-func startWaitProbe(b *testing.B, address string) (stop func() (longest time.Duration)) {
-	probe := exec.CommandContext(b.Context(), os.Args[0])
-	probe.Env = append(os.Environ(), asWaitProbe+"="+address)
-	probe.Stderr = os.Stderr
-	probe.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-
-	pipe, err := probe.StdoutPipe()
-	require.NoError(b, err)
-	require.NoError(b, probe.Start())
-
-	out := bufio.NewReader(pipe)
-	_, err = out.ReadString('\n')
-	require.NoError(b, err, "the probe did not start")
-
-	return func() (longest time.Duration) {
-		require.NoError(b, probe.Process.Signal(syscall.SIGTERM))
-		_, err := fmt.Fscan(out, &longest)
-		require.NoError(b, err)
-		require.NoError(b, probe.Wait())
-		return longest
-	}
+	c.b.Logf("the executors of %d tasks were killed before their Shutdown", c.killedTasks.Load())
 }

@@ -102,6 +102,21 @@ func TestSubscriptionsAndTeardownsReadNoOtherAgent(t *testing.T) {
 	require.Empty(t, x.frameworks)
 }
 
+func TestTheCensusFollowsAWorkerUntilItIsForgotten(t *testing.T) {
+	x := newFailover(t, 1, withFunctions(t, 1))
+	census := &x.standings.census
+
+	x.membership.markRecoveredUnreachable("agent0")
+	x.step(msg.Tick{})
+	require.Equal(t, agentUnreachable, census.counted["agent0"].where)
+	require.Len(t, census.describe().Functions, 1)
+
+	require.NoError(t, x.Step(x.now.Add(2*x.cfg.RegistryMaxAge), msg.Tick{}))
+	x.answerCommits(t)
+	require.Empty(t, census.describe().Functions)
+	require.NoError(t, x.Check())
+}
+
 // The shortcut is books.hasParked.
 func TestAReturningAgentReadsNoOtherFramework(t *testing.T) {
 	x := newFailover(t, 1, resource.Attributes{})

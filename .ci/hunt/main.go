@@ -26,7 +26,7 @@ const (
 	testTimeout = "20m"
 	freshSeeds  = 1 << 30 // so that a seed fits an int on every platform
 
-	shownLines = 30 // of a failure's output
+	shownLines = 15 // at each end of a failure's output
 	shownWidth = 240
 )
 
@@ -161,7 +161,7 @@ func (h *hunt) try(ctx context.Context, t target, seed uint64) {
 	h.runs++
 	if err != nil {
 		h.repeats = append(h.repeats, t.repeat(seed))
-		fmt.Printf("\n%s: %v\n%sTo repeat it: %s\n\n", t.name, err, firstLines(out), t.repeat(seed))
+		fmt.Printf("\n%s: %v\n%sTo repeat it: %s\n\n", t.name, err, excerpt(out), t.repeat(seed))
 	}
 
 	if *verbose {
@@ -171,10 +171,15 @@ func (h *hunt) try(ctx context.Context, t target, seed uint64) {
 	}
 }
 
-func firstLines(out []byte) string {
-	var text strings.Builder
+// excerpt returns both ends of a long output. A property names its cause first, and a test that logs names it last.
+func excerpt(out []byte) string {
 	lines := strings.Split(strings.TrimSpace(string(out)), "\n")
-	for _, line := range lines[:min(len(lines), shownLines)] {
+	if len(lines) > 2*shownLines {
+		lines = slices.Replace(lines, shownLines, len(lines)-shownLines, "[…]")
+	}
+
+	var text strings.Builder
+	for _, line := range lines {
 		fmt.Fprintf(&text, "%.*s\n", shownWidth, line)
 	}
 	return text.String()

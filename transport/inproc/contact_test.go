@@ -69,7 +69,7 @@ func survives(t *testing.T, seed uint64, cfg master.Config, outage func(time.Dur
 	f.Checkpoint = true
 	s.launch(task("t", "worker"))
 	c.AddScheduler(f, s)
-	c.Advance(10*time.Second + time.Duration(seed)*3*time.Second)
+	c.Advance(10*time.Second + time.Duration(seed%6)*3*time.Second)
 	require.Equal(t, "registered; t TASK_RUNNING ", s.heard())
 	limit := 75 * time.Second
 	if cfg.MaxPings > 0 {

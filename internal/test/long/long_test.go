@@ -79,3 +79,25 @@ func TestSeedsInUse(t *testing.T) {
 	long.Only(t, "is a part of TestOneVariableChoosesAllSeeds")
 	t.Logf("seed %d, seeds %v", long.Seed(t), slices.Collect(long.Seeds(t, 3)))
 }
+
+func TestOnlyFreshSeedsGetAMargin(t *testing.T) {
+	defer flag.Set("rapid.seed", flag.Lookup("rapid.seed").Value.String())
+
+	for seed, want := range map[string]int{"1": 3, "70": 1} {
+		require.NoError(t, flag.Set("rapid.seed", seed))
+
+		counter := &failureCounter{TB: t}
+		tolerance := long.Tolerate(counter, 0, 2)
+		for range 3 {
+			tolerance.Errorf("a miss")
+		}
+		require.Equal(t, want, counter.failures, "seed %s", seed)
+	}
+}
+
+type failureCounter struct {
+	testing.TB
+	failures int
+}
+
+func (c *failureCounter) Errorf(string, ...any) { c.failures++ }

@@ -18,14 +18,18 @@ const (
 // Seed returns rapid's seed.
 func Seed(t testing.TB) uint64 {
 	t.Helper()
-	addVariablesToCacheKey()
 
-	seed := flag.Lookup("rapid.seed").Value.(flag.Getter).Get().(uint64)
+	seed := chosenSeed()
 	if seed == 0 {
-		seed = 1 + rand.Uint64N(freshSeeds)
+		seed = 2 + rand.Uint64N(freshSeeds)
 		t.Logf("RAPID_SEED=%d repeats these random numbers", seed)
 	}
 	return seed
+}
+
+func chosenSeed() uint64 {
+	addVariablesToCacheKey()
+	return flag.Lookup("rapid.seed").Value.(flag.Getter).Get().(uint64)
 }
 
 // Rand returns random numbers from [Seed].
@@ -39,9 +43,9 @@ func Rand(t testing.TB) *rand.Rand {
 func Seeds(t testing.TB, n int) iter.Seq[uint64] {
 	t.Helper()
 
-	first := Seed(t)
-	if first == defaultSeed || !AllCases() {
-		first = 0
+	var first uint64
+	if isFresh() && AllCases() {
+		first = Seed(t)
 	}
 
 	return func(yield func(uint64) bool) {
@@ -52,3 +56,6 @@ func Seeds(t testing.TB, n int) iter.Seq[uint64] {
 		}
 	}
 }
+
+// isFresh reports whether RAPID_SEED asks for other cases than the fixed ones.
+func isFresh() bool { return chosenSeed() != defaultSeed }

@@ -1,8 +1,10 @@
 package daemon
 
 import (
+	"fmt"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -48,4 +50,53 @@ func TestWhenALeaderStepsDown(t *testing.T) {
 	require.Equal(t, inheritedSilence, leadsFor(lead(), true, true, "scheduler"), "no agent finds a new leader")
 	require.Equal(t, never, leadsFor(lead(), true, true, "scheduler"), "the lead has returned, so the agents are really gone")
 	require.Equal(t, agentSilence, leadsFor(lead("a", "b"), true, true, "scheduler"), "they came back, and are lost again")
+}
+
+// electedAgain reports whether a daemon that has stepped down does so again at its next election, after it has seen other masters lead
+// for these durations. No agent reaches it.
+func electedAgain(tenures ...time.Duration) (stepsDown bool) {
+	var steppedDown atomic.Bool
+	steppedDown.Store(true)
+
+	others := &tenureWatch{self: "self", steppedDown: &steppedDown}
+	for i, tenure := range tenures {
+		others.observe(msg.Node(fmt.Sprint("master-", i)))
+		time.Sleep(tenure)
+	}
+
+	others.observe("")
+	time.Sleep(time.Hour) // a vacancy is no tenure
+	others.observe("self")
+
+	agents := newAgentWatch(&steppedDown)
+	for range time.Hour / silenceTick {
+		if agents.tick(true, func() bool { return true }) {
+			return true
+		}
+	}
+	return false
+}
+
+func TestWhenAMasterStepsDownAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		require.True(t, electedAgain(3*time.Minute), "its successor kept the lead")
+		require.True(t, electedAgain(time.Hour, time.Second), "a short tenure came in between")
+
+		require.False(t, electedAgain(), "no other master has led")
+		require.False(t, electedAgain(inheritedSilence, inheritedSilence+30*time.Second), "no agent reached the others, either")
+	})
+}
+
+// Its own tenure does not count: the last leader of a cluster without agents stays for long.
+func TestOwnTenureAllowsNoFurtherStepDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var steppedDown atomic.Bool
+		steppedDown.Store(true)
+		tenures := &tenureWatch{self: "self", steppedDown: &steppedDown}
+
+		tenures.observe("self")
+		time.Sleep(time.Hour)
+		tenures.observe("")
+		require.True(t, steppedDown.Load())
+	})
 }

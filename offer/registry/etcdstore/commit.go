@@ -205,11 +205,13 @@ func (s *Store) inspect(ctx context.Context) (int64, error) {
 	if err := ctx.Err(); err != nil {
 		return 0, err
 	}
+
+	read := func(ctx context.Context) (*clientv3.TxnResponse, error) {
+		return s.client.Txn(ctx).Then(clientv3.OpGet(s.prefix+head), clientv3.OpGet(s.prefix+pending),
+			clientv3.OpGet(s.prefix+inMore, clientv3.WithPrefix(), clientv3.WithKeysOnly())).Commit()
+	}
 	for s.known = false; ; {
-		answer, _, err := again(ctx, readTime, func(ctx context.Context) (*clientv3.TxnResponse, error) {
-			return s.client.Txn(ctx).Then(clientv3.OpGet(s.prefix+head), clientv3.OpGet(s.prefix+pending),
-				clientv3.OpGet(s.prefix+inMore, clientv3.WithPrefix(), clientv3.WithKeysOnly())).Commit()
-		})
+		answer, _, err := again(ctx, readTime, func(ctx context.Context) (*clientv3.TxnResponse, error) { return readInTime(ctx, s, read) })
 		if err != nil {
 			return 0, explain(ctx, "read the registry's revision", err)
 		}

@@ -7,6 +7,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 // Health returns nil if a master could lead with this Store now: a majority of etcd's members answers, and etcd accepts writes.
@@ -17,7 +18,9 @@ func (s *Store) Health(ctx context.Context) error {
 	if _, err := s.getWithin(ctx, writeTime, s.prefix+leader); err != nil {
 		return fmt.Errorf("%w; check that more than half of etcd's members run, that this master's member was not removed, and that its user is valid", err)
 	}
-	alarms, _, err := again(ctx, writeTime, s.client.AlarmList)
+	alarms, _, err := again(ctx, writeTime, func(ctx context.Context) (*clientv3.AlarmResponse, error) {
+		return readInTime(ctx, s, s.client.AlarmList)
+	})
 	if errors.Is(err, rpctypes.ErrPermissionDenied) { // only etcd's root may ask
 		return nil
 	}

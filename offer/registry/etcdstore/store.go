@@ -37,6 +37,8 @@ type Store struct {
 	pending int64             // revision of pending; 0 if that key does not exist
 	long    map[string]int    // keys that have pieces under more/, and how many
 
+	embeddedReads chan struct{} // a semaphore; see readInTime
+
 	running context.Context // ends with Close
 	end     context.CancelFunc
 	mu      sync.Mutex // guards closed, and prevents additions to busy after Close
@@ -67,6 +69,7 @@ func AnnounceWhenReady() Option { return func(s *Store) { s.late = true } }
 func New(client *clientv3.Client, prefix string, opts ...Option) *Store {
 	s := &Store{client: client, prefix: strings.TrimSuffix(prefix, "/") + "/", lease: DefaultLease}
 	s.election = s
+	s.embeddedReads = make(chan struct{}, maxEmbeddedReads)
 	s.running, s.end = context.WithCancel(context.Background())
 	for _, o := range opts {
 		o(s)
@@ -82,7 +85,8 @@ func (s *Store) Runs() registry.Store {
 	return runs
 }
 
-// Close gives up the lead, and waits until etcd knows that, for 5 s at most. It does not close the client that New was given.
+// Close gives up the lead, and waits until etcd knows that, for 5 s at most. It also waits for the reads of an embedded member, whose disk
+// may hang. It does not close the client that New was given.
 func (s *Store) Close() error {
 	s.mu.Lock()
 	s.closed = true

@@ -114,6 +114,7 @@ type masters struct {
 	cluster   string
 	flags     []string // of all
 	addresses []string // of their HTTP servers
+	behind    []string // where those listen if proxies have their addresses; nil: there are no proxies
 	programs  []*program
 }
 
@@ -145,8 +146,13 @@ func newMasters(t *testing.T, tls bool, flags ...string) *masters {
 
 func (m *masters) start(t testing.TB, i int) {
 	name := fmt.Sprint("m", i)
-	m.programs[i] = start(t, append(m.flags, "--registry", "etcd:"+filepath.Join(m.dir, name), "--etcd-member", name, "--etcd-cluster", m.cluster,
-		"--listen", m.addresses[i])...)
+	flags := append(m.flags, "--registry", "etcd:"+filepath.Join(m.dir, name), "--etcd-member", name, "--etcd-cluster", m.cluster)
+	if m.behind == nil {
+		flags = append(flags, "--listen", m.addresses[i])
+	} else {
+		flags = append(flags, "--listen", m.behind[i], "--advertise", m.addresses[i])
+	}
+	m.programs[i] = start(t, flags...)
 }
 
 // nodes are the masters as agents and schedulers name them.

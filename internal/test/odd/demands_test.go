@@ -88,6 +88,7 @@ func (d *dice) shape(agents []offer.AgentID) offer.Shape {
 
 	if d.takesAStepForEachTask(s) {
 		s.Count = min(s.Count, fewTasks)
+		s.Running = min(s.Running, fewTasks)
 	}
 	return s
 }
@@ -109,7 +110,7 @@ func (d *dice) restrict(s *offer.Shape, agents []offer.AgentID) {
 	}
 }
 
-// takesAStepForEachTask reports whether the allocator's work grows with the count of s. Fair shares take a step for each gang that fits, and
+// takesAStepForEachTask reports whether the allocator's work grows with the counts of s. Fair shares take a step for each gang that fits, and
 // ByUnits for each task. So does a deal if Unit does not count the fixed ports.
 func (d *dice) takesAStepForEachTask(s offer.Shape) bool {
 	isGang := s.Members > 1 || s.Apart

@@ -86,9 +86,8 @@ func (d *dice) shape(agents []offer.AgentID) offer.Shape {
 		d.restrict(&s, agents)
 	}
 
-	if d.takesAStepForEachTask(s) {
-		s.Count = min(s.Count, fewTasks)
-		s.Running = min(s.Running, fewTasks)
+	if d.mayFitMillions(s.Unit) {
+		d.avoidSlowShapes(&s)
 	}
 	return s
 }
@@ -110,12 +109,19 @@ func (d *dice) restrict(s *offer.Shape, agents []offer.AgentID) {
 	}
 }
 
-// takesAStepForEachTask reports whether the allocator's work grows with the counts of s. Fair shares take a step for each gang that fits, and
-// ByUnits for each task. So does a deal if Unit does not count the fixed ports.
-func (d *dice) takesAStepForEachTask(s offer.Shape) bool {
-	isGang := s.Members > 1 || s.Apart
+// avoidSlowShapes changes a shape for which the allocator would take a step for each of the millions of tasks that fit. Fair shares do so for
+// small gangs, whatever their count, because they also divide what the framework holds. ByUnits does so for all pending tasks, and so does
+// a deal if Unit does not count the fixed ports.
+func (d *dice) avoidSlowShapes(s *offer.Shape) {
+	if isHugeGang := s.Members >= 1<<26; !isHugeGang {
+		s.Members = 0
+		s.Apart = false
+	}
+
 	hasUncountedPorts := s.Unit.Get("ports") < resource.Whole(int64(len(s.Ports)))
-	return (isGang || hasUncountedPorts || d.byUnits) && d.mayFitMillions(s.Unit)
+	if hasUncountedPorts || d.byUnits {
+		s.Count = min(s.Count, fewTasks)
+	}
 }
 
 // minimums returns a value for the field MinAllocatable of a framework.

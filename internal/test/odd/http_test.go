@@ -110,7 +110,7 @@ func (h *httpHistory) call(s *httpScheduler, call msg.Message) {
 		return
 	}
 
-	if _, isHint := call.(msg.SetHint); !isHint { // the counts of some hints must stay small; see takesAStepForEachTask
+	if _, isHint := call.(msg.SetHint); !isHint { // the counts of some hints must stay small; see avoidSlowShapes
 		defer h.distort()()
 	}
 	h.log("call", s.info.Name, reflect.TypeOf(call), call)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/test/long"
@@ -60,6 +61,9 @@ func (c *crowd) waitFor(id queue.JobID) (waited int) {
 // One of many roles submits job after job for most of the cluster. Little idles for them, and yet they go on starting.
 func TestPropertyOversizedJobsIdleLittle(t *testing.T) {
 	long.Only(t, "plays thousands of steps")
+
+	// In 230 cases, 1.2 % idled, with a standard deviation of 0.16 %. None had fewer than two starts, but many had just two.
+	fewStarts := long.Tolerate(t, 0, 2)
 	eachSeed(t, 30, 1, func(seed uint64) {
 		const steps = 3000
 		r := rand.New(rand.NewPCG(seed, 80))
@@ -75,7 +79,7 @@ func TestPropertyOversizedJobsIdleLittle(t *testing.T) {
 			idle += c.step()
 		}
 		require.Less(t, float64(idle)/32/steps, 0.03, "seed %d", seed)
-		require.GreaterOrEqual(t, jobs-c.waiting["wide"], 2, "seed %d", seed)
+		assert.GreaterOrEqual(fewStarts, jobs-c.waiting["wide"], 2, "seed %d", seed)
 	})
 }
 

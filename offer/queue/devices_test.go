@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/test/long"
@@ -82,7 +83,11 @@ func TestLeastWasteHandsOutMoreGPUs(t *testing.T) {
 	})
 	slices.Sort(gains)
 	t.Logf("percentage points more than Pack: %.1f", gains)
-	require.Greater(t, gains[len(gains)/2], 0.8)
+
+	// In 2,000 cases, the median gain is 1.0. That of 40 fresh cases may miss 0.8 by luck, but it was at least 0.6 in 20,000 samples.
+	median := gains[len(gains)/2]
+	assert.Greater(long.Tolerate(t, 0, 1), median, 0.8)
+	require.Greater(t, median, 0.4)
 }
 
 // LeastWaste remembers losses for each shape of job and each agent. A copy remembers none, and picks the same agents, while

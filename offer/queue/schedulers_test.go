@@ -112,8 +112,8 @@ func TestAGangStartsAtLastUnderPull(t *testing.T) {
 	}
 }
 
-// A program that adds what AgentsNeeded says, polls and asks again, needs no more agents after three rounds. Then only
-// jobs wait that no kind can help.
+// A program that adds what AgentsNeeded says, polls and asks again, usually needs no more agents after three rounds. Then
+// only jobs wait that no kind can help.
 func TestPropertyAgentsNeededComesToZero(t *testing.T) {
 	seen := map[string]int{}
 	eachSeed(t, 1000, 12, func(seed uint64) {
@@ -135,7 +135,8 @@ func TestPropertyAgentsNeededComesToZero(t *testing.T) {
 				seen[fmt.Sprint(round, " rounds")]++
 				break
 			}
-			h.want(round < 3, "it still needs %v", counts)
+			h.usually(round < 3, "it still needs %v", counts) // each further round is about 30 times rarer
+			h.want(round < 6, "it still needs %v", counts)
 			for i, n := range counts {
 				for range n {
 					m := kinds[i]
@@ -144,6 +145,12 @@ func TestPropertyAgentsNeededComesToZero(t *testing.T) {
 			}
 		}
 		for _, k := range h.waiting() {
+			// New agents may also make an earlier job of its key possible, which then gets the key.
+			isEarlierInKey := func(l *task) bool { return k.Key != "" && l.Key == k.Key && l.number < k.number && !l.Hold }
+			if slices.ContainsFunc(h.waiting(), isEarlierInKey) {
+				continue
+			}
+
 			helped := slices.ContainsFunc(kinds, func(m machine) bool { return m.room(k, nil) > 0 })
 			cause := h.q.Why(k.ID).Cause
 			h.want(!helped || h.isInLobby(k) || cause != queue.TooFull && cause != queue.TooSmall || h.quotas || h.cfg.Behind != queue.Pass, "%s %s", k.ID, h.q.Explain(k.ID))

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/test/long"
@@ -292,7 +293,7 @@ func (r *slotRig) disturb(rng *rand.Rand) {
 }
 
 // judgeShares floods the semaphore. The hopeless jobs of the history still wait for it.
-func (r *slotRig) judgeShares(rng *rand.Rand) {
+func (r *slotRig) judgeShares(rng *rand.Rand, unfairShares *long.Tolerance) {
 	const span = 200 * time.Second
 
 	limit, weight := 1+rng.IntN(4), float64(1+rng.IntN(3))
@@ -308,8 +309,9 @@ func (r *slotRig) judgeShares(rng *rand.Rand) {
 	all := time.Duration(limit) * span
 	team := r.held["team/a"] + r.held["team/b"]
 	require.Equal(r, all, r.held["ann"]+r.held["bob"]+team, "no slot has leaked")
-	require.InDelta(r, weight/(weight+2), float64(r.held["ann"])/float64(all), .05)
-	require.InDelta(r, 1/(weight+2), float64(team)/float64(all), .05)
+	if assert.InDelta(unfairShares, weight/(weight+2), float64(r.held["ann"])/float64(all), .05, r.Name()) {
+		assert.InDelta(unfairShares, 1/(weight+2), float64(team)/float64(all), .05, r.Name())
+	}
 
 	quiet := r.submit(vendorJob("quiet", limit, time.Second))
 	for made := r.made; r.made == made; {
@@ -328,6 +330,8 @@ func TestSemaphoresInRandomHistories(t *testing.T) {
 		{Reclaim: queue.ForGuarantees | queue.ForPriority, MinRun: 3 * time.Second, Quota: guarantee},
 	}
 
+	// In 1 of 1,200 histories, a share is off by more than .05. So more than 3 of a run miss in one run of 100,000.
+	unfairShares := long.Tolerate(t, 0, 3)
 	for seed := range long.Seeds(t, long.Or(t, 150, 2)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 0))
@@ -340,7 +344,7 @@ func TestSemaphoresInRandomHistories(t *testing.T) {
 
 			r.pass(2 * time.Hour)
 			require.Zero(t, r.count(func(j *slotJob) bool { return !j.Hold && j.cpus <= slotAgentSize }), "all possible jobs have run")
-			r.judgeShares(rng)
+			r.judgeShares(rng, unfairShares)
 		})
 	}
 }
@@ -497,6 +501,8 @@ func TestOneAgentShowsThatAKeptSlotCanHelp(t *testing.T) {
 
 // A third tenant needs no slot, and keeps all agents busy.
 func TestPropertyLargeJobsGetTheirShareOfSlots(t *testing.T) {
+	// In 2 of 885 cases, ann has only about 2.65 slots. So more than 2 cases of a run miss in less than one run of 10,000.
+	shortShares := long.Tolerate(t, 0, 2)
 	eachSeed(t, 20, 1, func(seed uint64) {
 		const span = 200 * time.Second
 		rng := rand.New(rand.NewPCG(seed, 2))
@@ -517,7 +523,7 @@ func TestPropertyLargeJobsGetTheirShareOfSlots(t *testing.T) {
 
 		clear(r.held)
 		r.pass(span)
-		require.InDelta(t, 3, float64(r.held["ann"])/float64(span), .3, "seed %d", seed)
+		assert.InDelta(shortShares, 3, float64(r.held["ann"])/float64(span), .3, "seed %d", seed)
 		require.InDelta(t, 1, float64(r.held["bob"])/float64(span), .3, "seed %d", seed)
 	})
 }

@@ -46,3 +46,30 @@ func (q *Queue) LiftsToGainRoom(id JobID) (lifts int, canGain bool) {
 	canGain = q.canGainRoom(q.jobs[id])
 	return q.trial.moves / 2, canGain // each is also put back
 }
+
+// CopyForkExceptions gives q the two things of from that a fork lacks, although they can change a decision: see Fork.
+func (q *Queue) CopyForkExceptions(from *Queue) {
+	for _, t := range from.leaves {
+		if twin := q.teamOf[t.parent.name]; twin != nil && twin.leaf != nil {
+			twin.leaf.taken.Widen(len(t.uses(nil))) // see setTargets
+		}
+
+		for _, l := range t.lanes {
+			isRefusedForClaim := l.refuser != nil && len(l.refuser.claims) > 0
+			if twin := q.jobs[l.first().id].lane; isRefusedForClaim && twin != nil && twin.refuser == nil {
+				twin.refuse(q.teamOf[l.refuser.name])
+			}
+		}
+	}
+}
+
+// refuse records that the limit of t has refused l, as isAllowed does.
+func (l *lane) refuse(t *team) {
+	l.refuser, l.refusedAt = t, len(t.refused)
+	t.refused = append(t.refused, l)
+
+	l.leaf.live.Drop(l.class.id)
+	if l.class.witness != nil && l.class.witness.lane == l {
+		l.class.witness = nil
+	}
+}

@@ -26,10 +26,11 @@ import (
 // teams, sub-roles, weights, racks, gpus, services and frameworks without hints. The test counts what the agents run, and judges that
 // with a model of its own. For clusters that change, see TestSharesHoldWhileThingsChange in package offer.
 //
-// Where a task lands is luck, so one cluster in twenty may fall short. None may starve a user.
+// Where a task lands is luck, so one cluster in twenty may fall short; 3 of 216 do. None may starve a user. But one gpu can be more than
+// a user's weighted part, and such a command waits for its turn; see Rules.KeepWhole.
 func TestEverybodyGetsTheirDue(t *testing.T) {
 	clusters, idle := long.OrMore(t, 240, long.Or(t, 24, 1)), 0.
-	var short []string
+	short := long.Tolerate(t, clusters/20, 4+clusters/20)
 	for seed := range long.Seeds(t, clusters) {
 		s := drawSite(seed)
 		got, due := s.play(t), s.due()
@@ -37,15 +38,15 @@ func TestEverybodyGetsTheirDue(t *testing.T) {
 		for i, u := range s.users {
 			idle -= got[i] * float64(u.cpus) / float64(s.agents*siteCPUs*clusters)
 			text := fmt.Sprintf("seed %d: user %d runs %.1f commands, but its share is %d: %+v", seed, i, got[i], due[i], s)
-			require.False(t, got[i] == 0 && due[i] > 0, "a user starves: %s", text)
-			if got[i] < .9*float64(due[i])-float64(s.largest())/float64(u.cpus) {
-				short = append(short, text)
+			getsNothing := got[i] == 0 && due[i] > 0
+			require.False(t, getsNothing && u.gpus == 0, "a user starves: %s", text)
+			if getsNothing || got[i] < .9*float64(due[i])-float64(s.largest())/float64(u.cpus) {
+				short.Errorf("%s", text)
 			}
 		}
 		idle -= float64(s.services) / float64(s.agents*siteCPUs*clusters)
 	}
-	t.Logf("%d clusters: %d users fall short, and %.1f %% of the cpus are idle\n%s", clusters, len(short), 100*idle, strings.Join(short, "\n"))
-	require.LessOrEqual(t, len(short), clusters/20, strings.Join(short, "\n"))
+	t.Logf("%d clusters: %.1f %% of the cpus are idle", clusters, 100*idle)
 }
 
 // Two users need the same port. The first one's team is the richer one, so only kept room can give her the port. She has declined room

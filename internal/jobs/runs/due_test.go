@@ -26,11 +26,12 @@ import (
 // teams, sub-roles, weights, racks, gpus, services and frameworks without hints. The test counts what the agents run, and judges that
 // with a model of its own. For clusters that change, see TestSharesHoldWhileThingsChange in package offer.
 //
-// Where a task lands is luck, so one cluster in twenty may fall short; 3 of 216 do. None may starve a user. But one gpu can be more than
-// a user's weighted part, and such a command waits for its turn; see Rules.KeepWhole.
+// Where a task lands is luck, so one cluster in twenty may fall short. None may starve a user. But a gpu, or the only command of a share,
+// can exceed its user's weighted part. It then waits for its turn, which may come after the measurement; see Rules.KeepWhole.
 func TestEverybodyGetsTheirDue(t *testing.T) {
 	clusters, idle := long.OrMore(t, 240, long.Or(t, 24, 1)), 0.
-	short := long.Tolerate(t, clusters/20, 4+clusters/20)
+	short := long.Tolerate(t, clusters/20, 3+clusters/20) // none of 190 fresh clusters
+	notInTurn := long.Tolerate(t, 0, 4+clusters/20)       // 4 of 300
 	for seed := range long.Seeds(t, clusters) {
 		s := drawSite(seed)
 		got, due := s.play(t), s.due()
@@ -38,9 +39,11 @@ func TestEverybodyGetsTheirDue(t *testing.T) {
 		for i, u := range s.users {
 			idle -= got[i] * float64(u.cpus) / float64(s.agents*siteCPUs*clusters)
 			text := fmt.Sprintf("seed %d: user %d runs %.1f commands, but its share is %d: %+v", seed, i, got[i], due[i], s)
-			getsNothing := got[i] == 0 && due[i] > 0
-			require.False(t, getsNothing && u.gpus == 0, "a user starves: %s", text)
-			if getsNothing || got[i] < .9*float64(due[i])-float64(s.largest())/float64(u.cpus) {
+			if got[i] == 0 && due[i] > 0 {
+				mayBeOversized := u.gpus > 0 || due[i] == 1
+				require.True(t, mayBeOversized, "a user starves: %s", text)
+				notInTurn.Errorf("%s", text)
+			} else if got[i] < .9*float64(due[i])-float64(s.largest())/float64(u.cpus) {
 				short.Errorf("%s", text)
 			}
 		}

@@ -44,7 +44,7 @@ func Seeds(t testing.TB, n int) iter.Seq[uint64] {
 	t.Helper()
 
 	var first uint64
-	if isFresh() && AllCases() {
+	if IsFresh() && AllCases() {
 		first = Seed(t)
 	}
 
@@ -57,5 +57,5 @@ func Seeds(t testing.TB, n int) iter.Seq[uint64] {
 	}
 }
 
-// isFresh reports whether RAPID_SEED asks for other cases than the fixed ones.
-func isFresh() bool { return chosenSeed() != defaultSeed }
+// IsFresh reports whether RAPID_SEED asks for other cases than the fixed ones.
+func IsFresh() bool { return chosenSeed() != defaultSeed }

@@ -18,7 +18,7 @@ type Tolerance struct {
 //
 // State the measured rate of misses beside the call. Choose fresh so that luck exceeds it in less than one run of 1,000.
 func Tolerate(t testing.TB, fixed, fresh int) *Tolerance {
-	if isFresh() {
+	if IsFresh() {
 		return &Tolerance{t: t, most: int64(fresh)}
 	}
 	return &Tolerance{t: t, most: int64(fixed)}

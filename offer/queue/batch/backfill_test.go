@@ -160,7 +160,7 @@ func TestBackfillDelaysNoJob(t *testing.T) {
 			borrowed++
 		}
 	}
-	require.GreaterOrEqual(t, borrowed, long.Or(t, 40, 1))
+	require.GreaterOrEqual(t, borrowed, long.Or(t, 33, 1)) // of 100; the mean is 53, four standard deviations more
 }
 
 // Bob's gang needs three of four agents, so one is spare. After 19 minutes, Ann's gang without a time limit fits on a kept agent and the

@@ -13,7 +13,7 @@ import (
 	"sync"
 )
 
-// Cases for each property. Those of tests with goroutines and sockets are much slower.
+// The number of cases for each property. A case with goroutines and sockets is much slower.
 const (
 	sequentialChecks = 1000
 	otherChecks      = 20

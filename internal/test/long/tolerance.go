@@ -14,7 +14,7 @@ type Tolerance struct {
 	misses atomic.Int64
 }
 
-// Tolerate lets so many of the fixed cases miss a bound, and so many of those of a fresh seed. The fixed cases need no margin for luck.
+// Tolerate allows a number of misses: fixed with the default seed, and fresh with any other. Only other seeds need a margin for luck.
 //
 // State the measured rate of misses beside the call. Choose fresh so that luck exceeds it in less than one run of 1,000.
 func Tolerate(t testing.TB, fixed, fresh int) *Tolerance {

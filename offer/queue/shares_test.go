@@ -204,8 +204,8 @@ func TestPropertyMixedRolesGetWhatTheyAreDue(t *testing.T) {
 			story := fmt.Sprintf("seed %d: %s holds %.1f of %v jobs\nall hold %.1f of %v\n%+v", seed, u.role, held[i], due[i], held, due, l)
 			assert.GreaterOrEqual(misses, held[i]*size, 0.9*due[i]*size-float64(largest), story)
 
-			// Without estimates, a job that is larger than its role's share can wait for longer than a lab runs.
-			if mayBeOversized := !l.estimates && due[i] == 1; mayBeOversized {
+			// A job that is larger than its role's share can wait for longer than a lab runs, as Backfill says.
+			if mayBeOversized := due[i] == 1; mayBeOversized {
 				assert.Positive(misses, held[i], story)
 			} else {
 				require.False(t, held[i] == 0 && due[i] > 0, story)

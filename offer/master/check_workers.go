@@ -4,7 +4,7 @@ import "maps"
 
 // checkWorkers compares the census of the standings with a plain recount of all agents.
 func (c *checker) checkWorkers() error {
-	census := &c.standings.census
+	census := c.standings.census
 	plain := workerCounts{functions: c.functions}
 	clear(plain.functions)
 

@@ -73,3 +73,14 @@ func (l *lane) refuse(t *team) {
 		l.class.witness = nil
 	}
 }
+
+// CopyWorkerEstimates gives a restored queue what the old one has learnt of its agents' workers. A restart loses that.
+func (q *Queue) CopyWorkerEstimates(old *Queue) {
+	for id, g := range q.agentOf { // any order: each is changed alone
+		was := old.agentOf[id]
+		g.heard, g.workers, g.misses, g.doubtedUntil = was.heard, was.workers, was.misses, was.doubtedUntil
+		g.lastUsed = was.lastUsed
+		q.updateRow(g)
+	}
+	q.crewsAt = old.crewsAt
+}

@@ -142,6 +142,9 @@ func (g filler) fill(v reflect.Value) {
 		return
 	case *float64:
 		*p = rapid.Float64Range(-1e300, 1e300).Draw(g.t, "float")
+		if *p == 0 {
+			*p = 0 // an absent field is zero, so -0 loses its sign
+		}
 		return
 	}
 	switch v.Kind() {

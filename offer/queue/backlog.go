@@ -1,55 +1,9 @@
 package queue
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue/internal/vector"
-	"github.com/proffer-go/proffer/resource"
-	"github.com/proffer-go/proffer/role"
 )
-
-// RoleStatus has the figures of a role, for metrics. They include its sub-roles.
-type RoleStatus struct {
-	Role             role.Name
-	Waiting, Running int
-	Held, Wanted     resource.Quantities // of the running and of the waiting jobs
-	Share            float64             // now, without weight or past
-	Oldest           offer.Time          // when the waiting job that was submitted first came; 0 if none waits
-}
-
-// Roles lists every role with jobs, and the roles above these, by name. Jobs that are on hold or wait for their key count
-// as waiting. Its cost grows with the number of roles, not with that of jobs.
-func (q *Queue) Roles() []RoleStatus {
-	type sums struct {
-		RoleStatus
-		wanted wideSum
-	}
-	sumOf := map[*team]*sums{}
-	for _, leaf := range q.leaves {
-		oldest, waiting := leaf.oldest(), leaf.jobs-len(leaf.runs)
-		for t := leaf.parent; t != q.root && leaf.jobs > 0; t = t.parent {
-			if sumOf[t] == nil {
-				sumOf[t] = &sums{}
-			}
-			s := sumOf[t]
-			if waiting > 0 && (s.Waiting == 0 || oldest < s.Oldest) {
-				s.Oldest = oldest
-			}
-			s.Waiting, s.Running = s.Waiting+waiting, s.Running+len(leaf.runs)
-			s.wanted.high.AddTimes(leaf.wanted.high, 1)
-			s.wanted.low.AddTimes(leaf.wanted.low, 1)
-		}
-	}
-	var list []RoleStatus
-	for _, t := range slices.SortedFunc(maps.Keys(sumOf), compareNames) {
-		s, held := sumOf[t], t.held(nil)
-		s.Role, s.Held, s.Wanted, s.Share = t.name, q.names.Quantities(held), q.names.Quantities(s.wanted.amounts()), q.shareOf(held)
-		list = append(list, s.RoleStatus)
-	}
-	return list
-}
 
 // backlog has all waiting jobs of a leaf, wherever they wait. Most come in the order of time, and are in a linked list.
 type backlog struct {

@@ -65,37 +65,6 @@ func (q *Queue) FinishMember(now offer.Time, id JobID, member int) error {
 	return nil
 }
 
-// members is a set of the members of a job. nil is empty.
-type members struct{ set set }
-
-func (m *members) has(member int) bool { return m != nil && m.set.Has(int32(member)) }
-
-func (m *members) count() int {
-	if m == nil {
-		return 0
-	}
-	return m.set.Len()
-}
-
-func (m *members) list() (all []int) {
-	if m == nil {
-		return nil
-	}
-	for member := range m.set.All() {
-		all = append(all, int(member))
-	}
-	return all
-}
-
-func (r *run) finish(list ...int) {
-	for _, member := range list {
-		if r.finished == nil {
-			r.finished = new(members)
-		}
-		r.finished.set.Add(int32(member))
-	}
-}
-
 // checkEnding returns an error if Ending or Finished do not suit the job of s.
 func checkEnding(s *Status) error {
 	count, distinct := max(s.Job.Count, 1), slices.Compact(slices.Sorted(slices.Values(s.Finished)))

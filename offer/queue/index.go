@@ -262,3 +262,28 @@ func (x *index) inOrder(m *match, needs vec, yield func(*agent) bool) bool {
 	}
 	return true
 }
+
+// agentRow is a copy of the amounts of an active agent without reservations. On a large, full cluster, tally reads the
+// rows much faster than the agents.
+type agentRow struct {
+	valid       bool
+	free, total [knownNames]int64
+}
+
+func (q *Queue) updateRow(g *agent) {
+	if q.agents[g.index] != g { // it was removed
+		return
+	}
+	for len(q.rows) <= int(g.index) {
+		q.rows = append(q.rows, agentRow{})
+	}
+	row := &q.rows[g.index]
+	row.valid = g.active && len(g.owners) == 0
+	copy(row.free[:], g.room.free)
+	copy(row.total[:], g.empty.free)
+}
+
+// seemsToHold is a quick test whether a member with these needs may fit.
+func (row *agentRow) seemsToHold(needs vec) bool {
+	return !row.valid || vec(row.free[:]).Holds(needs[:knownNames])
+}

@@ -8,14 +8,6 @@ import "slices"
 // So a job that has lost its room a few times insists on it, until the end of its next attempt. Stops for shares then leave
 // that room alone. A guarantee takes it only if it can get no other room.
 
-// maxDisplaced is how often a job loses its kept room before it insists.
-const maxDisplaced = 4
-
-func (j *job) insists() bool { return j.displaced >= maxDisplaced }
-
-// insistsAgainst reports whether c, which may be nil, keeps room for a job that insists and is not j.
-func (c *claim) insistsAgainst(j *job) bool { return c != nil && c.job != j && c.job.insists() }
-
 // loseRoom records that another job takes room of c. All losses at one time count as one.
 func (k *keeper) loseRoom(c *claim) {
 	if c.displacedAt != k.q.now+1 && !c.job.insists() {

@@ -69,14 +69,6 @@ func (j *job) ownPriority() int {
 	return j.key.priority
 }
 
-// keyLine returns the line of the key of j, or nil.
-func (j *job) keyLine() *keyLine {
-	if j.key == nil {
-		return nil
-	}
-	return j.key.line
-}
-
 // forget undoes join. The job neither waits nor runs.
 func (g *lobby) forget(j *job) {
 	if t := j.ticket(); t != nil {

@@ -1,42 +1,10 @@
 package queue
 
 import (
-	"fmt"
+	"time"
 
 	"github.com/proffer-go/proffer/offer"
 )
-
-// Ask says how many more members an agent takes, with [Config.Pull]. Each start there uses one, and 0 withdraws the rest.
-//
-// Where the queue keeps room for a job, it keeps the workers, too. It expects an agent to have as many workers as have
-// ever asked or been busy there at one time. A gang that needs more workers keeps no room, and stops no job.
-//
-// After the last job on an agent has ended, the queue waits 5 minutes for its workers to ask. Then other jobs may use
-// the kept room. That time doubles with each miss, up to 80 minutes. If an agent has been silent for that long, no job
-// is stopped for one that needs its missing workers.
-//
-// An agent that does not ask still counts for shares and guarantees. So deactivate or remove an agent that has gone quiet.
-//
-// A gang starts only if there are open requests for all its members, so let a large agent ask for as many members as it can run.
-//
-// The next job of a key can start as soon as the previous one finishes. If its preferred agent is not asking at that moment, the job goes
-// elsewhere. So to keep a warm worker, call Ask before [Queue.Finish]. In a pool, FinishAndNext does both.
-func (q *Queue) Ask(now offer.Time, id offer.AgentID, members int) error {
-	g := q.agentOf[id]
-	switch {
-	case !q.cfg.Pull:
-		return fmt.Errorf("ask for agent %q: set Config.Pull first: %w", id, ErrConfig)
-	case g == nil:
-		return fmt.Errorf("ask for agent %q: %w", id, offer.ErrUnknownAgent)
-	case members < 0:
-		return fmt.Errorf("ask for agent %q: %d members; the number must not be negative: %w", id, members, offer.ErrSpec)
-	}
-	q.change(now)
-	g.heard = q.now
-	q.setAsks(g, members)
-	q.countWorkers(g)
-	return nil
-}
 
 func (q *Queue) setAsks(g *agent, members int) {
 	if members > g.asks {
@@ -57,26 +25,72 @@ func (q *Queue) useAsks(r *run, sign int) {
 	}
 }
 
-// startView returns the index of the agents that take members now.
-func (q *Queue) startView() view {
-	if q.cfg.Pull {
-		return askingAgents
+// countWorkers raises the estimate for g, after it has asked or got a running job.
+func (q *Queue) countWorkers(g *agent) {
+	n := g.present()
+	if q.now < g.doubtedUntil {
+		n -= g.busy
 	}
-	return freeAgents
+	if n > g.workers && q.cfg.Pull {
+		g.workers = n
+		q.kept.reconsider()
+	}
 }
 
-// asksOf returns how many members the asks of g allow the job. A job without a promise must leave the asks that
-// promises need.
-func (a *query) asksOf(g *agent) int {
-	switch {
-	case a.isEmpty():
-		return g.workers
-	case a.crews && a.q.stops.ahead:
-		return g.asksForStops(a.q.now)
-	case a.crews:
-		return g.spareAsks()
-	case a.most != nil:
-		return g.asks
+// crewDeadline returns when reviewCrews has something to do, or never.
+func (q *Queue) crewDeadline() offer.Time {
+	if q.kept.due.First == nil && len(q.stops.promises) == 0 {
+		return never
 	}
-	return g.asks - g.promised
+	return q.crewsAt
+}
+
+// reviewCrews lowers the estimates that are too high. So no job keeps room and asks for ever, while it waits for workers
+// that do not exist. news says that this Poll has another reason. Then jobs may begin to wait for workers, so a review follows.
+func (q *Queue) reviewCrews(news bool) {
+	if q.crewDeadline() <= q.now {
+		q.crewsAt = never
+		for n := q.kept.due.First; n != nil; n = n.Next() {
+			news = q.reviewCrewsFor(n.Item) || news
+		}
+		for _, p := range q.stops.promises {
+			q.release(p, 1)
+			q.book(p, -1)
+			news = q.reviewCrewsFor(p.job) || news
+			q.book(p, 1)
+			q.release(p, -1)
+		}
+	}
+	if q.cfg.Pull && q.crewsAt <= q.now {
+		q.crewsAt = never
+	}
+	if q.cfg.Pull && news {
+		q.crewsAt = min(q.crewsAt, q.now.Add(askPatience))
+	}
+}
+
+// reviewCrewsFor is reviewCrews for the agents that have room for j, if it lacks only asks. It reports whether it has
+// lowered an estimate.
+func (q *Queue) reviewCrewsFor(j *job) (lowered bool) {
+	if !q.fitsIn(freeAgents, j) || q.fitsNow(j, passesAll) {
+		return false
+	}
+	var late []*agent
+	a := q.queryIn(freeAgents, j, passesAll)
+	q.eachAgent(&a, false, func(g *agent) bool {
+		if g.present() < g.workers && g.couldHold(j) && g.unitsOf(&g.room, j, j.count()) > g.asks-g.promised {
+			late = append(late, g)
+		}
+		return true
+	})
+	for _, g := range late {
+		if due := g.lastUsed.Add(g.patience()); due > q.now {
+			q.crewsAt = min(q.crewsAt, max(due, q.now.Add(time.Minute)))
+		} else if g.present() < g.workers {
+			g.workers, g.doubtedUntil, g.misses = g.present(), q.now.Add(doubtFactor*g.patience()), min(g.misses+1, maxMisses)
+			q.kept.reconsider()
+			lowered = true
+		}
+	}
+	return lowered
 }

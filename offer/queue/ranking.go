@@ -1,6 +1,9 @@
 package queue
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // ranking is a list of teams, sorted by compareRanks. Most changes are near one of its ends, so it moves the shorter side.
 type ranking struct {
@@ -66,4 +69,14 @@ func (r *ranking) remove(t *team) {
 		copy(list[1:], list[:at])
 		list[0], r.unused = nil, r.unused+1
 	}
+}
+
+func compareRanks(t, u *team) int {
+	switch {
+	case t.share != u.share:
+		return cmp.Compare(t.share, u.share)
+	case t.turn != u.turn:
+		return cmp.Compare(t.turn, u.turn)
+	}
+	return compareNames(t, u)
 }

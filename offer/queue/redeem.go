@@ -4,19 +4,6 @@ import "slices"
 
 // This file starts the jobs that have promises.
 
-// release makes the room free that a promise has already if sign is 1, and takes it again if sign is -1.
-func (q *Queue) release(p *run, sign int64) {
-	for _, c := range p.links.credits {
-		g, parts := c.asPart()
-		g.room.give(parts, -sign)
-	}
-	for _, place := range p.places {
-		place.agent.room.give(place.parts, sign)
-		place.countMembers(-int(sign))
-		q.touch(place.agent)
-	}
-}
-
 // isReady reports whether all jobs that were stopped for p have ended, and its room is free.
 func (p *run) isReady() bool {
 	own := func(r *run) bool { return r.stopFor == p.job.id }
@@ -151,4 +138,68 @@ func (s *stopper) queryOf(p *run) query {
 		a.among, a.most[place.agent] = append(a.among, place.agent), int(place.count)
 	}
 	return a
+}
+
+// takeRoom stops or marks the jobs that a search has chosen, and keeps their room for j.
+func (s *stopper) takeRoom(j *job, h *stopSearch) {
+	q, state, leave := s.q, promised, stopping
+	if h.reach > ripeJobs {
+		state, leave = earmarked, marked
+	}
+	var waits []*run
+	for _, r := range h.chosen {
+		switch {
+		case r.isLeaving():
+			waits = append(waits, r)
+		case r.fresh && !s.hasJustArrived(r):
+			s.takeBack(r, j, state)
+		default:
+			s.stop(r, j, leave)
+			waits = append(waits, r)
+		}
+	}
+	if len(waits) == 0 { // all were taken back, so there is nobody to wait for
+		state = promised
+	}
+
+	p := s.promise(j, state, h.slots, waits)
+	for _, place := range p.places {
+		if state == promised {
+			q.kept.displace(place.agent, j)
+		}
+		q.kept.doubt(place.agent.claim)
+	}
+	if state == promised {
+		a := q.queryFor(j, passesAll)
+		q.kept.started(&a, p)
+		q.serve(j.leaf)
+	}
+	q.dequeue(j)
+	s.maySpare = s.maySpare || slices.ContainsFunc(waits, s.isEnoughForOthers)
+}
+
+// promise keeps the room of slots for j. What the jobs of waits have left is enough for that.
+func (s *stopper) promise(j *job, state runState, slots []slot, waits []*run) *run {
+	q, p := s.q, newRun(j)
+	p.state, p.links = state, &links{others: waits}
+	q.giveLeft(waits, 1)
+	for _, slot := range slots {
+		q.occupy(p, slot.agent, slot.count, nil, nil)
+	}
+	s.borrow(p)
+	q.giveLeft(waits, -1)
+	q.list(p)
+	j.takeSlot()
+	j.promise, s.promises, s.mayStart = p, append(s.promises, p), s.mayStart || p.isReady()
+	return p
+}
+
+// takeBack lets a job wait again whose start the program has not seen yet.
+func (s *stopper) takeBack(r *run, taker *job, state runState) {
+	j := r.job
+	s.q.unstart(r)
+	s.mayStart = s.mayStart || s.q.cfg.Pull // a promise may wait for its asks
+	if state == promised {
+		s.yields.add(j.id, taker.id)
+	}
 }

@@ -32,6 +32,30 @@ func (q *Queue) byEnds(t *trial, top *team) iter.Seq[*run] {
 	}
 }
 
+// expect puts r into Queue.ends.
+func (q *Queue) expect(r *run, end offer.Time) {
+	n := &r.job.node
+	n.Key = key{int64(end), r.seq}
+	q.ends.Insert(n)
+}
+
+// If most jobs of a large cluster are overdue, moving all of them in Queue.ends would cost more than all else. So each
+// start pays for a few moves. Until a job has moved, no timed plan counts on its end.
+const (
+	updatesPerStart = 4
+	maxUpdates      = 1000
+)
+
+// updateEnds moves the jobs in Queue.ends that should have ended, and returns the first one that is still to end.
+func (q *Queue) updateEnds() *node {
+	for ; isDue(&q.ends, q.now) && (q.updates > 0 || q.running <= maxUpdates); q.updates = max(q.updates-1, 0) {
+		n := q.ends.First
+		q.ends.Remove(n)
+		q.expect(n.Item.run, q.expectedEnd(n.Item.run))
+	}
+	return q.ends.After(int64(q.now))
+}
+
 // byAge yields the promises, and then the running jobs below top, the youngest first. None has a seq above last. A job
 // that waits for long asks for the same seq many times, so *mark remembers where the running jobs begin.
 func (q *Queue) byAge(t *trial, top *team, last int64, mark **run) iter.Seq[*run] {

@@ -31,49 +31,6 @@ const (
 	lastsUnderWait     = 24 * time.Hour
 )
 
-// run is an attempt of a job. A promise is a run that has not begun.
-type run struct {
-	job        *job
-	places     []place
-	seq        int64
-	since      offer.Time
-	prev, next *run
-	at         int      // index in line.runs
-	finished   *members // see FinishMember
-
-	grew    uint64 // of a fresh run: cluster.grew when its agents were last chosen
-	fresh   bool   // it began in this Poll, so the program does not know of it yet
-	before  waited
-	insists bool // its job was late, or has insisted on its room; see insist.go
-	lifted  bool // a trial has taken it off the books
-	runStop
-
-	onePlace [1]place // memory for the usual case
-	twoParts [2]part
-}
-
-// waited is what a job had earned by waiting, in case its start is taken back.
-type waited struct {
-	front, head, hadClaim bool
-	passed, displaced     uint8
-}
-
-// place has some members of a job on one agent.
-type place struct {
-	agent *agent
-	run   *run
-	count int32
-	at    int32 // index in agent.places
-	parts []part
-	left  []part // the parts that become free when the run ends; the others are promised to a job
-}
-
-func newRun(j *job) *run {
-	r := &run{job: j}
-	r.places = r.onePlace[:0]
-	return r
-}
-
 // occupy puts n members of a new run on g.
 func (q *Queue) occupy(r *run, g *agent, n int, devices [][]int, reserved *room) {
 	var parts []part
@@ -208,64 +165,6 @@ func (q *Queue) end(r *run) {
 		q.lasts *= 2
 		q.kept.reconsider()
 	}
-}
-
-// overdue is for jobs that run longer than estimated. Such a job is expected to end 1/overdue of its estimate late.
-// Each time that it does not, this delay doubles.
-const overdue = 10
-
-// expectedEnd returns when a job with an estimate is expected to end. This is after now.
-func (q *Queue) expectedEnd(r *run) offer.Time {
-	takes := r.job.demand().takes()
-	due := r.since.Add(takes)
-	end := due
-	for late := takes/overdue + 1; takes > 0 && end <= q.now; late *= 2 {
-		end = due.Add(late)
-		if late > math.MaxInt64/2 {
-			return never
-		}
-	}
-	return end
-}
-
-// expect puts r into Queue.ends.
-func (q *Queue) expect(r *run, end offer.Time) {
-	n := &r.job.node
-	n.Key = key{int64(end), r.seq}
-	q.ends.Insert(n)
-}
-
-// If most jobs of a large cluster are overdue, moving all of them in Queue.ends would cost more than all else. So each
-// start pays for a few moves. Until a job has moved, no timed plan counts on its end.
-const (
-	updatesPerStart = 4
-	maxUpdates      = 1000
-)
-
-// updateEnds moves the jobs in Queue.ends that should have ended, and returns the first one that is still to end.
-func (q *Queue) updateEnds() *node {
-	for ; isDue(&q.ends, q.now) && (q.updates > 0 || q.running <= maxUpdates); q.updates = max(q.updates-1, 0) {
-		n := q.ends.First
-		q.ends.Remove(n)
-		q.expect(n.Item.run, q.expectedEnd(n.Item.run))
-	}
-	return q.ends.After(int64(q.now))
-}
-
-// lastsFrom returns the time from which r is expected to run for ever.
-func (q *Queue) lastsFrom(r *run) offer.Time {
-	takes := r.job.demand().takes()
-	return max(r.since.Add(q.lasts), r.since.Add(takes).Add(takes))
-}
-
-// staysFrom returns the time from which targets count r as a lasting job. They guess that sooner than lastsFrom, because
-// a wrong guess only leaves a role to the ordinary claims.
-func (q *Queue) staysFrom(r *run) offer.Time {
-	if q.longest == 0 {
-		return q.lastsFrom(r)
-	}
-	twice := max(q.longest, r.job.demand().takes())
-	return min(q.lastsFrom(r), r.since.Add(twice).Add(twice))
 }
 
 // agents appends the agent of each member.

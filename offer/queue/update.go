@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/resource"
 )
 
 // Update replaces the job with the id of j. A waiting job keeps its place in the order of submission, and all its fields
@@ -69,6 +70,39 @@ func (q *Queue) difference(j *job, spec *Job, c compiled) string {
 		return "Semaphore"
 	}
 	return ""
+}
+
+// specOf returns the description of j.
+func (q *Queue) specOf(j *job) Job {
+	spec := Job{ID: j.id, Role: j.leaf.name, Count: j.count(), Takes: j.demand().takes(), Priority: j.ownPriority(), Protected: j.class.protected, Hold: j.hold}
+	spec.Apart, spec.Data = j.class.apart, j.programData()
+	var needs []resource.Resource
+	for i, amount := range j.needs() {
+		if i == gpus && j.class.gpus == sharedDevice {
+			spec.GPUShare = float64(amount) / whole
+			continue
+		}
+		for left := resource.Scalar(amount); left > 0; left -= resource.MaxScalar { // only a sum can be larger
+			needs = append(needs, resource.Resource{Name: q.names.List[i], Kind: resource.KindScalar, Scalar: min(left, resource.MaxScalar)})
+		}
+	}
+	spec.Needs, _ = resource.Build([]resource.Option{resource.ForeignNames(), resource.Stored()}, needs...) // they were valid before
+	if m := j.class.match; m != nil {
+		spec.Constraints, spec.Hosts = cloneGroups(m.groups), slices.Clone(m.hosts)
+	}
+	for _, m := range j.prefer {
+		spec.Prefer = append(spec.Prefer, cloneGroups(m.groups)...)
+	}
+	if j.key != nil {
+		spec.KeyLimit = j.key.limit
+	}
+	if l := j.keyLine(); l != nil {
+		spec.Key = l.name
+	}
+	if t := j.ticket(); t != nil {
+		spec.Semaphore, spec.SemaphoreLimit = t.Spec()
+	}
+	return spec
 }
 
 func (q *Queue) checkUnchanged(j *job, spec *Job, c compiled) error {

@@ -91,12 +91,6 @@ func (h *stopSearch) run(q *Queue, j *job) outcome {
 	return noNeed
 }
 
-// spares reports whether the search leaves the room of a job alone, and records that.
-func (h *stopSearch) spares(insists bool) bool {
-	h.spared = h.spared || insists
-	return insists && !h.lastResort
-}
-
 // search is run for the agents without a claim, and those whose claim passes.
 func (h *stopSearch) search(q *Queue, j *job, passes func(*claim) bool) outcome {
 	h.trial = q.newTrial(j, func(g *agent) bool {

@@ -1,14 +1,12 @@
 package batch
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/internal/agentid"
 	"github.com/proffer-go/proffer/offer/msg"
-	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -47,34 +45,6 @@ func (j *job) blame(id offer.AgentID, t msg.TaskStatus) {
 	if j.cornered = j.checkRoomToAvoid(len(j.avoids)+1) != nil; !j.cornered {
 		j.avoids, j.shuns = append(j.avoids, id), nil
 	}
-}
-
-// Avoid keeps a waiting job off these agents, in addition to those that could not start it. It replaces the list of an earlier call. The
-// list is dropped when one more agent cannot start the job. Each agent counts as one constraint in each group of the job.
-func (s *Scheduler) Avoid(id queue.JobID, agents []offer.AgentID) error {
-	s.lock()
-	defer s.mu.Unlock()
-	j := s.jobs[id]
-	switch {
-	case j == nil:
-		return fmt.Errorf("avoid agents for job %q: %w", id, queue.ErrUnknownJob)
-	case j.attempt != nil:
-		return fmt.Errorf("avoid agents for job %q: it runs already: %w", id, queue.ErrJob)
-	case slices.Equal(j.shuns, agents):
-		return nil
-	}
-	was := j.shuns
-	j.line.leave(j)
-	j.shuns = slices.Clone(agents)
-	j.line.constrain(j)
-	err := j.line.queue.Update(s.now, j.Job)
-	if err != nil {
-		err, j.shuns = fmt.Errorf("avoid %d agents: %w", len(agents), err), was
-		j.line.constrain(j)
-	}
-	j.line.enter(j)
-	s.soon()
-	return err
 }
 
 // checkRoomToAvoid returns an error if j would have too many constraints with so many agents to avoid.

@@ -2,6 +2,7 @@ package mesosv1
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"sync"
@@ -123,4 +124,16 @@ func (a *answerer) remove(u *unsentAnswer) {
 	if i := slices.Index(a.unsent, u); i >= 0 {
 		a.unsent, a.bytes = slices.Delete(a.unsent, i, i+1), a.bytes-u.size
 	}
+}
+
+// answerWith answers with a document, or with an error.
+func answerWith(w http.ResponseWriter, r *http.Request, content string, document []byte, err error) {
+	if err != nil {
+		if !errors.As(err, new(*refusal)) {
+			err = refuse(http.StatusInternalServerError, "%v", err)
+		}
+		answerError(w, err)
+		return
+	}
+	writeDocument(w, r, content, document)
 }

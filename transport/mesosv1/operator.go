@@ -75,18 +75,6 @@ func (s *Server) answerForm(r *http.Request) (how wire.Form, err error) {
 	return how, err
 }
 
-// answerWith answers with a document, or with an error.
-func answerWith(w http.ResponseWriter, r *http.Request, content string, document []byte, err error) {
-	if err != nil {
-		if !errors.As(err, new(*refusal)) {
-			err = refuse(http.StatusInternalServerError, "%v", err)
-		}
-		answerError(w, err)
-		return
-	}
-	writeDocument(w, r, content, document)
-}
-
 // unconfirmed returns the error of a call. If a master loses its lead during a change, the change may have taken effect. A redirect
 // would make the client repeat it, and only an idempotent call allows that.
 func (s *Server) unconfirmed(call msg.OperatorCall, err error) error {

@@ -2,7 +2,7 @@ package queue
 
 import "slices"
 
-// This file starts the jobs that have promises.
+// This file makes promises, and starts their jobs.
 
 // isReady reports whether all jobs that were stopped for p have ended, and its room is free.
 func (p *run) isReady() bool {

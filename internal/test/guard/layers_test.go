@@ -16,13 +16,15 @@ import (
 	"github.com/proffer-go/proffer/internal/test/long"
 )
 
-// This file holds package offer against the layers on its map, in offer/doc.go. Naming a function counts as a call. Calls through
-// interfaces are not followed.
+// This file holds packages against the layers on their maps, in doc.go. Naming a function counts as a call. Calls through interfaces are
+// not followed.
 
-const mostExceptions = 10
+var layeredPackages = []string{"offer", "offer/internal/keep", "offer/queue", "offer/queue/batch", "transport/host", "transport/mesosv1"}
+
+const mostExceptions = 10 // of one package
 
 var (
-	layerHeading = regexp.MustCompile(`^// Layer \d+, (\w+):`)
+	layerHeading = regexp.MustCompile(`^// Layer \d+, (\w+)`)
 	exceptionRow = regexp.MustCompile(`^//\t(\S+) +--> (\S+) +\S`) // the caller, the callee and a reason
 )
 
@@ -60,11 +62,17 @@ type callGraph struct {
 
 func loadCallGraph(t *testing.T, dir string) callGraph {
 	c := loadFuncs(t, dir)
-	nameOf := func(f *ast.FuncDecl) string { return strings.TrimPrefix(receiverOf(f)+"."+f.Name.Name, ".") }
+	fileOf := func(f *ast.FuncDecl) string { return filepath.Base(c.fset.Position(f.Pos()).Filename) }
+	nameOf := func(f *ast.FuncDecl) string {
+		if f.Recv == nil && f.Name.Name == "init" { // each file may have one
+			return fileOf(f) + ":init"
+		}
+		return strings.TrimPrefix(receiverOf(f)+"."+f.Name.Name, ".")
+	}
 
 	graph := callGraph{fileOf: map[string]string{}, calls: map[call]bool{}}
 	for _, caller := range c.funcs {
-		graph.fileOf[nameOf(caller)] = filepath.Base(c.fset.Position(caller.Pos()).Filename)
+		graph.fileOf[nameOf(caller)] = fileOf(caller)
 
 		for node := range ast.Preorder(caller) {
 			id, _ := node.(*ast.Ident)
@@ -103,20 +111,26 @@ func (m layerMap) violations(graph callGraph) (found []string) {
 	return found
 }
 
-func TestTheAllocatorCallsDownwards(t *testing.T) {
+func TestLayeredPackagesCallDownwards(t *testing.T) {
 	long.Only(t, "needs the types of the standard library")
 	t.Chdir(projectRoot)
 
-	doc, err := os.ReadFile("offer/doc.go")
+	for _, dir := range layeredPackages {
+		t.Run(dir, func(t *testing.T) { requireLayers(t, dir) })
+	}
+}
+
+func requireLayers(t *testing.T, dir string) {
+	doc, err := os.ReadFile(dir + "/doc.go")
 	require.NoError(t, err)
 
 	layers := parseLayerMap(string(doc))
-	require.Len(t, layers.names, 7)
+	require.Greater(t, len(layers.names), 1, "doc.go has no layers")
 	require.LessOrEqual(t, len(layers.exceptions), mostExceptions)
 
-	graph := loadCallGraph(t, "offer")
+	graph := loadCallGraph(t, dir)
 	for _, file := range graph.fileOf {
-		require.Contains(t, layers.ofFile, file, "add this file to a layer in offer/doc.go")
+		require.Contains(t, layers.ofFile, file, "add this file to a layer in %s/doc.go", dir)
 	}
 	for _, violation := range layers.violations(graph) {
 		t.Error(violation)

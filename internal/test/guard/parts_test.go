@@ -72,7 +72,7 @@ func loadFuncs(t *testing.T, dir string) *cut {
 	for _, file := range files {
 		c.files[filepath.Base(c.fset.Position(file.Pos()).Filename)] = file
 		for _, decl := range file.Decls {
-			if f, ok := decl.(*ast.FuncDecl); ok {
+			if f, ok := decl.(*ast.FuncDecl); ok && c.info.Defs[f.Name] != nil { // nil: a file for another system has declared it
 				c.funcs[c.info.Defs[f.Name].(*types.Func)] = f
 			}
 		}

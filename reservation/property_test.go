@@ -370,7 +370,7 @@ type sharedAgent struct {
 }
 
 func newSharedAgent() *sharedAgent {
-	return &sharedAgent{total: parse("cpus:100;disk(a):10;disk(e):4"), tasks: map[int]resource.Resources{}}
+	return &sharedAgent{total: parse("cpus:1000000;disk(a):10;disk(e):4"), tasks: map[int]resource.Resources{}}
 }
 
 func (a *sharedAgent) volume(t *rapid.T) resource.Resources {

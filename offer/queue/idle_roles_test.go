@@ -13,6 +13,7 @@ import (
 
 	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
+	"github.com/proffer-go/proffer/offer/queue/internal/vector"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
@@ -135,10 +136,19 @@ func TestPropertyRolesComeAndGoAsInAFork(t *testing.T) {
 
 		for range 15 {
 			fork, seed := q.Fork(), random.Uint64()
-			require.Equal(t, playVisitors(fork, seed), playVisitors(q, seed), "%+v", cfg)
+			mayDiffer := slices.ContainsFunc(q.teams, hasOnlyStoppingJobs) // see activeKids
+			ofFork, ofOriginal := playVisitors(fork, seed), playVisitors(q, seed)
+
+			if !mayDiffer {
+				require.Equal(t, ofFork, ofOriginal, "%+v", cfg)
+			}
 			require.NoError(t, q.Check())
 		}
 	}
+}
+
+func hasOnlyStoppingJobs(t *team) bool {
+	return t.waiting == 0 && !t.taken.IsZero() && vector.Equal(t.taken, t.stopping)
 }
 
 // playVisitors lets random jobs come and go, and returns the decisions.

@@ -154,3 +154,20 @@ func TestNoStopsForRoomThatIsFree(t *testing.T) {
 	c.Advance(5 * time.Minute)
 	require.Zero(t, c.endedOf(running))
 }
+
+// The later job would save its executor on this worker. With that much more room, the urgent job would seem to fit without a stop.
+func TestUrgentJobPreemptsBesideAJobWhoseExecutorRuns(t *testing.T) {
+	const executor = "cpus:0.25;mem:32"
+
+	c := newGangSite(t, 1)
+	lab := c.preemptingTeam("lab")
+	lab.submitGang(gangSpec{id: "low", needs: one, executor: executor})
+	c.Advance(time.Second)
+
+	lab.submitGang(gangSpec{id: "urgent", priority: 1, needs: "cpus:3;mem:128", hasFixedPort: true})
+	lab.submitGang(gangSpec{id: "later", needs: two, executor: executor})
+	c.Advance(3 * time.Minute)
+
+	require.Less(t, lab.steps, mostSteps, "the scheduler spins")
+	require.Len(t, c.starts["urgent"], 1)
+}

@@ -30,9 +30,16 @@ func (c *cluster) addRunning(links transport.Transport) *plainScheduler {
 	return s
 }
 
-// stall keeps the master from handling inputs.
+// stall keeps the master from handling inputs. It returns when that has begun.
 func (c *cluster) stall(m *runningMaster, d time.Duration) {
-	c.running.Go(func() { _ = m.node.Do(c.ctx, func(*master.Machine) { sleep(c.ctx, d) }) })
+	began := make(chan struct{})
+	c.running.Go(func() {
+		_ = m.node.Do(c.ctx, func(*master.Machine) {
+			close(began)
+			sleep(c.ctx, d)
+		})
+	})
+	<-began
 }
 
 // docs/frameworks.md §1: a scheduler without an id becomes one framework, also at a master that answers each repetition.

@@ -391,6 +391,15 @@ func newPoolStory(seed uint64) (s poolStory) {
 // beyondGuarantee returns the cpus of the main partition that are not guaranteed.
 func (s poolStory) beyondGuarantee() int { return len(s.main)*s.main[0] - s.guarantee }
 
+// leastOfSmall returns the cpus that the team of small jobs must exceed beside a large job that fits. Ranking.Allow states the exception.
+func (s poolStory) leastOfSmall() float64 {
+	least := float64(s.beyondGuarantee()) / 16
+	if rest := s.beyondGuarantee() - s.members*s.cpus; s.cpusOfML == 1 && rest > 0 {
+		return min(least, .9*float64(rest))
+	}
+	return least
+}
+
 // A poolOutcome has the mean cpus of each team.
 type poolOutcome struct {
 	small, large, ml float64
@@ -437,7 +446,7 @@ func TestNoTeamStarvesBesidePoolsAndAGuarantee(t *testing.T) {
 			room, job := float64(s.beyondGuarantee()), float64(s.members*s.cpus)
 			if got.jobFits {
 				require.Greater(t, got.large, min(job, room/2)/4, story)
-				require.Greater(t, got.small, room/16, story)
+				require.Greater(t, got.small, s.leastOfSmall(), story)
 			} else {
 				require.InDelta(t, room, got.small, .3, story)
 			}

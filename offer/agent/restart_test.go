@@ -183,7 +183,8 @@ func (c *mortal) sent(t require.TestingT, e msg.Envelope, acked map[string]bool)
 		c.uuids = append(c.uuids, b.Status.UUID)
 		c.queue = append(c.queue, msg.StatusAck{Framework: b.Framework, Task: b.Status.Task, UUID: b.Status.UUID})
 		u := name(b.Framework, b.Status.Task, b.Status.UUID)
-		if c.recorded(b.Framework, b.Status.Task) {
+		isDisowned := c.ending[b.Framework] && b.Status.Reason == msg.ReasonReconciliation // the master has removed its framework
+		if c.recorded(b.Framework, b.Status.Task) && !isDisowned {
 			require.True(t, c.saved[u], "%s is sent and not on disk", u)
 			require.False(t, acked[u], "%s was acknowledged, and is sent again", u)
 		}

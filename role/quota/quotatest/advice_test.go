@@ -45,7 +45,8 @@ func TestRareFailuresAreShrunkFully(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for seed := range long.Seeds(t, long.Or(t, 40, 4)) {
 				random := rand.New(rand.NewPCG(seed, 0))
-				reports := reportsOf(100, func(total amounts, claims []claim) result {
+				const enough = 1000 // clusters; a hundred can miss the bug by luck
+				reports := reportsOf(enough, func(total amounts, claims []claim) result {
 					if len(claims) > 1 && random.IntN(24) == 0 {
 						bug(claims)
 					}

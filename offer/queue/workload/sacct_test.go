@@ -274,6 +274,14 @@ func TestUnclearSacctIsRefused(t *testing.T) {
 	}
 }
 
+// hasFalseRow reports whether a job has several lines, of which one has as many cells as the header. Until the reader has seen a whole
+// job, it cannot tell that line from a job with bad values.
+func hasFalseRow(job, header string) bool {
+	lines := slices.Collect(strings.Lines(job))
+	isLikeRow := func(line string) bool { return strings.Count(line, "|") == strings.Count(header, "|") }
+	return len(lines) > 1 && slices.ContainsFunc(lines, isLikeRow)
+}
+
 // Free text can have | and line breaks anywhere. Each job is read all the same.
 func TestPropertyFreeTextLosesNoJob(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -282,6 +290,7 @@ func TestPropertyFreeTextLosesNoJob(t *testing.T) {
 		columns = slices.Insert(columns, slices.Index(columns, "JobID"), "AllocTRES") // it can be empty, so it is ambiguous between free texts
 		end := rapid.SampledFrom([]string{"\n", "|\n"}).Draw(t, "end")
 		text, want := strings.Join(columns, "|")+end, []string{}
+		header, isAmbiguous := text, false
 		for i := range rapid.IntRange(1, 4).Draw(t, "jobs") {
 			cells := map[string]string{"JobID": fmt.Sprint(100 + i), "Submit": fmt.Sprintf("2026-03-01T10:00:0%d", i), "Elapsed": fmt.Sprintf("00:0%d:00", i+1),
 				"AllocTRES": fmt.Sprintf("cpu=%d,node=1", i+1), "State": "COMPLETED"}
@@ -293,10 +302,18 @@ func TestPropertyFreeTextLosesNoJob(t *testing.T) {
 			for _, column := range columns {
 				row = append(row, cells[column])
 			}
-			text, want = text+strings.Join(row, "|")+end, append(want, fmt.Sprintf("cpus:%d at %ds for %dm0s", i+1, i, i+1))
+			job := strings.Join(row, "|") + end
+			isAmbiguous = isAmbiguous || i == 0 && hasFalseRow(job, header)
+			text, want = text+job, append(want, fmt.Sprintf("cpus:%d at %ds for %dm0s", i+1, i, i+1))
 		}
+
 		trace, err := workload.Read(strings.NewReader(text))
+		if isAmbiguous && err != nil {
+			require.ErrorIs(t, err, workload.ErrTrace, text)
+			return
+		}
 		require.NoError(t, err, text)
+
 		var got []string
 		for _, j := range trace.Jobs {
 			got = append(got, fmt.Sprint(j.Details.Needs, " at ", j.Submitted, " for ", j.Ran))

@@ -81,7 +81,12 @@ func (s *lendingSite) addScheduler(r role.Name, borrows bool, changes ...func(*b
 		Returned:  func(queue.JobID, msg.TaskStatus, []offer.AgentID) {},
 		Preempted: func(id queue.JobID, _ msg.TaskStatus) { s.jobs[id].preempted++ },
 		Ended: func(id queue.JobID, last msg.TaskStatus) {
-			if s.jobs[id].ended = true; last.State != msg.TaskFinished {
+			j := s.jobs[id]
+			j.ended = true
+
+			// hasPartlyStartedGang cannot see launches that are on their way.
+			restartSplitGang := last.State == msg.TaskDropped && last.Reason == msg.ReasonAgentRestarted && len(j.starts)%j.Count != 0
+			if last.State != msg.TaskFinished && !restartSplitGang {
 				s.Fail(fmt.Errorf("job %s is lost: %v, %s, %s", id, last.State, last.Reason, last.Message))
 			}
 		}}

@@ -39,6 +39,7 @@ type route struct {
 	// The proxy admits one request in this interval. 0: all.
 	interval  time.Duration
 	perClient bool // each client has a limit of its own
+	hangsUp   bool // it closes the connection of any other request, instead of answering 429
 }
 
 // fakeMaster names the leader, in virtual time. It is its own listener.
@@ -101,8 +102,10 @@ func (m *fakeMaster) serve(w http.ResponseWriter, r *http.Request) {
 	m.requests.Add(1)
 	time.Sleep(time.Millisecond)
 
-	switch {
-	case !m.admit(r):
+	switch isAdmitted := m.admit(r); {
+	case !isAdmitted && m.route.hangsUp:
+		panic(http.ErrAbortHandler)
+	case !isAdmitted:
 		w.WriteHeader(http.StatusTooManyRequests)
 	case m.fault.Load() == dead:
 		w.WriteHeader(http.StatusBadGateway)
@@ -285,15 +288,17 @@ func TestMastersPassAFrozenLeaderAfterADeadStandby(t *testing.T) {
 
 // Probes must not use up a rate limit.
 func TestMastersBehindARateLimit(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		masters := startFakeMasters(t, route{proxy: true, interval: 200 * time.Millisecond}, "a:1")
-		clients := masters.follow(t, 20)
-		time.Sleep(time.Minute)
+	for _, hangsUp := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			masters := startFakeMasters(t, route{proxy: true, interval: 200 * time.Millisecond, hangsUp: hangsUp}, "a:1")
+			clients := masters.follow(t, 20)
+			time.Sleep(time.Minute)
 
-		masters.failOver(dead)
-		time.Sleep(30 * time.Second)
-		require.Equal(t, len(clients), clients.count("b:1"))
-	})
+			masters.failOver(dead)
+			time.Sleep(30 * time.Second)
+			require.Equal(t, len(clients), clients.count("b:1"), "the proxy hangs up: %v", hangsUp)
+		})
+	}
 }
 
 // A client sends one request for each long poll, also if it must ask the leader itself.

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -22,12 +23,17 @@ import (
 func (c *lastingCluster) killWithCommands(t *testing.T, commands []int) {
 	var parents []int
 	for _, pid := range commands {
-		parents = append(parents, parentOf(t, pid))
+		for pid = parentOf(t, pid); pid != c.agent.Process.Pid; pid = parentOf(t, pid) { // a separate executor is among them
+			require.Greater(t, pid, 1)
+			require.NotEqual(t, os.Getpid(), pid)
+			parents = append(parents, pid)
+		}
 	}
 
 	require.NoError(t, c.agent.Process.Kill())
 	_ = c.agent.Wait()
 
+	slices.Reverse(parents) // each before its children
 	for _, pid := range append(parents, commands...) {
 		_ = syscall.Kill(pid, syscall.SIGKILL) // a command may have died with its parent
 		awaitEnd(t, pid)
@@ -66,6 +72,7 @@ func TestTasksThatDieWithTheirAgent(t *testing.T) {
 			{ID: "running"},
 			{ID: "killed", Kill: grace},
 			{ID: "limited", Kill: grace, MaxCompletion: 3 * time.Second, Labels: []resource.Label{taskmeta.Mark(taskmeta.GraceLabel)}},
+			{ID: "checked", Kill: grace, Check: &msg.CheckInfo{Command: &msg.CommandInfo{Shell: true, Value: "true"}, Delay: time.Hour}},
 		}
 		o := c.offer(t)
 		for i := range tasks {
@@ -79,9 +86,12 @@ func TestTasksThatDieWithTheirAgent(t *testing.T) {
 			c.until(t, func() bool { return c.states[k.ID].State == msg.TaskRunning })
 		}
 
-		pidIn(t, file("killed"))
-		require.NoError(t, c.stream.Call(t.Context(), msg.Kill{Task: "killed"}))
-		commands := []int{pidIn(t, file("running")), pidIn(t, file("killed.asked")), pidIn(t, file("limited.asked"))}
+		commands := []int{pidIn(t, file("running")), pidIn(t, file("limited.asked"))}
+		for _, id := range []msg.TaskID{"killed", "checked"} {
+			pidIn(t, file(id))
+			require.NoError(t, c.stream.Call(t.Context(), msg.Kill{Task: id}))
+			commands = append(commands, pidIn(t, file(id+".asked")))
+		}
 		c.awaitRecordedKills(t, 2)
 
 		c.killWithCommands(t, commands)

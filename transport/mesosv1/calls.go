@@ -11,6 +11,7 @@ import (
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/transport"
+	"github.com/proffer-go/proffer/transport/internal/links"
 	"github.com/proffer-go/proffer/transport/mesosv1/internal/wire"
 )
 
@@ -99,7 +100,7 @@ func (s *Server) subscribe(p *port, w http.ResponseWriter, r *http.Request, c wi
 	if err := begin(); err != nil {
 		return nil // the client has left
 	}
-	if !p.up(stream, msg.Node("http:"+r.RemoteAddr), first) {
+	if !p.up(stream, msg.Node(links.HTTPPeer+r.RemoteAddr), first) {
 		return nil
 	}
 	if batches {

@@ -104,6 +104,7 @@ type masterSetup struct {
 
 	answersRepetitions bool // as earlier releases do
 	hidesLead          bool // its HTTP server lacks Options.Leading
+	wrapsPort          bool // as a program does that counts or logs messages
 }
 
 // runningMaster has the settings of proffer.Start, and serves HTTP too.
@@ -136,6 +137,9 @@ func (c *cluster) startMaster(setup masterSetup) *runningMaster {
 	var links transport.Transport = m.api
 	if setup.answersRepetitions {
 		links = withoutAttempts{links}
+	}
+	if setup.wrapsPort {
+		links = portWrapper{links}
 	}
 
 	cfg := production.EmbeddedMaster(offer.Config{Rules: offer.DefaultRules(offer.V2)})
@@ -203,6 +207,14 @@ func (s *slowStore) Commit(ctx context.Context, at registry.Revision, ops []regi
 	sleep(ctx, s.next)
 	s.next = 0
 	return s.Store.Commit(ctx, at, ops)
+}
+
+// portWrapper hides all methods of its port that transport.Port lacks.
+type portWrapper struct{ transport.Transport }
+
+func (t portWrapper) Open(ctx context.Context, self msg.Node, in transport.Inbox) (transport.Port, error) {
+	port, err := t.Transport.Open(ctx, self, in)
+	return struct{ transport.Port }{port}, err
 }
 
 // withoutAttempts removes from each subscription the fields by which a master knows a repetition.

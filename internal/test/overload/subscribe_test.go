@@ -122,9 +122,10 @@ func TestASchedulerReturnsAsSoonAsItsMasterLeads(t *testing.T) {
 		for _, setup := range []masterSetup{
 			{firstWrite: 3 * time.Second, hidesLead: true},
 			{firstWrite: 10 * time.Second, hidesLead: true},
+			{firstWrite: 10 * time.Second, hidesLead: true, wrapsPort: true},
 			{firstWrite: 10 * time.Second},
 		} {
-			t.Run(fmt.Sprint(name, ", leads after ", setup.firstWrite, ", hidden ", setup.hidesLead), func(t *testing.T) {
+			t.Run(fmt.Sprint(name, ", leads after ", setup.firstWrite, ", hidden ", setup.hidesLead, ", wrapped ", setup.wrapsPort), func(t *testing.T) {
 				inCluster(t, func(t *testing.T, c *cluster) {
 					s := c.addRunning(links(c))
 

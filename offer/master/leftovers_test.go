@@ -69,6 +69,22 @@ func TestLeftoversAreFreedOneByOne(t *testing.T) {
 	require.ErrorIs(t, r.operate(msg.TeardownFramework{Framework: f, Now: true}), master.ErrNoFramework)
 }
 
+// A joined caller runs its jobs again, unless the error names an operator.
+//
+// docs/failures.md §8
+func TestATeardownOfLeftoversIsToldToTheScheduler(t *testing.T) {
+	r, _, f := withTasks(t, true, awaiting)
+	call := msg.Subscribe{Framework: r.m.Frameworks()[0].Info}
+	r.down("s")
+	r.advance(call.Framework.FailoverTimeout)
+	require.Empty(t, r.m.Frameworks())
+
+	require.NoError(t, r.operate(msg.TeardownFramework{Framework: f, Now: true}))
+	r.up("s")
+	require.ErrorIs(t, r.try("s", call), master.ErrInvalid)
+	require.Contains(t, last[msg.Error](r, "s").Message, `Framework has been removed by operator "op"`)
+}
+
 // An older agent never releases a leftover, and Mesos has none. Kills without a grace period work there, too.
 //
 // docs/failures.md §8

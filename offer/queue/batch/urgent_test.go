@@ -155,19 +155,40 @@ func TestNoStopsForRoomThatIsFree(t *testing.T) {
 	require.Zero(t, c.endedOf(running))
 }
 
-// The later job would save its executor on this worker. With that much more room, the urgent job would seem to fit without a stop.
-func TestUrgentJobPreemptsBesideAJobWhoseExecutorRuns(t *testing.T) {
-	const executor = "cpus:0.25;mem:32"
+// Each worker has just enough room for the job whose executor it runs. The queue knows no executors, so it may choose the other worker.
+func TestNoStopsForAnUrgentJobThatFitsBesideItsExecutor(t *testing.T) {
+	for warm := range 2 {
+		c := newGangSite(t, 2)
+		lab := c.preemptingTeam("lab")
+		lab.submitGang(gangSpec{id: "low a", needs: two, executor: "cpus:1", executorID: "a", constraints: onWorker(warm)})
+		lab.submitGang(gangSpec{id: "low b", needs: two, executor: "cpus:1", executorID: "b", constraints: onWorker(1 - warm)})
+		c.Advance(time.Second)
+
+		lab.submitGang(gangSpec{id: "urgent", priority: 1, needs: one, executor: "cpus:1", executorID: "a"})
+		lab.submitGang(gangSpec{id: "later", needs: one, executor: "cpus:1", executorID: "b"})
+		c.Advance(time.Minute)
+
+		for _, id := range []string{"low a", "low b", "urgent", "later"} {
+			require.Len(t, c.starts[id], 1, id)
+		}
+	}
+}
+
+// The worker has memory for one executor. The first urgent job keeps that running, so no stop can help the second.
+func TestNoStopsForAnUrgentJobWhoseExecutorCannotFit(t *testing.T) {
+	const large = "mem:2500"
 
 	c := newGangSite(t, 1)
 	lab := c.preemptingTeam("lab")
-	lab.submitGang(gangSpec{id: "low", needs: one, executor: executor})
+	lab.submitGang(gangSpec{id: "low", needs: two, executor: large, executorID: "b"})
+	c.Advance(time.Second)
+	lab.submitGang(gangSpec{id: "wide", needs: threeCPUs, executor: large, executorID: "a"})
 	c.Advance(time.Second)
 
-	lab.submitGang(gangSpec{id: "urgent", priority: 1, needs: "cpus:3;mem:128", hasFixedPort: true})
-	lab.submitGang(gangSpec{id: "later", needs: two, executor: executor})
-	c.Advance(3 * time.Minute)
+	lab.submitGang(gangSpec{id: "first", priority: 1, needs: one, executor: large, executorID: "a"})
+	lab.submitGang(gangSpec{id: "second", priority: 1, needs: two, executor: large, executorID: "b"})
+	lab.submitGang(gangSpec{id: "later", needs: one, executor: large, executorID: "a"})
+	c.Advance(time.Minute)
 
-	require.Less(t, lab.steps, mostSteps, "the scheduler spins")
-	require.Len(t, c.starts["urgent"], 1)
+	require.ElementsMatch(t, []string{"first", "later"}, c.running())
 }

@@ -30,23 +30,23 @@ type formerServices struct {
 	until time.Duration
 }
 
-// noteWithdrawn records where the next list of c declares less than its present one.
+// noteWithdrawn records where the next list of c declares less than its present one. Each start and end of a service changes that list, so
+// this reads only the agents that have lost a service.
 func (k *Keeper) noteWithdrawn(c *client, next []Service) {
-	if len(c.services) == 0 {
-		return
-	}
-
-	for g := range all(k.agents) {
-		u := g.useOf(c.index)
-		if u == nil {
+	for _, was := range c.services {
+		for len(next) > 0 && next[0].Agent < was.Agent {
+			next = next[1:]
+		}
+		if len(next) > 0 && next[0].Agent == was.Agent && next[0].Holds.Contains(was.Holds) {
 			continue
 		}
 
-		was := servicesOn(c.services, g)
-		is := servicesOn(next, g)
-		hasShrunk := was != nil && (is == nil || !is.Holds.Contains(was.Holds))
-		if hasShrunk {
-			u.former = formerServices{new(*was), k.now()} // a copy, or each use could hold on to a whole list
+		agent, exists := k.books.AgentIndex(was.Agent)
+		if !exists {
+			continue
+		}
+		if u := k.agents[agent].useOf(c.index); u != nil {
+			u.former = formerServices{new(was), k.now()} // a copy, or each use could hold on to a whole list
 		}
 	}
 }

@@ -52,6 +52,30 @@ func crashAndMove(b *testing.B, a *offer.Allocator, services []offer.Service) {
 	}
 }
 
+// Each start and end of a service changes its framework's list, so that must not cost a pass over the cluster.
+func TestAWithdrawnServiceCostsOnlyItsOwnAgent(t *testing.T) {
+	s := newSite(t, v2())
+	s.addUser("web", changingTask, nil)
+
+	used := []offer.Use{{Framework: "web", Role: "web", Resources: changingTask}}
+	for i := range 9 {
+		s.ok(s.AddAgent(0, offer.AgentSpec{ID: agentID(i), Total: changingTask, Used: used}))
+	}
+
+	unit := changingTask.Quantities()
+	declare := func(agents ...offer.AgentID) {
+		hint := offer.Hint{Unit: unit}
+		for _, id := range agents {
+			hint.Services = append(hint.Services, offer.Service{Agent: id, Holds: unit})
+		}
+		s.ok(s.SetHint(0, "web", "web", &hint))
+	}
+
+	declare(agentID(1), agentID(3), agentID(5), "unknown")
+	withdraw := func() { declare(agentID(0), agentID(1), agentID(4), agentID(5)) }
+	require.Equal(t, 1, s.keeper.AgentsReadForWithdrawal(string(agentID(3)), withdraw))
+}
+
 // Otherwise the rests of short services of different sizes would pile up, and idle many times what these hold.
 func TestSmallLaunchesAddUpToEndARest(t *testing.T) {
 	small, large := parse("cpus:1;mem:128"), parse("cpus:2;mem:256")

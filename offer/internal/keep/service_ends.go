@@ -11,8 +11,8 @@ import (
 //
 // Rollouts and crashes end true services too. If their uptime counted as a run time, large jobs would wait for hours beside tasks of
 // minutes. But if it never counted, a user could declare ordinary tasks as services, and no job would ever get their room.
-// So an end after twelve hours counts for nothing. Earlier ends count only once their successors end too, and only until enough ordinary
-// tasks have ended.
+// So an end after twelve hours counts for nothing. Earlier ends count only once their successors end too. They then count like those of
+// ordinary tasks: if short tasks made the keeper forget them, a large job would lose its kept room before the next end.
 
 // trueService is the uptime that proves a declaration right. It is below a day, for daily rollouts.
 const trueService = 12 * time.Hour
@@ -80,7 +80,7 @@ func (k *Keeper) noteServiceEnd(c *client, started time.Duration) {
 		ends.first = now
 	} else if started >= ends.first {
 		ends.distrustedUntil = max(ends.distrustedUntil, plus(now, k.runTimes.lifetimeOf(uptime)))
-		k.runTimes.noteStandIn(uptime)
+		k.runTimes.noteEnd(now, uptime)
 	}
 
 	ends.longest = k.runTimes.raised(now, ends.longest, uptime)

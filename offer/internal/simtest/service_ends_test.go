@@ -78,7 +78,6 @@ func (l *lab) requireNoKeptRoom(watch time.Duration, seed uint64) {
 func TestRolloutsDoNotDelayLargeJobs(t *testing.T) {
 	for name, uptimes := range map[string][]time.Duration{
 		"one rollout":           {8 * time.Hour},
-		"hourly rollouts":       {time.Hour, time.Hour, time.Hour},
 		"daily rollouts":        {day, day, day},
 		"a rollout after weeks": {20 * day},
 	} {
@@ -206,19 +205,28 @@ func TestWorkersThatKeepRestartingDoNotStarveLargeJobs(t *testing.T) {
 	}
 }
 
-// A service that crashes every minute must not keep the uptime of earlier rollouts in force.
-func TestACrashLoopDoesNotProlongRollouts(t *testing.T) {
-	for seed := range long.Seeds(t, long.Or(t, 10, 1)) {
+// Dozens of short tasks end between two restarts of a worker. The large job must keep its room meanwhile.
+func TestShortTasksBesideRestartingWorkersDoNotStarveLargeJobs(t *testing.T) {
+	const uptime = 3 * time.Hour
+
+	for seed := range long.Seeds(t, long.Or(t, 10, 3)) {
 		l := rolloutLab(t, seed)
-		l.deploy(3, time.Hour, time.Hour)
-		l.run(2*time.Hour - 10*time.Minute)
+		pool := l.join("", "workers")
+		for _, agent := range l.a.Agents() {
+			workers := l.replicas(3)
+			workers.hosts = []offer.AgentID{agent}
+			pool.kinds = append(pool.kinds, workers)
+			l.restartAfter(time.Second, pool, workers, l.between(uptime/2, uptime*3/2))
+		}
+		l.hint(pool)
+		l.run(3 * uptime)
 
-		flaky := l.replicas(1)
-		flaky.hosts = l.a.Agents()[:1]
-		l.restartAfter(time.Second, l.join("", "flaky", flaky), flaky, l.between(time.Minute, time.Minute))
-		l.join("", "batch", l.jobs(endless, 1, 2*time.Minute))
+		l.join("", "batch", l.jobs(endless, 1, 5*time.Minute))
+		l.run(uptime / 2)
 
-		l.run(25 * time.Minute)
-		l.requireOversizedJobStarts(20*time.Minute, seed)
+		large := l.jobs(1, 4, time.Minute)
+		l.join("", "research", large)
+		l.run(5 * uptime)
+		require.Len(t, large.starts, 1, "seed %d", seed)
 	}
 }

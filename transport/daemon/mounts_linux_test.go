@@ -37,3 +37,24 @@ func TestTemporaryClusterDeletesNoMountedFiles(t *testing.T) {
 	require.ErrorContains(t, d.Stop(t.Context()), points[0]+`" is a mount point`)
 	require.FileExists(t, rows)
 }
+
+func TestMountDiskWithTheWorkDirectoryIsRefused(t *testing.T) {
+	if !isolate.WithOwnMounts(t) {
+		return
+	}
+
+	root := t.TempDir()
+	isolate.BindMount(t, root, root)
+	t.Setenv("TMPDIR", root)
+
+	disk := `[{"name":"disk","type":"SCALAR","scalar":{"value":10},"disk":{"source":{"type":"MOUNT","mount":{"root":"` + root + `"}}}}]`
+	stored := daemon.Worker{Resources: disk, WorkDir: filepath.Join(root, "proffer")}
+
+	_, err := daemon.StartAgent(t.Context(), daemon.AgentConfig{Masters: []string{"127.0.0.1:1"}, NoLimits: true, Worker: stored})
+	require.ErrorContains(t, err, "Resources: the MOUNT disk")
+
+	for _, w := range []daemon.Worker{stored, {Resources: disk}} {
+		_, err = daemon.StartLocal(t.Context(), daemon.LocalConfig{Worker: w})
+		require.ErrorContains(t, err, "Resources: the MOUNT disk")
+	}
+}

@@ -104,7 +104,7 @@ func (d *Daemon) Wait() error {
 // agent keeps its id, reservations and volumes. The end of a master ends no task of other daemons.
 func (d *Daemon) Stop(ctx context.Context) error { return d.end(ctx, errStop) }
 
-// Leave is Stop for an upgrade: tasks go on if they can (see AgentConfig.ExecutorArguments). Start the agent again within 15 minutes.
+// Leave is Stop for an upgrade: on an agent of [StartAgent], tasks of frameworks that checkpoint go on. Start it again within 15 minutes.
 func (d *Daemon) Leave(ctx context.Context) error { return d.end(ctx, errors.New("the daemon left")) }
 
 func (d *Daemon) end(ctx context.Context, cause error) error {

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"cmp"
-	"context"
 	"crypto/sha256"
 	"fmt"
 	"math"
@@ -117,15 +116,3 @@ func (c *nodes) openLimits(a *agentNode) *process.Limits {
 }
 
 const noScopeWarning = "tasks have no scope of their own, so systemd neither limits nor stops them while the agent is down"
-
-// RunExecutor runs the tasks that an agent has started this process for: see [AgentConfig.ExecutorArguments]. It returns when they have
-// ended. If ctx ends, it asks them to end; the program should end ctx at SIGTERM.
-func RunExecutor(ctx context.Context) error {
-	e, err := process.NewExecutor()
-	if err != nil {
-		return &ConfigError{"ExecutorArguments", err}
-	}
-	defer e.Close()
-	defer context.AfterFunc(ctx, e.End)()
-	return mesosv1.RunExecutor(context.WithoutCancel(ctx), e)
-}

@@ -252,8 +252,8 @@ func TestClampedConstants(t *testing.T) {
 	p := Fixed{Limits: CgroupLimits{CPUs: 250, MemoryBytes: gib / 4}, Broken: map[string]error{ProbeCPUs: errMalformed, ProbeMem: errMalformed}}
 	res, err := Host(t.Context(), Options{Resources: "disk:0;ports:[]", ClampToCgroup: true, Prober: p})
 	require.NoError(t, err)
-	requireText(t, "cpus:0.25;mem:256", res.Resources)
-	require.Equal(t, resource.Scalar(250), res.Failed[0].Used)
+	requireText(t, "cpus:1;mem:256", res.Resources)
+	require.Equal(t, resource.Whole(1), res.Failed[0].Used)
 	require.Equal(t, resource.Whole(256), res.Failed[1].Used)
 }
 
@@ -365,6 +365,7 @@ func expected(p Fixed, opts Options, name string) resource.Scalar {
 	if limits.CPUs == 0 {
 		limits.CPUs = resource.MaxScalar
 	}
+	limits.CPUs = max(limits.CPUs, resource.Whole(1))
 	if limits.MemoryBytes == 0 {
 		limits.MemoryBytes = 1<<64 - 1
 	}

@@ -63,12 +63,12 @@ func wholeUpToMax(n uint64) resource.Scalar {
 	return resource.Whole(int64(min(n, uint64(resource.MaxScalar/1000))))
 }
 
-// clampCPUs returns at most limit processors. 0 means no limit.
+// clampCPUs returns at most limit processors. 0 means no limit. A limit below 1 counts as 1, because a job asks for that by default.
 func clampCPUs(amount, limit resource.Scalar) resource.Scalar {
 	if limit <= 0 {
 		return amount
 	}
-	return min(amount, limit)
+	return min(amount, max(limit, resource.Whole(1)))
 }
 
 // clampBytes returns a measured size, but at most limit. 0 means no limit. Call it before the headroom is subtracted.

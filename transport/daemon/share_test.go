@@ -149,3 +149,20 @@ func TestOfferBeyondTheControlGroupIsTold(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, warnings)
 }
+
+func TestSmallContainerHasRoomForOneCommand(t *testing.T) {
+	machine := detect.Fixed{Processors: 8, Memory: 8 << 30, Disk: 1 << 40, Limits: detect.CgroupLimits{CPUs: 500}}
+	shares, warnings, err := shareHost(t.Context(), machine, 1, Worker{Detect: Detect{Cgroup: true}}, t.TempDir())
+	require.NoError(t, err)
+	require.Equal(t, resource.Whole(1), shares[0].resources.Quantity("cpus"))
+	require.Empty(t, warnings)
+}
+
+func TestSystemWithoutControlGroupsIsNoWarning(t *testing.T) {
+	for cause, want := range map[error]int{detect.ErrUnsupported: 0, os.ErrPermission: 1} {
+		machine := detect.Fixed{Processors: 8, Memory: 8 << 30, Disk: 1 << 40, Broken: map[string]error{detect.ProbeCgroup: cause}}
+		_, warnings, err := shareHost(t.Context(), machine, 1, Worker{Detect: Detect{Cgroup: true}}, t.TempDir())
+		require.NoError(t, err)
+		require.Len(t, warnings, want)
+	}
+}

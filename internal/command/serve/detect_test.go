@@ -48,7 +48,7 @@ func TestDetectPlain(t *testing.T) {
 	require.Equal(t, `resources
   cpus(reservations: [(STATIC,eng)]):8
   disk:506880
-  mem:15360
+  mem:3072
 attributes
   rack=b7
   arch=arm64
@@ -66,15 +66,23 @@ func TestDetectTellsOfConstants(t *testing.T) {
 	require.Equal(t, "proffer detect: probe disk failed: no such directory; disk:10240 is stated instead\n", told)
 }
 
+func TestDetectIsSilentWithoutControlGroups(t *testing.T) {
+	p := smallHost
+	p.Known, p.Broken = nil, map[string]error{detect.ProbeCgroup: detect.ErrUnsupported}
+	status, _, told := detectOn(p)
+	require.Equal(t, cli.ExitOK, status)
+	require.Empty(t, told)
+}
+
 // docs/resources.md §6: the flags reach the detection.
 func TestDetectFlags(t *testing.T) {
 	for _, c := range []struct {
 		args []string
 		want string
 	}{
-		{[]string{"--default-role", "eng"}, "  cpus(reservations: [(STATIC,eng)]):4\n"},
+		{[]string{"--default-role", "eng"}, "  cpus(reservations: [(STATIC,eng)]):1.5\n"},
 		{[]string{"--cgroup"}, "  cpus:1.5\n"},
-		{[]string{"--cgroup"}, "  mem:3072\n"},
+		{[]string{"--cgroup=false"}, "  mem:15360\n"},
 		{[]string{"--gpus"}, "  gpus:2\n"},
 		{[]string{"--gpus", "--resources", "gpus:1", "--gpu-devices", "1"}, "  gpus:1\n"},
 		{[]string{"-resources=cpus:2.5"}, "  cpus:2.5\n"},
@@ -112,7 +120,7 @@ func TestDetectJSON(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, stated.Equal(resource.MustParse("cpus(eng):8;mem:1024;disk:506880;ports:[31000-32000]")), "%v", stated)
 	require.Equal(t, "rack=b7;arch=arm64", got.Attributes.String())
-	require.Equal(t, []measuredOutput{{"disk", 500 << 30, "bytes"}}, got.Measured)
+	require.Equal(t, []measuredOutput{{"cgroup", 1500, "thousandths of a processor"}, {"cgroup", 4 << 30, "bytes"}, {"disk", 500 << 30, "bytes"}}, got.Measured)
 	used := 1024.0
 	require.Equal(t, []failedOutput{{"mem", "sysinfo", &used}, {"kernel", "no release", nil}}, got.Failed)
 

@@ -185,3 +185,27 @@ func TestTasksThatARebootHasEndedGetNoMemory(t *testing.T) {
 		require.Equal(t, resource.Whole(added), missing.Quantity("mem"), "with %d MiB reserved", reserved)
 	}
 }
+
+// The former run has ignored the limit of its container. Its task still runs.
+func TestRunningTasksKeepTheirMemoryInAContainer(t *testing.T) {
+	found := detected(t, detect.Fixed{Memory: 9 << 30, Limits: detect.CgroupLimits{MemoryBytes: 1 << 30}}, "") // it offers 512 MiB
+
+	store := withReservedMemory(t, 100)
+	for key, kept := range map[string]msg.Kept{
+		"agent":        msg.KeptAgent{Info: msg.AgentInfo{ID: "a", Hostname: "w", Resources: resource.MustParse("mem:8192")}},
+		"framework/f":  msg.KeptFramework{Info: msg.FrameworkInfo{ID: "f", Checkpoint: true}},
+		"executor/f/e": msg.KeptExecutor{Info: msg.ExecutorInfo{ID: "e", Framework: "f"}, Container: "c"},
+		"task/f/t":     msg.KeptTask{Framework: "f", Executor: "e", Container: "c", Info: msg.TaskInfo{ID: "t", Resources: resource.MustParse("mem:800")}},
+	} {
+		value, err := msg.MarshalKept(kept)
+		require.NoError(t, err)
+		require.NoError(t, store.Save(t.Context(), []agent.Record{{Key: key, Value: value}}))
+	}
+
+	held := holdings.Read(t.Context(), store)
+	has := found.Resources.Add(held.Missing(found.Resources, found.Measured))
+	require.NoError(t, start(t, store, has, false))
+	require.Equal(t, resource.Whole(900), has.Quantity("mem"))
+
+	require.Empty(t, held.WithoutTasks().Missing(found.Resources, found.Measured).Names())
+}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/proffer-go/proffer/internal/command/cli"
 	"github.com/proffer-go/proffer/internal/command/runspec"
+	"github.com/proffer-go/proffer/internal/protocol/admin"
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
@@ -44,13 +45,13 @@ type agentRow struct {
 
 // The states of agents.
 const (
-	agentActive       = "active"
-	agentSick         = "sick"
-	agentDraining     = "draining"
-	agentDrained      = "drained"
-	agentDisconnected = "disconnected"
-	agentUnreachable  = "unreachable"
-	agentAwaited      = "awaited"
+	agentActive       = admin.Active
+	agentSick         = admin.Sick
+	agentDraining     = admin.Draining
+	agentDrained      = admin.Drained
+	agentDisconnected = admin.Disconnected
+	agentUnreachable  = admin.Unreachable
+	agentAwaited      = admin.Awaited
 )
 
 const agentHeader = "HOST ID STATE CPUS MEM DISK GPUS RESERVED ATTRIBUTES"
@@ -111,7 +112,7 @@ func agentRows(all master.AgentsResult) (rows []agentRow) {
 		rows, ids = append(rows, row), append(ids, row.ID)
 	}
 	for _, a := range all.Agents {
-		add(a, agentState(a))
+		add(a, admin.AgentState(a.AgentReport, !a.Allocated.IsEmpty()))
 	}
 	for _, a := range all.Recovered {
 		add(master.AgentRow{AgentReport: master.AgentReport{Info: a.Info}}, agentAwaited)
@@ -125,19 +126,4 @@ func agentRows(all master.AgentsResult) (rows []agentRow) {
 	}
 	slices.SortFunc(rows, func(a, b agentRow) int { return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.ID, b.ID)) })
 	return rows
-}
-
-// agentState returns the state of a registered agent. proffer drain --wait only deactivates an agent, which then drains by itself.
-func agentState(a master.AgentRow) string {
-	switch {
-	case a.Deactivated && a.Allocated.IsEmpty() && (a.Drain == nil || a.Drain.Drained): // before that, the master refuses undrain
-		return agentDrained
-	case a.Deactivated:
-		return agentDraining
-	case !a.Connected:
-		return agentDisconnected
-	case a.Health.Sick != "":
-		return agentSick
-	}
-	return agentActive
 }

@@ -64,7 +64,7 @@ type CgroupLimits struct {
 
 // Fact is a detected attribute, such as the operating system, or the error that prevented its detection.
 //
-// [Host] parses Text like [resource.ParseAttributes], so "12.10" becomes the number 12.1. If Err is set or Text is blank, Host omits the
+// [Host] parses Text like [resource.ParseAttributes], so "12.1" becomes a number. If Err is set or Text is blank, Host omits the
 // attribute, and lists it in [Result.Failed].
 type Fact struct {
 	Name string // the attribute's name, such as FactOS

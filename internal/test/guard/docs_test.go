@@ -17,6 +17,8 @@ var (
 	heading  = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	rules    = regexp.MustCompile(`^(\d+)\. `)
 	citation = regexp.MustCompile(`docs/([\w/-]+\.md)|§(\d+(?:\.\d+)*)`)
+
+	linkToCommit = regexp.MustCompile(`/blob/[0-9a-f]{8}/\S+`) // its page may be gone today
 )
 
 // TestCitations holds that each citation, such as "docs/roles.md §2, §4", leads to a numbered section of the manual.
@@ -65,6 +67,7 @@ func TestCitations(t *testing.T) {
 func citations(text string) (matches [][]string) {
 	for line := range strings.Lines(text) {
 		if strings.Contains(line, "docs/") || strings.Contains(line, "§") {
+			line = linkToCommit.ReplaceAllString(line, "")
 			matches = append(matches, citation.FindAllStringSubmatch(line, -1)...)
 		}
 	}
@@ -77,7 +80,7 @@ var link = regexp.MustCompile(`\]\(([^)#:]*)(#[^)]+)?\)`)
 func TestLinks(t *testing.T) {
 	t.Chdir(projectRoot)
 	pages := manual(t)
-	for _, name := range []string{"README.md", "BENCHMARKS.md", "CONTRIBUTING.md", "SECURITY.md"} {
+	for _, name := range []string{"README.md", "BENCHMARKS.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"} {
 		text, err := os.ReadFile(name)
 		require.NoError(t, err)
 		pages["../"+name] = string(text)

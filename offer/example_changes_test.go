@@ -13,7 +13,7 @@ import (
 
 // A task goes through the allocator: its hint, its offer, its start and its end.
 func ExampleNew() {
-	a, err := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
+	a, err := offer.New(offer.Config{})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -52,7 +52,7 @@ func ExampleNew() {
 
 // After a restart of your program, a new allocator takes over a task that still runs.
 func ExampleAllocator_Recover() {
-	a, err := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
+	a, err := offer.New(offer.Config{})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -82,7 +82,7 @@ func ExampleAllocator_Recover() {
 
 // In a copy, an agent grows and a framework leaves. The original stays as it is.
 func ExampleAllocator_Fork() {
-	a, err := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
+	a, err := offer.New(offer.Config{})
 	if err != nil {
 		log.Fatal(err)
 	}

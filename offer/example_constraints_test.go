@@ -11,7 +11,7 @@ import (
 
 // A framework wants agents with an SSD in rack r1, or any agent of zone z2; the others are never offered to it.
 func ExampleConstraint() {
-	a, err := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2), AgentOrder: offer.OrderByName})
+	a, err := offer.New(offer.Config{AgentOrder: offer.OrderByName})
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -48,7 +48,7 @@ func ExampleConstraint() {
 
 // A framework is offered what is reserved for it on any agent, and unreserved resources only by at least 4 cpus and 2 ports.
 func ExampleConstraintGroup() {
-	a, _ := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2), AgentOrder: offer.OrderByName})
+	a, _ := offer.New(offer.Config{AgentOrder: offer.OrderByName})
 	need := resource.MustParseQuantities("cpus:4;ports:2")
 	_ = a.AddFramework(0, offer.FrameworkSpec{
 		ID: "f", Roles: []role.Name{"web"},
@@ -70,7 +70,7 @@ func ExampleConstraintGroup() {
 
 // An agent goes for maintenance at noon: whoever uses it is asked to leave, and answers.
 func ExampleAllocator_SetUnavailability() {
-	a, _ := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
+	a, _ := offer.New(offer.Config{})
 	_ = a.AddFramework(0, offer.FrameworkSpec{ID: "site", Roles: []role.Name{"web"}})
 	task := resource.MustParse("cpus:4;mem:1024")
 	_ = a.AddAgent(0, offer.AgentSpec{

@@ -14,7 +14,7 @@ import (
 // A guarantee is kept free for its role though nobody in it asks yet, and a limit is never exceeded: the burst role is shown
 // what is left, two cpus at most. Explain tells what stands in the way of more.
 func ExampleAllocator_SetQuota() {
-	a, err := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
+	a, err := offer.New(offer.Config{})
 	if err != nil {
 		panic(err)
 	}
@@ -50,7 +50,7 @@ func ExampleAllocator_SetQuota() {
 // A program that restarts tells its new allocator what runs: each task is charged to its framework, role and agent, and what
 // is left is offered. When a task ends, what it held is released.
 func ExampleAllocator_Charge() {
-	a, err := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
+	a, err := offer.New(offer.Config{})
 	if err != nil {
 		panic(err)
 	}

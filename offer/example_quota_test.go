@@ -16,7 +16,7 @@ func ExampleAllocator_SetQuota_atLeast() {
 			panic(err)
 		}
 	}
-	a, err := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
+	a, err := offer.New(offer.Config{})
 	must(err)
 	now := offer.Time(0)
 	must(a.AddAgent(now, offer.AgentSpec{ID: "a1", Total: resource.MustParse("cpus:64")}))

@@ -30,7 +30,7 @@ func ExampleRanking() {
 			log.Fatal(err)
 		}
 	}
-	a, err := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2), Policy: prodFirstOffSpot()})
+	a, err := offer.New(offer.Config{Policy: prodFirstOffSpot()})
 	check(err)
 	spot, err := resource.ParseAttributes("spot:yes")
 	check(err)

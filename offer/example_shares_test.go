@@ -19,7 +19,7 @@ func sumOfShares(held, total resource.Quantities) (sum float64) {
 
 // Asset fairness in five lines. The role holds half of the cpus and a quarter of the memory.
 func ExampleConfig_share() {
-	a, _ := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2), Share: sumOfShares})
+	a, _ := offer.New(offer.Config{Share: sumOfShares})
 	_ = a.AddAgent(0, offer.AgentSpec{ID: "a1", Total: resource.MustParse("cpus:4;mem:4096"), Used: []offer.Use{
 		{Framework: "web", Role: "site", Resources: resource.MustParse("cpus:2;mem:1024")},
 	}})
@@ -27,9 +27,9 @@ func ExampleConfig_share() {
 	// Output: 0.75
 }
 
-// Ann starts three frameworks, and Bob one. V2 sets ByPrincipal, so Ann and Bob each get half of the machine.
+// Ann starts three frameworks, and Bob one. A role is divided by user, so Ann and Bob each get half of the machine.
 func ExampleRules_byPrincipal() {
-	a, _ := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
+	a, _ := offer.New(offer.Config{})
 	_ = a.AddAgent(0, offer.AgentSpec{ID: "box", Total: resource.MustParse("cpus:6")})
 	for _, id := range []offer.FrameworkID{"ann-1", "ann-2", "ann-3", "bob-1"} {
 		_ = a.AddFramework(0, offer.FrameworkSpec{ID: id, Roles: []role.Name{"lab"}, Principal: string(id[:3])})
@@ -67,7 +67,7 @@ func ExampleRules_halfLife() {
 
 // Ann's tasks fill both machines. Bob is due one of them, and it is kept for him when her first task ends.
 func ExampleAllocator_KeptRoom() {
-	a, _ := offer.New(offer.Config{Rules: offer.DefaultRules(offer.V2)})
+	a, _ := offer.New(offer.Config{})
 	machine := resource.MustParse("cpus:4")
 	for _, id := range []offer.AgentID{"a1", "a2"} {
 		_ = a.AddAgent(0, offer.AgentSpec{ID: id, Total: machine, Used: []offer.Use{{Framework: "ann", Role: "lab", Resources: machine}}})

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -27,7 +26,7 @@ func (broken) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 func ExampleDriver_abort() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
-	c.AddMaster(master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
+	c.AddMaster(master.Config{})
 	c.AddAgent("agent-1", msg.AgentInfo{Resources: resource.MustParse("cpus:4;mem:1024")}, nil)
 	c.AddScheduler(msg.FrameworkInfo{Name: "broken", Roles: []role.Name{"web"}, FailoverTimeout: time.Hour}, broken{})
 	c.Advance(time.Minute)

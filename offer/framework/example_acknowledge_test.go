@@ -79,7 +79,7 @@ func (reports) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 func ExampleDriver_acknowledge() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
-	c.AddMaster(master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
+	c.AddMaster(master.Config{})
 	c.AddAgent("agent-1", msg.AgentInfo{Resources: resource.MustParse("cpus:4;mem:1024")},
 		host.Executors{"reports": func(host.StartInfo) framework.Executor { return reports{} }})
 	b := &billing{locked: true}

@@ -85,7 +85,7 @@ func (jobs) LaunchTask(d framework.ExecutorDriver, t msg.TaskInfo) {
 func ExampleDriver_stop() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
-	c.AddMaster(master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
+	c.AddMaster(master.Config{})
 	c.AddAgent("agent-1", msg.AgentInfo{Resources: resource.MustParse("cpus:4;mem:1024")},
 		host.Executors{"jobs": func(host.StartInfo) framework.Executor { return jobs{} }})
 	info := msg.FrameworkInfo{Name: "steady", Roles: []role.Name{"batch"}, FailoverTimeout: time.Hour}

@@ -96,7 +96,7 @@ func (servers) KillTask(d framework.ExecutorDriver, id msg.TaskID, _ msg.KillPol
 func ExampleDriver_acceptInverseOffers() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
-	c.AddMaster(master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
+	c.AddMaster(master.Config{})
 	machine := msg.AgentInfo{Resources: resource.MustParse("cpus:4;mem:1024")}
 	executors := host.Executors{"servers": func(host.StartInfo) framework.Executor { return servers{} }}
 	c.AddAgent("agent-1", machine, executors)

@@ -68,7 +68,7 @@ func (games) Shutdown(framework.ExecutorDriver) { fmt.Println("executor: goodbye
 func ExampleDriver_kill() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
-	c.AddMaster(master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
+	c.AddMaster(master.Config{})
 	c.AddAgent("agent-1", msg.AgentInfo{Resources: resource.MustParse("cpus:4;mem:1024")},
 		host.Executors{"games": func(host.StartInfo) framework.Executor { return games{} }})
 	s := &controller{}

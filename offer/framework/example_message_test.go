@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -74,7 +73,7 @@ func ExampleHostDriver() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
 
-	c.AddMaster(master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
+	c.AddMaster(master.Config{})
 	executors := host.Executors{"echo": func(host.StartInfo) framework.Executor { return echo{} }}
 	c.AddAgent("agent-1", msg.AgentInfo{Resources: resource.MustParse("cpus:4;mem:1024")}, executors)
 	c.AddScheduler(msg.FrameworkInfo{Name: "pinger", Roles: []role.Name{"web"}}, &pinger{})

@@ -78,7 +78,7 @@ func (l *ledger) OperationUpdate(d framework.Driver, s msg.OperationStatus) {
 func ExampleDriver_acknowledgeOperation() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
-	c.AddMaster(master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
+	c.AddMaster(master.Config{})
 	c.AddAgent("agent-1", msg.AgentInfo{Resources: resource.MustParse("cpus:2;disk:500")}, nil)
 
 	l := &ledger{diskFull: true}

@@ -99,7 +99,7 @@ func (server) KillTask(d framework.ExecutorDriver, id msg.TaskID, _ msg.KillPoli
 func ExamplePlan() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
-	c.AddMaster(master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
+	c.AddMaster(master.Config{})
 	c.AddAgent("agent-1", msg.AgentInfo{Resources: resource.MustParse("cpus:2;disk:500;ports:[80-89]")},
 		host.Executors{"servers": func(host.StartInfo) framework.Executor { return server{} }})
 	info := msg.FrameworkInfo{Name: "db", Roles: []role.Name{"db"}}

@@ -91,7 +91,7 @@ func (s careful) OperationUpdate(_ framework.Driver, x msg.OperationStatus) {
 func ExampleDriver_reconcileOperations() {
 	c := inproc.NewClusterOn(inproc.Config{Seed: 1, Latency: 10 * time.Millisecond})
 	defer c.Close()
-	c.AddMaster(master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
+	c.AddMaster(master.Config{})
 	c.AddAgent("agent-1", msg.AgentInfo{Resources: resource.MustParse("cpus:2;disk:500")}, nil)
 
 	info := msg.FrameworkInfo{Name: "db", Roles: []role.Name{"db"}, FailoverTimeout: time.Hour,

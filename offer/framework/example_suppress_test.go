@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -28,7 +27,7 @@ func (idle) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 func ExampleDriver_suppress() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
-	c.AddMaster(master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
+	c.AddMaster(master.Config{})
 	d := c.AddScheduler(msg.FrameworkInfo{Name: "idle", Roles: []role.Name{"batch"}}, idle{})
 	c.AddAgent("agent-1", msg.AgentInfo{Resources: resource.MustParse("cpus:4")}, nil)
 	c.Advance(time.Minute) // one offer, which is declined

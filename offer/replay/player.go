@@ -46,8 +46,8 @@ func (p *Player) Next() (Step, error) {
 	p.n = s.N
 	sum, err := p.m.step(s)
 	if err == nil && s.Known && sum != s.Digest {
-		err = &Difference{Step: s.N, Input: s.Input, Recorded: s.Digest, Here: sum, Older: p.r.Header().isOlder()}
-		if p.r.Header().isOlder() {
+		err = &Difference{Step: s.N, Input: s.Input, Recorded: s.Digest, Here: sum, Older: p.r.Header().older}
+		if p.r.Header().older {
 			err = cmp.Or(p.m.answerMark(s), err)
 		}
 	}

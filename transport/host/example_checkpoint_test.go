@@ -6,7 +6,6 @@ import (
 	"os"
 	"time"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/agent/dirstore"
 	"github.com/proffer-go/proffer/offer/master"
@@ -25,7 +24,7 @@ func ExampleWithCheckpoint() {
 	defer os.RemoveAll(dir)
 	c := inproc.NewCluster(1) // for a master and a network; RunAgent does the same live
 	defer c.Close()
-	c.AddMaster(master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
+	c.AddMaster(master.Config{})
 
 	run := func() {
 		store, err := dirstore.Open(dir)

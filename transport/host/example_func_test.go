@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -29,7 +28,7 @@ func ExampleFunc() {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	net := inproc.NewLive(inproc.Config{})
-	m, err := host.OpenMaster(ctx, net, master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
+	m, err := host.OpenMaster(ctx, net, master.Config{})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -52,10 +51,7 @@ func ExampleFunc() {
 func ExampleRunMaster() {
 	ctx, cancel := context.WithCancel(context.Background())
 	net := inproc.NewLive(inproc.Config{}) // between machines, use package stream
-	cfg := master.Config{
-		Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)},
-		Weights:   []role.Weight{{Role: "web", Weight: 3}},
-	}
+	cfg := master.Config{Weights: []role.Weight{{Role: "web", Weight: 3}}}
 	ended := make(chan error)
 	go func() {
 		ended <- host.RunMaster(ctx, net, cfg, host.WithLogger(slog.New(slog.NewJSONHandler(os.Stderr, nil))))

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/registry/filestore"
@@ -29,8 +28,7 @@ func ExampleWithStore() {
 		}
 		defer store.Close()
 		// By hand, so that nothing here waits: RunMaster does the same live.
-		cfg := master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}}
-		n, err := host.OpenMaster(context.Background(), inproc.New(inproc.Config{}), cfg, host.WithStore(store), host.ByHand(nil, nil))
+		n, err := host.OpenMaster(context.Background(), inproc.New(inproc.Config{}), master.Config{}, host.WithStore(store), host.ByHand(nil, nil))
 		if err != nil {
 			panic(err)
 		}

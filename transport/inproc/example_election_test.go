@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/transport/inproc"
 )
@@ -14,9 +13,8 @@ func ExampleElection() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
 	election := c.HoldElections()
-	allocator := offer.Config{Rules: offer.DefaultRules(offer.V2)}
-	c.AddMaster(master.Config{Node: "one", Allocator: allocator})
-	c.AddMaster(master.Config{Node: "two", Allocator: allocator})
+	c.AddMaster(master.Config{Node: "one"})
+	c.AddMaster(master.Config{Node: "two"})
 	c.AddAgent("agent-1", machine(), workers)
 	c.Advance(5 * time.Second)
 	fmt.Println(election.Leader(), "leads", len(c.Master().Agents()), "agent")

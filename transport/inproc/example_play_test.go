@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/role"
@@ -16,7 +15,7 @@ import (
 func ExampleCluster_Play() {
 	c := inproc.NewCluster(1)
 	defer c.Close()
-	c.AddMaster(master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
+	c.AddMaster(master.Config{})
 	c.AddAgent("agent-1", machine(), workers)
 	c.AddScheduler(msg.FrameworkInfo{Name: "watcher", Roles: []role.Name{"web"}}, watcher{c: c})
 

@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -66,12 +65,11 @@ func ExampleTransport_Serve() {
 		}{answer.Body, upload}), nil
 	})
 
-	cfg := master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}}
 	worker := agent.Config{Info: msg.AgentInfo{Hostname: "worker-1", Resources: resource.MustParse("cpus:4;mem:1024")},
 		Timeouts: agent.Timeouts{RegistrationBackoff: time.Millisecond}}
 	ctx, cancel := context.WithCancel(context.Background())
 	var nodes sync.WaitGroup
-	nodes.Go(func() { check(host.RunMaster(ctx, t, cfg)) })
+	nodes.Go(func() { check(host.RunMaster(ctx, t, master.Config{})) })
 	nodes.Go(func() { check(host.RunAgent(ctx, t, worker, nil)) })
 	check(host.RunScheduler(ctx, remote, msg.FrameworkInfo{Name: "first", Roles: []role.Name{"web"}}, firstOffer{}))
 	cancel()

@@ -14,9 +14,9 @@ import (
 	"github.com/proffer-go/proffer/transport/host"
 )
 
-// OnCluster is the [Engine] with a master, and a scheduler of package batch in each server. It has V2, and the default settings.
+// OnCluster is the [Engine] with a master, and a scheduler of package batch in each server. It has the default settings.
 func OnCluster(w *world) func(*call) {
-	w.AddMaster(master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}, Weights: w.weights})
+	w.AddMaster(master.Config{Weights: w.weights})
 
 	executors := host.Executors{"work": func(host.StartInfo) framework.Executor { return executor{w: w} }}
 	for i := range w.Workers {

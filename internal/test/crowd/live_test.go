@@ -229,7 +229,7 @@ func (s *service) run(node interface{ Run(context.Context) error }, err error) {
 // startCluster starts a master with V2, and the workers.
 func (s *service) startCluster() *inproc.Network {
 	network := inproc.NewLive(inproc.Config{})
-	cfg := master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}, Weights: s.weights}
+	cfg := master.Config{Weights: s.weights}
 	leader, err := host.OpenMaster(s.ctx, network, cfg, noLog)
 	s.run(leader, err)
 

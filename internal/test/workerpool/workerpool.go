@@ -9,7 +9,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -44,7 +43,7 @@ func Start(t *testing.T) *Pool {
 	})
 
 	var err error
-	cfg := master.Config{Weights: []role.Weight{{Role: "gold", Weight: 3}}, Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}}
+	cfg := master.Config{Weights: []role.Weight{{Role: "gold", Weight: 3}}}
 	if p.master, err = host.OpenMaster(t.Context(), p.network, cfg, quiet); err != nil {
 		t.Fatal(err)
 	}

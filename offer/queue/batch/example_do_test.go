@@ -8,7 +8,6 @@ import (
 	"log"
 	"sync"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -38,7 +37,7 @@ func ExampleScheduler_Do() {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	tr := inproc.NewLive(inproc.Config{})
-	m, err := host.OpenMaster(ctx, tr, master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}})
+	m, err := host.OpenMaster(ctx, tr, master.Config{})
 	if err != nil {
 		log.Fatal(err)
 	}

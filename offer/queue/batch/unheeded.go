@@ -14,7 +14,7 @@ type unheeded struct {
 const (
 	fillWarning = "Queue.Fill only chooses among the offers, but the master chooses which agents it offers; " +
 		"to spread jobs that arrive one by one, set the master's Allocator.Policy to offer.Spread(), for example in Config.Adjust"
-	passWarning = "Queue.Behind is Pass, but a master with the rules V2 still keeps room for large jobs; " +
+	passWarning = "Queue.Behind is Pass, but a master still keeps room for large jobs; " +
 		"to end that, set the master's Allocator.Rules.KeepWhole to 0, for example in Config.Adjust"
 	reclaimWarning = "Queue.Reclaim has ForShares or ForGuarantees, but no job is stopped for another role; " +
 		"use ForPriority within a role, and limits or guarantees between roles"

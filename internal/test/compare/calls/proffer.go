@@ -23,7 +23,7 @@ import (
 	"github.com/proffer-go/proffer/transport/stream"
 )
 
-// profferEngine has a master with V2, workers and a scheduler. Each has its own transport, so all messages between them go over TCP.
+// profferEngine has a master, workers and a scheduler. Each has its own transport, so all messages between them go over TCP.
 type profferEngine struct {
 	address   string // of the master
 	scheduler *batch.Scheduler

@@ -18,7 +18,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/agent/dirstore"
 	"github.com/proffer-go/proffer/offer/master"
@@ -60,7 +59,7 @@ func runServer() {
 	must(err)
 
 	var running sync.WaitGroup
-	cfg := master.Config{Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}}
+	cfg := master.Config{}
 	info := msg.FrameworkInfo{ID: "jobs", Name: "jobs", Checkpoint: true, FailoverTimeout: time.Hour}
 	running.Go(func() { must(host.RunMaster(ctx, network, cfg, host.WithStore(store))) })
 	running.Go(func() { must(host.RunScheduler(ctx, network, info, jobs)) })

@@ -1,4 +1,4 @@
-// Package released_test holds what was released: its data opens whole in every later version. (.ci/api holds its API.)
+// Package released_test holds what was released: its data opens whole in every later version. (.ci/api runs its programs.)
 //
 // testdata/format1 was written by the code of commit 4267960, from one run of a cluster: the registry and the tape of its
 // master; the checkpoint and the tape of one of its agents, which was killed; the tapes of a scheduler and of an executor. The
@@ -30,8 +30,8 @@
 // testdata/43c7a708 was written by that commit, from a program with package proffer: tapes; the directory of its server; that of a worker
 // that was killed during a job; and that of a worker that finished a job, and stopped, after the server had stopped.
 //
-// testdata/fc389331, bc11ffe3, 3f4e9d6f, 6d8f5c36, 7d52d384, 82289688, 1db4822e, 6523217d and 600bbd2e have tapes that these commits
-// wrote, from programs with package proffer.
+// testdata/fc389331, bc11ffe3, 3f4e9d6f, 6d8f5c36, 7d52d384, 82289688, 1db4822e, 6523217d, 600bbd2e and 2750338d have tapes that these
+// commits wrote, from programs with package proffer.
 // testdata/3f4e9d6f also has a registry and a checkpoint of an agent with half a GPU.
 // testdata/7d52d384 also has the work directory of an agent that has stopped, with a volume, its marker and the marker's copy.
 //

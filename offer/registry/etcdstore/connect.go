@@ -13,11 +13,11 @@ import (
 )
 
 // Open connects to etcd and waits until it answers. It fails if etcd refuses the client, or when ctx ends. The client is closed with the
-// Store. It gives up a silent connection after 9 s, so that another member can renew the lease, and logs nothing unless cfg has a Logger.
+// Store. It gives up a silent connection after 13 s; meanwhile the other endpoints renew the lease. It logs nothing unless cfg has a Logger.
 // With a user in cfg, prefer Open to [New]: with etcd 3.4 a plain client may never log in again after an outage.
 func Open(ctx context.Context, cfg clientv3.Config, prefix string, opts ...Option) (*Store, error) {
 	cfg.DialTimeout = cmp.Or(cfg.DialTimeout, readTime)
-	cfg.DialKeepAliveTime = cmp.Or(cfg.DialKeepAliveTime, 6*time.Second) // etcd allows no less than 5 s
+	cfg.DialKeepAliveTime = cmp.Or(cfg.DialKeepAliveTime, 10*time.Second) // gRPC allows no less
 	cfg.DialKeepAliveTimeout = cmp.Or(cfg.DialKeepAliveTimeout, 3*time.Second)
 	cfg.Logger = cmp.Or(cfg.Logger, zap.NewNop())
 	// By default gRPC waits up to two minutes before it connects again, so masters would return long after etcd.

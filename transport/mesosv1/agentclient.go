@@ -19,7 +19,7 @@ import (
 // AgentClient reads the files of tasks from an agent's API.
 type AgentClient struct {
 	URL            string // of the agent, such as http://127.0.0.1:5051
-	HTTP           Doer   // nil: http.DefaultClient
+	HTTP           Doer   // nil: as in Client
 	User, Password string // for basic authentication; User "" sends none
 	// Timeout is how long a request may wait for an answer, or for more of it. 0: 30 seconds.
 	Timeout time.Duration
@@ -111,5 +111,5 @@ func (c *AgentClient) do(r *http.Request) (*http.Response, error) {
 	if c.User != "" {
 		r.SetBasicAuth(c.User, c.Password)
 	}
-	return doWithin(cmp.Or[Doer](c.HTTP, http.DefaultClient), r, c.timeout())
+	return doWithin(cmp.Or[Doer](c.HTTP, httpclient.Default()), r, c.timeout())
 }

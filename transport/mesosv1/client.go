@@ -38,7 +38,7 @@ type Client struct {
 	// URL names a master, such as http://127.0.0.1:5050, or several, separated by commas. A standby redirects to the leader. With several
 	// masters, the client works although some are down or frozen, and waits for an election. It never sends a call twice.
 	URL            string
-	HTTP           Doer   // nil: http.DefaultClient
+	HTTP           Doer   // nil: like http.DefaultClient, but it pings HTTP/2 connections. Set HTTP2.SendPingTimeout in your own transport
 	User, Password string // for basic authentication; User "" sends none
 	Protobuf       bool   // use protobuf instead of JSON; masters understand both
 	// Timeout is how long a request may wait for an answer, or for more of it. 0: 30 seconds, and for the calls of a subscription at least

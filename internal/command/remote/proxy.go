@@ -16,7 +16,7 @@ import (
 // The client uses the proxy of HTTP_PROXY or HTTPS_PROXY, unless NO_PROXY matches the host of the request or one of the server's other
 // names. NO_PROXY usually lists domains, but the cluster names its agents and its leader by their addresses.
 func httpClient(cfg *tls.Config, idle int, otherNames func(*url.URL) []string) *http.Client {
-	t := http.DefaultTransport.(*http.Transport).Clone()
+	t := httpclient.WithPings(http.DefaultTransport.(*http.Transport))
 	t.TLSClientConfig, t.MaxIdleConnsPerHost = cfg.Clone(), idle // a Transport changes its configuration
 	t.Proxy = func(r *http.Request) (*url.URL, error) {
 		proxy, err := http.ProxyFromEnvironment(r)

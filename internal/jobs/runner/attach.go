@@ -89,6 +89,6 @@ func attachableAgent(c *mesosv1.AgentClient) attach.Agent {
 		if c.User != "" {
 			r.SetBasicAuth(c.User, c.Password)
 		}
-		return httpclient.Do(cmp.Or[mesosv1.Doer](c.HTTP, http.DefaultClient), r)
+		return httpclient.Do(cmp.Or[mesosv1.Doer](c.HTTP, httpclient.Default()), r)
 	}}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/proffer-go/proffer/internal/protocol/httpclient"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/transport/mesosv1"
 )
@@ -48,7 +49,7 @@ func hasExecutors(ctx context.Context, agent *mesosv1.AgentClient, id offer.Fram
 	}
 	doer := agent.HTTP
 	if doer == nil {
-		doer = http.DefaultClient
+		doer = httpclient.Default()
 	}
 	answer, err := doer.Do(r)
 	if err != nil {

@@ -301,7 +301,7 @@ func significance(err error) int {
 
 // send makes one attempt, and returns the URL that has answered.
 func (c *Client) send(ctx context.Context, timeout time.Duration, to string, body []byte, result any) (string, error) {
-	client, method, redirected := *cmp.Or(c.HTTP, http.DefaultClient), http.MethodGet, false
+	client, method, redirected := *cmp.Or(c.HTTP, httpclient.Default()), http.MethodGet, false
 	client.Timeout = timeout
 	if body != nil {
 		method = http.MethodPost

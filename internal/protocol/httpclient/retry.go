@@ -1,5 +1,5 @@
-// Package httpclient has what the HTTP clients of masters and agents share: the rule for repeating a request, and the names of proxies
-// in errors.
+// Package httpclient has what the HTTP clients of masters and agents share: the rule for repeating a request, the pings that find
+// dead connections, and the names of proxies in errors.
 package httpclient
 
 import (

@@ -3,6 +3,7 @@ package runs
 import (
 	"path/filepath"
 
+	"github.com/proffer-go/proffer/internal/base/dirs"
 	"github.com/proffer-go/proffer/offer/registry"
 	"github.com/proffer-go/proffer/offer/registry/filestore"
 )
@@ -23,7 +24,7 @@ func (h *Host) UseDir(registryDir string) {
 	dir := Dir(registryDir)
 	h.OpenStore = func() (registry.Store, error) { return filestore.Open(dir, StoreOptions()...) }
 	h.Full = func(bytes int) bool {
-		free, known := freeBytes(dir)
-		return known && free < uint64(bytes)+spareRoom
+		space := dirs.SpaceOf(dir)
+		return space.Bytes > 0 && space.FreeBytes < uint64(bytes)+spareRoom
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"math"
 	"syscall"
+
+	"github.com/proffer-go/proffer/internal/base/dirs"
 )
 
 // Owner returns the id of a file's owner.
@@ -34,10 +36,6 @@ type supply struct{ free, all float64 }
 func (s supply) below(n, enough float64) bool { return s.free < min(s.all/n, enough) }
 
 func room(dir string) (bytes, files supply) {
-	var s syscall.Statfs_t
-	if syscall.Statfs(dir, &s) != nil {
-		return supply{}, supply{}
-	}
-	block := float64(s.Bsize)
-	return supply{float64(s.Bavail) * block, float64(s.Blocks) * block}, supply{float64(s.Ffree), float64(s.Files)}
+	s := dirs.SpaceOf(dir)
+	return supply{float64(s.FreeBytes), float64(s.Bytes)}, supply{float64(s.FreeFiles), float64(s.Files)}
 }

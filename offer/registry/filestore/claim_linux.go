@@ -25,10 +25,3 @@ func claim(name string, size int64) error {
 func exchange(a, b string) error {
 	return unix.Renameat2(unix.AT_FDCWD, a, unix.AT_FDCWD, b, unix.RENAME_EXCHANGE)
 }
-
-// diskSize returns the bytes of a directory's file system, or 0 if they are unknown.
-func diskSize(dir string) int64 {
-	var s syscall.Statfs_t
-	_ = syscall.Statfs(dir, &s)
-	return int64(s.Blocks) * int64(s.Bsize)
-}

@@ -6,4 +6,3 @@ import "errors"
 
 func claim(string, int64) error  { return errors.ErrUnsupported }
 func exchange(_, _ string) error { return errors.ErrUnsupported }
-func diskSize(string) int64      { return 0 }

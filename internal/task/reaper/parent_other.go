@@ -21,6 +21,9 @@ func descriptors() (all []int) {
 	return all
 }
 
+// dropOOMProtection does nothing: only Linux has an OOM score.
+func dropOOMProtection() (restore func()) { return func() {} }
+
 // join does nothing: only Linux has control groups.
 func join(*syscall.SysProcAttr, *os.File) {}
 

@@ -1,8 +1,10 @@
 package mesosv1
 
 import (
+	"context"
 	"encoding/base64"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -196,5 +198,21 @@ func TestCredentialsDoNotPrintSecrets(t *testing.T) {
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%d"} {
 		require.NotContains(t, fmt.Sprintf(verb, a), "s3cret", verb)
 		require.NotContains(t, fmt.Sprintf(verb, a), "733363726574", verb)
+	}
+}
+
+// A request can name any Host, so only its addresses tell where it comes from.
+func TestZeroAccessRefusesOtherMachines(t *testing.T) {
+	local := &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1), Port: 5050}
+	ctx := context.WithValue(t.Context(), http.LocalAddrContextKey, local)
+	guarded := new(ExecutorAPI).Handler(Access{}, answers)
+
+	for path, want := range map[string]int{"/state": http.StatusForbidden, "/api/v1/executor": http.StatusForbidden, "/health": http.StatusOK} {
+		r := httptest.NewRequestWithContext(ctx, http.MethodGet, "http://localhost"+path, nil)
+		r.RemoteAddr = "192.0.2.2:40000"
+
+		w := httptest.NewRecorder()
+		guarded.ServeHTTP(w, r)
+		require.Equal(t, want, w.Code, path)
 	}
 }

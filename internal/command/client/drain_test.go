@@ -6,8 +6,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/jobs/runs"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
+	"github.com/proffer-go/proffer/resource"
 )
 
 func TestDrainOfManyTasksPrintsFewLines(t *testing.T) {
@@ -36,6 +38,23 @@ func TestDrainNamesOnlyLiveTasksAsText(t *testing.T) {
 
 	var last string
 	progress := drainProgress{tell: func(line string) { last = line }}
-	progress.report(liveTasksOn("a", state))
+	progress.report(liveTasksOn("a", state.Tasks.Tasks))
 	require.Equal(t, `waiting for 7 (db\x1b), web-1`, last)
+}
+
+func TestDrainAwaitsCommandsThatItCannotSee(t *testing.T) {
+	var state master.StateResult
+	for _, a := range []agentRow{{State: agentAwaited}, {State: agentDraining, Used: amountsByName{"cpus": 1}}} {
+		_, areKnown := commandsOn(a, state)
+		require.False(t, areKnown, a.State)
+	}
+
+	var owner master.FrameworkRow
+	owner.Info = msg.FrameworkInfo{ID: "f", Labels: []resource.Label{{Key: runs.Label}}}
+	state.Frameworks.Frameworks = []master.FrameworkRow{owner}
+	state.Tasks.Unreachable = []master.TaskReport{{ID: "partitioned", Framework: "f", Agent: "a", State: msg.TaskUnreachable}}
+
+	commands, areKnown := commandsOn(agentRow{ID: "a", State: agentUnreachable}, state)
+	require.True(t, areKnown)
+	require.Equal(t, []string{"partitioned"}, commands)
 }

@@ -47,7 +47,11 @@ func newBatchHistory(t *rapid.T) *batchHistory {
 		Now: h.sim.Now, Queue: h.queueConfig(), AtMostOnce: h.oneIn(6), MaxStarts: h.number(0, 2),
 		AwaitUnreachable: h.duration(0, time.Minute), AwaitFunction: h.duration(0),
 	}
-	cfg.Queue.Pull = false
+	cfg.Queue.Pull, cfg.Queue.HalfLife = false, 0 // package batch refuses settings without an effect
+	cfg.Queue.Reclaim &= queue.ForPriority
+	if cfg.AtMostOnce || cfg.Queue.Reclaim == 0 {
+		cfg.Queue.Reclaim, cfg.Queue.MinRun = 0, 0
+	}
 	if h.oneIn(4) {
 		cfg.IsService = func(id queue.JobID) bool { return id[len(id)-1]%2 == 0 }
 	}

@@ -60,7 +60,7 @@ func startCluster(r *run, cfg queue.Config) (scheduler, error) {
 	var err error
 	e.batch, err = batch.New(batch.Config{
 		Now:            r.Now,
-		Queue:          queue.Config{Reclaim: cfg.Reclaim},
+		Queue:          queue.Config{Reclaim: cfg.Reclaim & queue.ForPriority},
 		StoredLaunches: true,
 		Ended:          r.taskEnded,
 		IsService:      func(id queue.JobID) bool { return r.jobs[id].tally.isService },

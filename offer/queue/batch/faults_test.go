@@ -170,7 +170,7 @@ func checkRandomJobs(t *testing.T, seeds int, adapt func(*msg.TaskInfo), more ..
 			programs = nil
 			for _, name := range []string{"a", "b"}[:1+rng.IntN(2)] {
 				p := &program{c: c, cfg: batch.Config{AtMostOnce: seed%3 == 2, AwaitUnreachable: time.Duration(rng.IntN(2)) * 3 * time.Minute}}
-				if seed%4 == 1 {
+				if seed%4 == 1 && !p.cfg.AtMostOnce {
 					p.cfg.Queue = queue.Config{Reclaim: queue.ForPriority, MinRun: time.Duration(rng.IntN(2)) * 20 * time.Second}
 				}
 				c.Scheduler(msg.FrameworkInfo{Name: name, Roles: []role.Name{role.Name(name)}, FailoverTimeout: 24 * time.Hour,

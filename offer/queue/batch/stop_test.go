@@ -25,12 +25,11 @@ func TestStopsOnlyWhatIsNeeded(t *testing.T) {
 		"free room counts":   {running: 3, needs: 2, victims: 1},
 		"full":               {running: 4, needs: 3, victims: 3},
 		"protected":          {running: 4, needs: 1, protected: true, startsAfter: 90 * time.Second},
-		"at most once":       {running: 4, needs: 1, cfg: batch.Config{AtMostOnce: true}, startsAfter: 90 * time.Second},
 		"too young":          {running: 4, needs: 1, victims: 1, cfg: batch.Config{Queue: queue.Config{MinRun: time.Minute}}, startsAfter: 50 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bothRules(t, func(t *testing.T, c *site) {
-				want.cfg.Queue.Reclaim = queue.ForPriority | queue.ForShares
+				want.cfg.Queue.Reclaim = queue.ForPriority
 				b := c.team("b", want.cfg, msg.FrameworkInfo{})
 				for i := range want.running {
 					b.submit(queue.Job{ID: queue.JobID(fmt.Sprint(i)), Protected: want.protected}, one, 100*time.Second)

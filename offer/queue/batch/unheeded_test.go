@@ -16,6 +16,7 @@ import (
 	"github.com/proffer-go/proffer/offer/queue/batch"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
+	"github.com/proffer-go/proffer/role/quota"
 )
 
 // withLog gives a scheduler a driver that has a log.
@@ -39,22 +40,16 @@ func TestSettingsWithoutTheirEffectWarnOnce(t *testing.T) {
 	for name, row := range map[string]struct {
 		cfg          batch.Config
 		takes, limit time.Duration
-		keyLimit     int
 		warnsOf      string
 	}{
-		"defaults":     {},
-		"wait":         {cfg: batch.Config{Queue: queue.Config{Behind: queue.Wait}}},
-		"priority":     {cfg: reclaiming},
-		"time limit":   {takes: time.Hour, limit: time.Hour},
-		"spread":       {cfg: batch.Config{Queue: queue.Config{Fill: queue.Spread}}, warnsOf: "Queue.Fill"},
-		"least waste":  {cfg: batch.Config{Queue: queue.Config{Fill: queue.LeastWaste}}, warnsOf: "Queue.Fill"},
-		"pass":         {cfg: batch.Config{Queue: queue.Config{Behind: queue.Pass}}, warnsOf: "Queue.Behind"},
-		"shares":       {cfg: batch.Config{Queue: queue.Config{Reclaim: queue.ForShares}}, warnsOf: "ForShares"},
-		"guarantees":   {cfg: batch.Config{Queue: queue.Config{Reclaim: queue.ForGuarantees}}, warnsOf: "ForGuarantees"},
-		"at most once": {cfg: batch.Config{Queue: reclaiming.Queue, AtMostOnce: true}, warnsOf: "AtMostOnce"},
-		"min run":      {cfg: batch.Config{Queue: queue.Config{MinRun: time.Minute}}, warnsOf: "Queue.MinRun"},
-		"key limit":    {keyLimit: 2, warnsOf: "Job.KeyLimit"},
-		"estimate":     {takes: time.Hour, warnsOf: "Job.Takes"},
+		"defaults":    {},
+		"wait":        {cfg: batch.Config{Queue: queue.Config{Behind: queue.Wait}}},
+		"priority":    {cfg: reclaiming},
+		"time limit":  {takes: time.Hour, limit: time.Hour},
+		"spread":      {cfg: batch.Config{Queue: queue.Config{Fill: queue.Spread}}, warnsOf: "Queue.Fill"},
+		"least waste": {cfg: batch.Config{Queue: queue.Config{Fill: queue.LeastWaste}}, warnsOf: "Queue.Fill"},
+		"pass":        {cfg: batch.Config{Queue: queue.Config{Behind: queue.Pass}}, warnsOf: "Queue.Behind"},
+		"estimate":    {takes: time.Hour, warnsOf: "Job.Takes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newSite(t, withV2, offertest.WithAgents(1, two))
@@ -65,7 +60,7 @@ func TestSettingsWithoutTheirEffectWarnOnce(t *testing.T) {
 			s := withLog{jobs, &strings.Builder{}}
 			c.Scheduler(msg.FrameworkInfo{Name: "b", Roles: []role.Name{"b"}}, s)
 			for _, id := range []queue.JobID{"first", "second"} {
-				j := queue.Job{ID: id, Role: "b", Needs: resource.MustParse(one), Takes: row.takes, KeyLimit: row.keyLimit}
+				j := queue.Job{ID: id, Role: "b", Needs: resource.MustParse(one), Takes: row.takes}
 				require.NoError(t, s.Submit(j, msg.TaskInfo{MaxCompletion: row.limit, Command: &msg.CommandInfo{Value: "work"}}))
 				c.Advance(61 * time.Second)
 			}
@@ -75,4 +70,29 @@ func TestSettingsWithoutTheirEffectWarnOnce(t *testing.T) {
 			require.Equal(t, min(len(row.warnsOf), 1), strings.Count(s.text.String(), "\n"), s.text.String())
 		})
 	}
+}
+
+func TestIgnoredSettingsAreRefused(t *testing.T) {
+	for setting, cfg := range map[string]batch.Config{
+		"Queue.Weights":  {Queue: queue.Config{Weights: []role.Weight{{Role: "ann", Weight: 2}}}},
+		"Queue.Quota":    {Queue: queue.Config{Quota: []quota.Config{{Role: "ann"}}}},
+		"Queue.HalfLife": {Queue: queue.Config{HalfLife: time.Hour}},
+		"ForShares":      {Queue: queue.Config{Reclaim: queue.ForPriority | queue.ForShares}},
+		"ForGuarantees":  {Queue: queue.Config{Reclaim: queue.ForGuarantees}},
+		"AtMostOnce":     {Queue: reclaiming.Queue, AtMostOnce: true},
+		"Queue.MinRun":   {Queue: queue.Config{MinRun: time.Minute}},
+	} {
+		_, err := batch.New(cfg)
+		require.ErrorIs(t, err, batch.ErrConfig, setting)
+		require.ErrorContains(t, err, setting)
+	}
+}
+
+func TestAKeyLimitNeedsAKey(t *testing.T) {
+	jobs, err := batch.New(batch.Config{})
+	require.NoError(t, err)
+
+	err = jobs.Submit(queue.Job{ID: "job", Role: "b", Needs: resource.MustParse(one), KeyLimit: 2}, msg.TaskInfo{})
+	require.ErrorIs(t, err, queue.ErrJob)
+	require.ErrorContains(t, err, "KeyLimit")
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/proffer-go/proffer/internal/task/nvidia"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -88,7 +89,7 @@ const maxDevices = 4096
 //
 // The error wraps [ErrDevices] if visible has fewer than n devices, and [ErrTooManyGPUs] if n exceeds 4096.
 func Devices(n int, visible string) ([]string, error) {
-	names := visibleDevices(visible)
+	names := nvidia.Names(visible)
 	switch {
 	case n <= 0:
 		return nil, nil
@@ -103,19 +104,6 @@ func Devices(n int, visible string) ([]string, error) {
 			ErrDevices, n, visible, len(names))
 	}
 	return names[:n], nil
-}
-
-// visibleDevices reads CUDA_VISIBLE_DEVICES. As in CUDA, the list ends at an invalid name, such as -1.
-func visibleDevices(text string) (names []string) {
-	for name := range strings.SplitSeq(text, ",") {
-		name = strings.TrimSpace(name)
-		_, err := strconv.ParseUint(name, 10, 32)
-		if err != nil && !strings.HasPrefix(name, "GPU-") && !strings.HasPrefix(name, "MIG-") || slices.Contains(names, name) {
-			break
-		}
-		names = append(names, name)
-	}
-	return names
 }
 
 // countUsable returns how many of the named devices CUDA uses on a host with so many GPUs. The list ends at a device that the host

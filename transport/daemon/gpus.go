@@ -1,45 +1,21 @@
 package daemon
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
-	"strconv"
-	"strings"
 
 	"github.com/proffer-go/proffer/detect"
+	"github.com/proffer-go/proffer/internal/task/nvidia"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 )
 
 const (
-	cudaDevices = "CUDA_VISIBLE_DEVICES" // Nvidia's and AMD's libraries read it
-	hipDevices  = "HIP_VISIBLE_DEVICES"  // AMD's name for the same list
-	rocrDevices = "ROCR_VISIBLE_DEVICES" // AMD's driver applies it first; the others count within its devices
-	noDevices   = "-1"
+	cudaDevices = nvidia.CUDADevices
+	hipDevices  = nvidia.HIPDevices
+	rocrDevices = nvidia.ROCRDevices
 )
-
-// visibleGPUs returns the devices to which the environment confines this program, in the form of CUDA_VISIBLE_DEVICES. "": all.
-func visibleGPUs() string {
-	for _, name := range []string{cudaDevices, hipDevices} {
-		if list, set := os.LookupEnv(name); set {
-			return cmp.Or(list, noDevices)
-		}
-	}
-	list, set := os.LookupEnv(rocrDevices)
-	if !set {
-		return ""
-	}
-	var indexes []string
-	for name := range strings.SplitSeq(list, ",") {
-		if name = strings.TrimSpace(name); name == "" || name[0] == '-' {
-			break
-		}
-		indexes = append(indexes, strconv.Itoa(len(indexes)))
-	}
-	return cmp.Or(strings.Join(indexes, ","), noDevices)
-}
 
 // gpuEnv returns the variables that keep tasks within the devices of their agent. With hide, tasks of an agent without devices see none.
 //

@@ -1,4 +1,4 @@
-// Package nvidia reads the files in which Nvidia's driver for Linux describes its cards.
+// Package nvidia reads the files in which Nvidia's driver for Linux describes its cards, and the variables that hide cards from a process.
 package nvidia
 
 import (

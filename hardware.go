@@ -72,3 +72,82 @@ func (o *ownGPUs) free(count int) ([]string, error) {
 	}
 	return slices.Clone(names[:count]), nil
 }
+
+// The first agent has all default ports, and an agent cannot give any back while it runs. So each further one gets a block below them.
+const (
+	portsInBlock = 100
+	portBlocks   = 200
+)
+
+// ownPorts keeps the default ports of an agent apart from the ports of all agents before it. The zero value has all free.
+type ownPorts struct {
+	mu    sync.Mutex
+	users [1 + portBlocks]int // for each block, the agents that have some of its ports
+}
+
+// portBlock returns the default ports for 0, and then the blocks below them.
+func portBlock(i int) resource.Range {
+	const first, last = 31000, 32000
+	if i == 0 {
+		return resource.Range{Begin: first, End: last}
+	}
+
+	begin := uint64(first - i*portsInBlock)
+	return resource.Range{Begin: begin, End: begin + portsInBlock - 1}
+}
+
+// take returns the resources of an agent. Unless its ports are stated, it gets a free block in their place, and the ports that its
+// checkpoint has reserved. Call release when the agent has ended.
+func (o *ownPorts) take(has resource.Resources, areStated bool, reserved resource.Ranges) (_ resource.Resources, release func()) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	if !areStated {
+		has = withPorts(has, o.freeBlock().Add(reserved))
+	}
+
+	ports, _ := has.Ranges("ports")
+	o.count(ports, +1)
+
+	return has, func() {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+
+		o.count(ports, -1)
+	}
+}
+
+// freeBlock returns no ports if all blocks are taken.
+func (o *ownPorts) freeBlock() resource.Ranges {
+	i := slices.Index(o.users[:], 0)
+	if i < 0 {
+		return resource.Ranges{}
+	}
+
+	block, _ := resource.NewRanges(portBlock(i)) // it is valid
+	return block
+}
+
+func (o *ownPorts) count(ports resource.Ranges, change int) {
+	for span := range ports.All() {
+		for i := range o.users {
+			if block := portBlock(i); span.Begin <= block.End && block.Begin <= span.End {
+				o.users[i] += change
+			}
+		}
+	}
+}
+
+// withPorts replaces the ports of r.
+func withPorts(r resource.Resources, ports resource.Ranges) resource.Resources {
+	others := r.Filter(func(item resource.Resource) bool { return item.Name != "ports" })
+	own, _ := resource.New(resource.Resource{Name: "ports", Kind: resource.KindRanges, Ranges: ports}) // they are valid, or empty
+	return others.Add(own)
+}
+
+// statesPorts reports whether a valid Agent.Resources names ports, if only as ports:[].
+func statesPorts(stated string) bool {
+	text, _ := detect.ReadSource(stated)
+	items, _ := resource.ParseItems(text)
+	return slices.ContainsFunc(items, func(r resource.Resource) bool { return r.Name == "ports" })
+}

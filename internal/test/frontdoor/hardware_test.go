@@ -2,6 +2,7 @@ package frontdoor_test
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"slices"
 	"testing"
@@ -11,7 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer"
+	"github.com/proffer-go/proffer/offer/agent"
+	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/reservation"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/transport/host"
 )
@@ -107,4 +111,67 @@ func TestHiddenGPUsAreRefused(t *testing.T) {
 			require.NoError(t, err)
 		})
 	}
+}
+
+// addPorts adds an agent, and returns all its ports.
+func addPorts(t *testing.T, c *proffer.Cluster, a proffer.Agent) (*host.AgentNode, string) {
+	node, err := c.AddAgent(a)
+	require.NoError(t, err)
+
+	var ports resource.Ranges
+	require.NoError(t, node.Do(t.Context(), func(m *agent.Machine) { ports, _ = m.Total().Ranges("ports") }))
+	return node, ports.String()
+}
+
+func TestAgentsOfferDifferentPorts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := start(t, proffer.Config{})
+		first, ports := addPorts(t, c, proffer.Agent{Name: "first"})
+		require.Equal(t, "[31000-32000]", ports)
+
+		for i, step := range []struct{ stated, want string }{
+			{"", "[30900-30999]"},
+			{"ports:[30850-30850]", "[30850-30850]"},
+			{"cpus:1", "[30700-30799]"},
+			{"ports:[]", "[]"},
+			{"ports:[31000-32000]", "[31000-32000]"},
+		} {
+			_, ports = addPorts(t, c, proffer.Agent{Name: fmt.Sprint(i), Resources: step.stated})
+			require.Equal(t, step.want, ports, step.stated)
+		}
+
+		require.NoError(t, first.StopInOrder(t.Context()))
+		_, ports = addPorts(t, c, proffer.Agent{Name: "first"})
+		require.Equal(t, "[30600-30699]", ports, "another agent still has its former ones")
+	})
+}
+
+func TestEndedAgentFreesItsPorts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := start(t, proffer.Config{})
+		for range 2 {
+			node, ports := addPorts(t, c, proffer.Agent{Name: "a"})
+			require.Equal(t, "[31000-32000]", ports)
+			require.NoError(t, node.StopInOrder(t.Context()))
+		}
+	})
+}
+
+func TestStoredAgentKeepsItsReservedPorts(t *testing.T) {
+	stored := proffer.Agent{Name: "stored", Dir: t.TempDir()}
+	reserved, err := resource.MustParse("ports:[31000-31000]").PushReservation(resource.Reservation{Type: resource.Dynamic, Role: "db"})
+	require.NoError(t, err)
+
+	synctest.Test(t, func(t *testing.T) {
+		before := start(t, proffer.Config{})
+		addPorts(t, before, stored)
+		reserve := msg.ChangeAgent{Agent: "stored", Op: reservation.Reserve{Resources: reserved}, Wait: true}
+		require.NoError(t, before.Master().Operate(t.Context(), "", reserve))
+		require.NoError(t, before.Close())
+
+		after := start(t, proffer.Config{})
+		addPorts(t, after, proffer.Agent{Name: "other"})
+		_, ports := addPorts(t, after, stored)
+		require.Equal(t, "[30900-31000]", ports)
+	})
 }

@@ -1,6 +1,7 @@
 package master_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -35,4 +36,27 @@ func TestReturningTaskLeavesTheHistory(t *testing.T) {
 		require.Len(t, listed.Tasks, 2)
 		require.Empty(t, listed.Completed)
 	}
+}
+
+func TestSuccessesPushNoFailureOutOfTheHistory(t *testing.T) {
+	r, a, f, o := cluster(t, "cpus:40;mem:1024", info("*"), func(cfg *master.Config) { cfg.Bounds.CompletedTasks = 20 })
+
+	var tasks []msg.TaskInfo
+	for i := range 40 {
+		tasks = append(tasks, task(msg.TaskID(fmt.Sprint("t", i)), a, "cpus:1"))
+	}
+	r.launch("s", o, tasks...)
+
+	for i, launched := range tasks {
+		end := status(f, launched.ID, msg.TaskFinished, byte(i+1))
+		if i < 3 {
+			end = status(f, launched.ID, msg.TaskFailed, byte(i+1))
+		}
+		r.say("a", end)
+		r.say("s", msg.Acknowledge{Agent: a, Task: launched.ID, UUID: end.Status.UUID})
+	}
+
+	listed := read[master.TasksResult](r, msg.GetTasks{}).Completed
+	require.Len(t, listed, 20+2)
+	require.Equal(t, []msg.TaskID{"t1", "t2", "t20"}, []msg.TaskID{listed[0].ID, listed[1].ID, listed[2].ID})
 }

@@ -216,3 +216,12 @@ func TestZeroAccessRefusesOtherMachines(t *testing.T) {
 		require.Equal(t, want, w.Code, path)
 	}
 }
+
+// A program may take its secret from a variable that is not set.
+func TestEmptySecretLogsNobodyIn(t *testing.T) {
+	for _, principal := range []string{"admin", ""} {
+		guarded := Access{Credentials: []Credential{{Principal: principal}}}.Protect(answers)
+		login := http.Header{"Authorization": {"Basic " + base64.StdEncoding.EncodeToString([]byte(principal+":"))}}
+		require.Equal(t, http.StatusUnauthorized, call(guarded, "localhost", login).Code)
+	}
+}

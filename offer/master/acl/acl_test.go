@@ -215,3 +215,25 @@ func BenchmarkRuleForEachUser(b *testing.B) {
 		require.Error(b, rules.Authorize(foreignRole))
 	}
 }
+
+// Its author wants to restrict others, and each piece of advice must work.
+func TestListThatOnlyAllowsIsRefused(t *testing.T) {
+	const forAnn = `{"principals":{"values":["ann"]},"users":{"values":["ann"]}}`
+	const refusing = `{"principals":{"type":"NONE"},"users":{"type":"ANY"}}`
+	runs := func(rules *acl.Rules, who string) bool {
+		return rules.Authorize(master.Request{Action: master.RunTask, Principal: who, User: who}) == nil
+	}
+
+	_, err := acl.Parse([]byte(`{"run_tasks":[` + forAnn + `]}`))
+	require.ErrorIs(t, err, acl.ErrInvalid)
+	require.ErrorContains(t, err, refusing)
+	require.ErrorContains(t, err, `"permissive": true`)
+
+	strict := parse(t, `{"run_tasks":[`+forAnn+`,`+refusing+`]}`)
+	require.True(t, runs(strict, "ann"))
+	require.False(t, runs(strict, "bob"))
+	require.NoError(t, strict.Authorize(master.Request{Action: master.RegisterAgent, Principal: "agents"}))
+
+	require.True(t, runs(parse(t, `{"run_tasks":[`+forAnn+`], "permissive": true}`), "bob"))
+	require.True(t, runs(parse(t, `{"run_tasks":[{"principals":{"type":"ANY"},"users":{"type":"ANY"}}]}`), "bob"))
+}

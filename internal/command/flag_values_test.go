@@ -164,6 +164,9 @@ func requireWarningOfRepeat(t *testing.T, command cli.Command, g *flag.Flag) {
 	case g.Name == "port" && command.Args == cli.ArgsLast:
 		require.Contains(t, dryRun(command, word, word, "true").told, "only once")
 		return
+	case command.Name == "quota" && (g.Name == "limit" || g.Name == "guarantee"):
+		require.Contains(t, dryRun(command, word, word, "web").told, "only once")
+		return
 	}
 	require.NotContains(t, dryRun(unchecked(command), word).told, "is repeated")
 

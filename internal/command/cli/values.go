@@ -22,6 +22,10 @@ func (v checkedValue) IsBoolFlag() bool { return isSwitch(v.Value) }
 
 func (v checkedValue) Set(text string) (err error) {
 	f, name := v.flags, v.flag.Name
+	if cure, isSingle := f.single[name]; isSingle && f.Has(name) {
+		return errors.New("it can be used only once; " + cure)
+	}
+
 	if f.WouldReplace(name) && !slices.Contains(f.replaced, name) {
 		f.replaced = append(f.replaced, name)
 	}

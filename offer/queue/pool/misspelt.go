@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/proffer-go/proffer/internal/protocol/quotanames"
 	"github.com/proffer-go/proffer/offer/queue"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -28,14 +29,27 @@ func newQuotaNames() quotaNames {
 	return quotaNames{doubtful: map[string]map[role.Name]bool{}, settled: map[string]bool{}}
 }
 
+// refuseMisspelt returns an error for a name that the present agents show to be misspelt.
+func refuseMisspelt(q *queue.Queue, configs []quota.Config) error {
+	anyHas := func(name string) bool {
+		return slices.ContainsFunc(q.Agents(), func(s queue.AgentStatus) bool { return !s.Agent.Total.Named(name).IsEmpty() })
+	}
+
+	for _, c := range configs {
+		for _, name := range quotanames.Doubtful(c) {
+			if !anyHas(name) && anyHas(resource.NearPredefined(name)) {
+				return quotanames.Refusal(c, name)
+			}
+		}
+	}
+	return nil
+}
+
 // noteQuota is called when q has accepted configs.
 func (n *quotaNames) noteQuota(q *queue.Queue, configs []quota.Config) []misspelling {
 	for _, c := range configs {
 		n.forget(c.Role)
-		for name := range c.Guarantees.All() {
-			n.add(c.Role, name)
-		}
-		for name := range c.Limits.All() {
+		for _, name := range quotanames.Doubtful(c) {
 			n.add(c.Role, name)
 		}
 	}
@@ -60,7 +74,7 @@ func (n *quotaNames) forget(owner role.Name) {
 }
 
 func (n *quotaNames) add(owner role.Name, name string) {
-	if n.settled[name] || resource.NearPredefined(name) == "" {
+	if n.settled[name] {
 		return
 	}
 

@@ -15,11 +15,14 @@ func (p *Pool) SetWeights(ws ...role.Weight) error {
 
 // SetQuota sets guarantees and limits of roles; see queue.Queue.SetQuota.
 //
-// A name such as cpu or memory, for cpus or mem, is accepted, because an agent may come that has it. As soon as an agent has the likely
-// name and none has the written one, the pool logs a warning, once for each name. That also covers [queue.Config.Quota].
+// A name such as cpu or memory is an error if no agent has it, but one has cpus or mem, unless the quota names both. If such agents come
+// later, the pool logs a warning, once for each name. That also covers [queue.Config.Quota].
 func (p *Pool) SetQuota(cs ...quota.Config) error {
 	var misspelt []misspelling
 	err := p.change(func(now offer.Time) error {
+		if err := refuseMisspelt(p.queue, cs); err != nil {
+			return err
+		}
 		if err := p.queue.SetQuota(now, cs...); err != nil {
 			return err
 		}

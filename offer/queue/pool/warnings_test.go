@@ -165,8 +165,9 @@ func TestMisspeltQuotaIsLoggedOnce(t *testing.T) {
 		p.logsWithin(0, "resource=memory")
 
 		p.add("second", "cpus:2;mem:64;cores:4")
-		require.NoError(t, p.SetQuota(limitOf(t, "bob", "cpu:1;cores:1;ram:1")))
-		p.logsWithin(0, "resource=ram")
+		require.ErrorContains(t, p.SetQuota(limitOf(t, "bob", "cores:1;ram:1")), `no agent has "ram", so write "mem"`)
+		require.NoError(t, p.SetQuota(limitOf(t, "bob", "cores:1;ram:1;mem:1")))
+		p.logsWithin(0)
 
 		// Neither a corrected quota counts, nor a rejected one.
 		require.NoError(t, p.SetQuota(limitOf(t, "bob", "gpu:1")))

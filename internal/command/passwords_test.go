@@ -73,3 +73,25 @@ func TestHangupAddsNoUserWithoutRules(t *testing.T) {
 	require.Equal(t, http.StatusUnauthorized, status)
 	s.finish(t)
 }
+
+// HOST:PORT means HTTP, so a master with HTTPS would refuse the request only after the network had seen it. A dry run sends nothing.
+func TestForgottenSchemeShowsNoPassword(t *testing.T) {
+	ann := fileWithText(t, "ann a\n")
+	for _, line := range []string{"ps --credentials", "agent --work-dir unused --credentials", "agent --work-dir unused --master-credentials"} {
+		words := strings.Fields(line)
+		try := func(masters string) dryResult {
+			return dryRun(commandNamed(words[0]), slices.Concat(words[1:], []string{ann, "--master", masters})...)
+		}
+
+		refused := try("localhost:5050, 192.0.2.1:5050")
+		require.Equal(t, cli.ExitUsage, refused.status, line)
+
+		for _, cure := range []string{"https://192.0.2.1:5050", "http://192.0.2.1:5050"} {
+			require.Contains(t, refused.told, cure)
+			require.Equal(t, cli.ExitOK, try(cure).status, line)
+		}
+		require.Equal(t, cli.ExitOK, try("localhost:5050,127.0.0.1:5051,[::1]:5052").status, line)
+	}
+
+	require.Equal(t, cli.ExitOK, dryRun(commandNamed("ps"), "--master", "192.0.2.1:5050").status, "it has no password")
+}

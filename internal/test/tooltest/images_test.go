@@ -36,7 +36,7 @@ const nobody = 65534
 func startImageLab(t *testing.T) *imageLab {
 	apptainer := conda(t, "apptainer", "apptainer")
 	require.Zero(t, os.Geteuid(), "the agent must be root to run tasks as another user")
-	l := &imageLab{lab: startLab(t), flags: []string{"--switch-user", "--apptainer", apptainer + "/apptainer --unsquash --no-https"}} // FUSE is often closed
+	l := &imageLab{lab: startLab(t, "--insecure"), flags: []string{"--switch-user", "--apptainer", apptainer + "/apptainer --unsquash --no-https"}} // FUSE is often closed
 	l.agent = l.addAgent("agent", l.flags...)
 	require.NoError(t, os.Chown(l.dir, nobody, nobody))
 	registry, stuck := startRegistry(t)

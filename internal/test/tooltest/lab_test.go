@@ -39,12 +39,15 @@ type lab struct {
 	user *syscall.Credential // of the shell; nil: that of the test
 	url  string
 	host []string // a program that runs its arguments on the machine of the shell and of new daemons; nil: this machine
+
+	access []string // flags of all daemons
 }
 
-// startLab starts a master without agents.
-func startLab(t *testing.T) *lab {
+// startLab starts a master without agents. If the shell has another user than the daemons, access must admit it.
+func startLab(t *testing.T, access ...string) *lab {
 	toolsDir(t)
 	l := newLab(t)
+	l.access = access
 	l.url = l.daemon("master", "--registry", filepath.Join(l.top, "registry")).name
 	l.env = append(l.env, "PROFFER_MASTER="+l.url)
 	return l
@@ -84,7 +87,7 @@ type daemon struct {
 // daemon starts a daemon, and waits until it is ready. It ends with the test.
 func (l *lab) daemon(name string, flags ...string) daemon {
 	l.t.Helper()
-	args := slices.Concat(l.host, []string{filepath.Join(bin, "proffer"), name, "--listen", "127.0.0.1:0"}, flags)
+	args := slices.Concat(l.host, []string{filepath.Join(bin, "proffer"), name, "--listen", "127.0.0.1:0"}, l.access, flags)
 	c := exec.CommandContext(l.t.Context(), args[0], args[1:]...)
 	var log strings.Builder
 	c.Env, c.Stderr, c.WaitDelay = l.env, &log, 20*time.Second

@@ -24,6 +24,7 @@ type events struct {
 	list     []event
 	story    story // the events for dumps
 	heard    lastHeard
+	offers   offerHistory
 	known    map[string]bool
 	short    []string // pairs for strings.NewReplacer: a long id and its short form
 	masters  int
@@ -46,7 +47,10 @@ type plain string
 func (p plain) String() string { return string(p) }
 
 func newEvents() *events {
-	return &events{heard: newLastHeard(), known: map[string]bool{}, agentIDs: map[msg.Node]offer.AgentID{}}
+	return &events{
+		heard: newLastHeard(), offers: offerHistory{offered: map[offer.FrameworkID]bool{}},
+		known: map[string]bool{}, agentIDs: map[msg.Node]offer.AgentID{},
+	}
 }
 
 // add records an event of a node. It skips messages, because their effects are events, too.
@@ -63,6 +67,7 @@ func (e *events) add(o host.Observation) {
 		e.put(event{at: o.Time, node: o.Node, what: executorCallback{w.Call}})
 	case host.MasterEvent:
 		e.operation(w.Event)
+		e.noteOffer(w.Event)
 		e.put(event{at: o.Time, node: o.Node, what: w})
 	default:
 		e.put(event{at: o.Time, node: o.Node, what: w})

@@ -60,6 +60,46 @@ func TestLostStateFoundsNothingAfterAMasterRestart(t *testing.T) {
 	})
 }
 
+func TestLostStateStartsNoReplicaOnAnEmptyVolume(t *testing.T) {
+	underBothRules(t, func(t *testing.T, rules offer.Rules) {
+		c := offertest.New(t, site(rules, agentNames(6))...)
+		old, p := loseState(t, c, database(3), func(*program) {})
+		require.Empty(t, p.starts)
+		require.Contains(t, p.replica(2).Why, old.replica(2).Volume)
+
+		old.tearDown()
+		p.adoptAll(old.Status())
+		p.awaitReady(t, time.Minute)
+		require.Equal(t, old.replica(2).Volume, p.replica(2).Volume)
+	})
+}
+
+// Two agents with volumes of the role restart in turn, so one of them is always away.
+func TestFirstStartAwaitsRestartingAgentsForALimitedTime(t *testing.T) {
+	c := offertest.New(t, site(v2, agentNames(3))...)
+	other := database(3)
+	other.Name = "other"
+	start(c, other).awaitReady(t, time.Minute)
+
+	c.CrashAgent("a1")
+	p := start(c, database(1))
+	restartInTurn := func(minutes int) {
+		for range minutes {
+			for _, turn := range [][2]msg.Node{{"a1", "b1"}, {"b1", "a1"}} {
+				c.CrashAgent(turn[1])
+				c.Settle()
+				c.RestartAgent(turn[0])
+				c.Advance(30 * time.Second)
+			}
+		}
+	}
+
+	restartInTurn(14)
+	require.Empty(t, p.starts)
+	restartInTurn(2)
+	require.NotEmpty(t, p.starts)
+}
+
 // slowRival is a framework that holds the offers of some hosts for a while.
 type slowRival struct {
 	framework.NopScheduler
@@ -154,7 +194,7 @@ func TestWaitForADeadAgentEnds(t *testing.T) {
 	}
 }
 
-// A service without Clustered does not search, so it shows the cost. Agents that it may not use must not make it wait for the timeout.
+// Agents that the service may not use must not make it wait for the timeout.
 func TestSearchOfAnIdleClusterTakesUnderASecond(t *testing.T) {
 	notOnA1 := offer.Constraint{By: offer.ByHostname, Is: offer.NotEquals, Value: "a1"}
 
@@ -195,11 +235,9 @@ func TestSearchOfAnIdleClusterTakesUnderASecond(t *testing.T) {
 
 		t.Run(name, func(t *testing.T) {
 			long.Unless(t, name, "few agents", "Mesos's rules")
-			plain := quorum(3)
-			plain.Clustered = false
-			without, with := firstStart(t, plain), firstStart(t, quorum(3))
-			t.Logf("%v without a search, and %v with it", without, with)
-			require.LessOrEqual(t, with, without+time.Second)
+			for _, cfg := range []replicas.Config{database(3), quorum(3)} {
+				require.LessOrEqual(t, firstStart(t, cfg), time.Second)
+			}
 		})
 	}
 }

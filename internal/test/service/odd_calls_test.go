@@ -217,6 +217,7 @@ func TestHarnessRefusesALaunchThatGrowsTooLarge(t *testing.T) {
 		group.Tasks = append(group.Tasks, msg.TaskInfo{ID: msg.TaskID(fmt.Sprint(i)), Agent: at, Resources: size})
 	}
 	c.Scheduler(callerInfo, calling(msg.Operation{Do: group}))
+	c.Advance(time.Second)
 	c.CheckTask("0", msg.TaskError)
 	c.CheckAllocated("caller", "web", "{}")
 }

@@ -50,7 +50,7 @@ func TestDefaultRunsHaveEveryFault(t *testing.T) {
 			return oneServer(c)()
 		}
 	}, offertest.WithStandbys(1))
-	require.Equal(t, 8+3, runs) // a third runs again with V2
+	require.Equal(t, 8, runs)
 	for _, fault := range []string{
 		"crash-agent", "kill-agent", "replace-agent", "kill master", "kill-executor", "fail-task", "pause agent", "pause master",
 		"partition agent", "partition scheduler", "lose-link", "stall", "mute", "slow", "snip", "rescind", "depose-leader", "isolate",

@@ -132,7 +132,7 @@ func (h *hinting) ResourceOffers(d framework.Driver, offers []msg.Offer) {
 	}
 }
 
-func TestRunsAlsoTryV2(t *testing.T) {
+func TestRunsTryBothRules(t *testing.T) {
 	long.Only(t, "waits for a client to reconnect")
 	t.Parallel()
 
@@ -142,7 +142,7 @@ func TestRunsAlsoTryV2(t *testing.T) {
 		runs = append(runs, scheduler)
 		go host.RunScheduler(ctx, &mesosv1.Client{URL: c.URL()}, info, scheduler)
 		return nil
-	}, offertest.WithRuns(1))
+	}, offertest.WithRuns(2))
 
 	require.Len(t, runs, 2)
 	require.False(t, runs[0].keepsRoom.Load())

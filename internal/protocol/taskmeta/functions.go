@@ -43,3 +43,14 @@ func FunctionKeys(e *msg.ExecutorInfo) []string {
 	}
 	return []string{e.Name, string(e.ID)}
 }
+
+// CommandsAttribute says that an agent with the FunctionsAttribute runs commands, too.
+const CommandsAttribute = "proffer/commands"
+
+// OnlyFunctions is in the message of a command that has not started, because its agent runs none.
+const OnlyFunctions = "is a command, but this agent only runs Go functions"
+
+// RunsNoCommands reports whether a task has failed for that reason.
+func RunsNoCommands(s msg.TaskStatus) bool {
+	return s.State == msg.TaskFailed && s.Reason == msg.ReasonContainerLaunchFailed && strings.Contains(s.Message, OnlyFunctions)
+}

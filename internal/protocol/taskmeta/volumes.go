@@ -1,12 +1,60 @@
 package taskmeta
 
 import (
+	"errors"
+	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/role"
 )
+
+// VolumeLabel marks a reservation that was made for a volume. Its value is the volume's id.
+const VolumeLabel = "proffer/volume"
+
+// VolumeReservation returns the reservation for a volume that brings its own disk.
+func VolumeReservation(owner role.Name, principal *string, id string) resource.Reservation {
+	return resource.Reservation{Type: resource.Dynamic, Role: owner, Principal: principal, Labels: []resource.Label{{Key: VolumeLabel, Value: &id}}}
+}
+
+// ReservedFor returns the id of the volume that a disk was reserved for, or "".
+func ReservedFor(disk resource.Resource) string {
+	for _, v := range disk.Reservations[max(0, len(disk.Reservations)-1):] {
+		if i := slices.IndexFunc(v.Labels, func(l resource.Label) bool { return l.Key == VolumeLabel && l.Value != nil }); i >= 0 {
+			return *v.Labels[i].Value
+		}
+	}
+	return ""
+}
+
+// AsVolume makes a volume of a reserved disk. A task finds it in its sandbox, as the directory id.
+func AsVolume(disk resource.Resource, principal *string, id string, shared bool) (resource.Resources, error) {
+	disk.Shared = shared
+	disk.Disk = &resource.Disk{
+		Persistence: &resource.Persistence{ID: id, Principal: principal},
+		Volume:      &resource.Volume{ContainerPath: id, Mode: resource.ReadWrite},
+	}
+	return resource.New(disk)
+}
+
+// CheckOwner refuses a role that can have no reservation, and so no volume.
+func CheckOwner(owner role.Name) error {
+	if owner == "" || owner.IsDefault() {
+		return errors.New("nothing can be reserved for *; name a team, such as lab")
+	}
+	return owner.Validate()
+}
+
+// CheckVolumeID refuses an id that cannot name a directory in a sandbox.
+func CheckVolumeID(id string) error {
+	if name := strings.TrimSuffix(id, ".1"); name == "stdout" || name == "stderr" {
+		return fmt.Errorf("the output of a task is in the file %q, so no task could use the volume; choose another name", id)
+	}
+	return msg.ValidateID("volume", id)
+}
 
 // VolumeFailure begins the message of a task that has not started, because its agent could not link its volume.
 const VolumeFailure = "linking a volume failed: "

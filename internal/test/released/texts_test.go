@@ -26,6 +26,8 @@ func TestTextsThatReleasesReadStayTheSame(t *testing.T) {
 		"Command exited with status ":     taskmeta.CommandPrefix + taskmeta.ExitedWithStatus,
 		"Command terminated with signal ": taskmeta.CommandPrefix + taskmeta.TerminatedWithSignal,
 
+		"is a command, but this agent only runs Go functions": taskmeta.OnlyFunctions,
+
 		"linking a volume failed: ":                                  taskmeta.VolumeFailure,
 		"repair its disk":                                            taskmeta.CureBrokenVolume,
 		"put the volume's directory back there":                      taskmeta.CureReplacedVolume,

@@ -308,7 +308,7 @@ func (ks *keys) leaveOutTooLarge() {
 			continue
 		}
 		for _, j := range k.open {
-			isOverdue := !j.isHeld(forSearch|forSemaphore) && ks.session.now.Sub(max(j.opened, ks.since)) >= keyPatience
+			isOverdue := !j.isHeld(forSearch|forSemaphore|forLostAttempt|forBackoff) && ks.session.now.Sub(max(j.opened, ks.since)) >= keyPatience
 			if isOverdue && j.place == inOrderOfKey && !ks.isBarred(j) && !ks.hasSeenRoom(j, seen) {
 				j.place = leftOut
 				ks.leftOut = append(ks.leftOut, j)

@@ -9,8 +9,8 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// orphans has the running tasks that hold a key or a semaphore, but belong to no job of this scheduler. They wait for their adoption, or
-// are being killed. Only the answer to a reconciliation says what they hold.
+// orphans has the running tasks that hold a key, a semaphore or a volume, but belong to no attempt of this scheduler. They wait for their
+// adoption, or are being killed. Only the answer to a reconciliation says which key and semaphore they hold.
 type orphans struct {
 	session *session
 	changed func(taskmeta.Locks) // their counts have changed
@@ -19,7 +19,9 @@ type orphans struct {
 	members     map[orphanJob]int
 	byKey       map[string]int // jobs, by the digest
 	bySemaphore map[string]int
-	next        offer.Time // of the roll call
+	byBase      map[string]int  // tasks
+	guarded     map[string]*job // those with volumes, by base
+	next        offer.Time      // of the roll call
 }
 
 type orphan struct {
@@ -42,6 +44,8 @@ func newOrphans(shared *session, changed func(taskmeta.Locks)) *orphans {
 		members:     map[orphanJob]int{},
 		byKey:       map[string]int{},
 		bySemaphore: map[string]int{},
+		byBase:      map[string]int{},
+		guarded:     map[string]*job{},
 		next:        never,
 	}
 }
@@ -51,27 +55,55 @@ func (o *orphans) note(t msg.TaskStatus) {
 	switch known := o.tasks[t.Task]; {
 	case !mayRun(t):
 		o.remove(t.Task)
-	case known != nil:
+	case known != nil && known.job.locks != (taskmeta.Locks{}):
 		known.isAsked = false
 	case t.Reason == msg.ReasonReconciliation:
 		o.add(t)
 	case t.Reason == msg.ReasonAgentReregistered: // its agent was unreachable when the scheduler asked for all tasks
+		o.add(t) // its volume may be offered before the answer comes
 		_ = o.session.driver.Reconcile(msg.TaskRef{Task: t.Task, Agent: t.Agent})
+	case len(o.guarded) > 0:
+		o.add(t)
 	}
 }
 
 func (o *orphans) add(t msg.TaskStatus) {
 	j := orphanJob{locks: taskmeta.LocksOf(t.Labels)}
-	if j.locks == (taskmeta.Locks{}) {
+	j.base, j.stamp = splitTaskID(t.Task)
+	if j.locks == (taskmeta.Locks{}) && o.guarded[j.base] == nil {
 		return
 	}
 
-	j.base, j.stamp = splitTaskID(t.Task)
+	addTo(o.byBase, j.base, 1)
+	o.remove(t.Task) // it may have been known without its locks
 	o.tasks[t.Task] = &orphan{job: j, agent: t.Agent}
 	o.next = min(o.next, o.session.now.Add(returnWait))
 
 	if addTo(o.members, j, 1) == 1 {
 		o.count(j.locks, 1)
+	}
+	o.follow(j.base)
+}
+
+// guard keeps a job with volumes from starting while an orphan of its own runs. Otherwise two attempts would write at once, when a
+// partitioned agent returns with the lost one.
+func (o *orphans) guard(j *job) {
+	if j.hasVolumes {
+		o.guarded[j.base] = j
+		o.follow(j.base)
+	}
+}
+
+func (o *orphans) unguard(j *job) {
+	if o.guarded[j.base] == j {
+		delete(o.guarded, j.base)
+	}
+}
+
+// follow holds or releases the guarded job with this base, if there is one that waits.
+func (o *orphans) follow(base string) {
+	if j := o.guarded[base]; j != nil && j.attempt == nil {
+		j.line.hold(j, forLostAttempt, o.byBase[base] > 0)
 	}
 }
 
@@ -86,6 +118,9 @@ func (o *orphans) remove(id msg.TaskID) {
 	if addTo(o.members, task.job, -1) == 0 {
 		o.count(task.job.locks, -1)
 	}
+
+	addTo(o.byBase, task.job.base, -1)
+	o.follow(task.job.base)
 }
 
 func (o *orphans) count(locks taskmeta.Locks, n int) {

@@ -25,12 +25,13 @@ const (
 	mostMisfits    = 64          // kinds of tasks in that time
 )
 
-// misfits decides when to warn of each kind of task. Only the node's goroutine uses it, except for any and hinted.
+// misfits decides when to warn of each kind of task. Only the node's goroutine uses it, except for any, hasHinted and hinted.
 type misfits struct {
 	warnAt     map[string]offer.Time
 	quietUntil offer.Time
 	forgetAt   offer.Time
 	any        atomic.Bool // warnAt is not empty
+	hasHinted  atomic.Bool
 
 	hinted         hintedUnits
 	byHint         map[string]misfit // the kinds of warnAt that did not fit into what their hint asked for
@@ -79,6 +80,7 @@ func (d *hostDriver) SetHint(r role.Name, h *offer.Hint) error {
 	err := d.Driver.SetHint(r, h)
 	if err == nil {
 		d.node.misfits.hinted.set(r, h)
+		d.node.misfits.hasHinted.Store(true)
 	}
 	return err
 }
@@ -110,7 +112,7 @@ func (d *hostDriver) NoteMisfit(task msg.TaskID, needs, lacks string, o msg.Offe
 
 	m := &n.misfits
 	found := misfit{details: []any{"task", task, "needs", needs, "lacks", lacks, "offered", o.Resources.String(), "host", o.Hostname, "role", o.Role}}
-	found.advice = adviceFor(lacks, d.Framework().Capabilities)
+	found.advice = adviceFor(lacks, o.Role, d.Framework().Capabilities)
 
 	hinted := m.hinted.of(o.Role)
 	if o.Resources.ContainsQuantities(hinted.Unit) {
@@ -131,11 +133,15 @@ func (d *hostDriver) NoteMisfit(task msg.TaskID, needs, lacks string, o msg.Offe
 }
 
 // adviceFor says what to check if offers lack these things. The text of framework.Plan begins with the volumes.
-func adviceFor(lacks string, can msg.Capabilities) string {
+func adviceFor(lacks string, offeredTo role.Name, can msg.Capabilities) string {
 	const forVolumes = "check that its volume exists for this role and is not in use, and that a hint names it"
 
-	switch {
-	case !strings.HasPrefix(lacks, "volume "):
+	switch lacksVolume := strings.HasPrefix(lacks, "volume "); {
+	case lacksVolume && offeredTo.IsDefault():
+		return "the role * has no volumes, so put the volume's role into FrameworkInfo.Roles"
+	case strings.Contains(lacks, "gpus:") && !can.GPUResources:
+		return "agents with gpus are offered only with FrameworkInfo.Capabilities.GPUResources, so set that"
+	case !lacksVolume:
 		return "check the agents' size and the role's quota, and that a hint includes the task's ports, new volumes and executor"
 	case can.SharedResources:
 		return forVolumes

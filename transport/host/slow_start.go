@@ -59,15 +59,18 @@ func (n *SchedulerNode) reach(stage startStage) {
 
 func (n *SchedulerNode) warnOfSlowStart() {
 	switch log, info := n.log, n.session.Framework(); {
-	case n.losses.last != "" || len(info.Roles) == 0: // the cause is logged already
+	case n.losses.last != "" || len(info.Roles) == 0: // the cause is logged already, or the scheduler adds its roles later
 	case n.stage == awaitsMaster:
 		log.Warn("no master has answered yet; check that one leads; within one process, use inproc.NewLive, not inproc.New")
 	case n.stage == awaitsAnswer:
 		log.Warn("the scheduler has answered no offer yet; answer each one in ResourceOffers, and end each framework.Plan with Answer")
 	default:
 		text := "no offer has come yet; check that an agent has free cpus and mem that the roles may use"
+		if !n.misfits.hasHinted.Load() {
+			text += "; if other frameworks keep taking them, describe your tasks with SetHint, so that the master keeps room"
+		}
 		if !info.Capabilities.GPUResources {
-			text += "; for agents with gpus, set FrameworkInfo.Capabilities.GPUResources"
+			text += "; if only agents with gpus are free, set FrameworkInfo.Capabilities.GPUResources"
 		}
 		log.Warn(text, "roles", info.Roles)
 	}

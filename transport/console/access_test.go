@@ -105,6 +105,7 @@ func TestViewersSeeWhatTheyMay(t *testing.T) {
 		require.Contains(t, text, `"role":"open"`)
 		require.Equal(t, whole, strings.Contains(text, "secret"), "%s: %s", principal, text)
 		require.Equal(t, whole, !strings.Contains(look(t, c, principal, "offers"), "refused"), principal)
+		require.Equal(t, whole, !strings.Contains(look(t, c, principal, "whatif"), "refused"), principal)
 		w := httptest.NewRecorder()
 		c.ServeHTTP(w, as(principal, httptest.NewRequest(http.MethodGet, "/console/whatif?change=weight&role=open&weight=3", nil)))
 		require.Equal(t, whole, w.Code == http.StatusOK, w.Body.String())

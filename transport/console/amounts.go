@@ -2,6 +2,7 @@ package console
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/proffer-go/proffer/offer"
@@ -73,6 +74,16 @@ func (a amounts) plus(b amounts) {
 	for name, q := range b {
 		a.add(name, q)
 	}
+}
+
+func amountsOf(r resource.Resources) amounts { return maps.Collect(r.ScalarQuantities().All()) }
+
+func (a amounts) quantities() resource.Quantities {
+	var all []resource.Quantity
+	for name, amount := range a { // any order: it is a sum
+		all = append(all, resource.Quantity{Name: name, Amount: amount})
+	}
+	return resource.SumQuantities(all...)
 }
 
 // numbers returns the amounts for JSON.

@@ -4,24 +4,32 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/proffer-go/proffer/internal/protocol/admin"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/resource"
 )
 
-// maxEnded is the number of ended tasks that are kept.
+// maxEnded limits a pastTasks.
 const maxEnded = 1000
+
+// pastTasks has the latest tasks that have ended, the newest last.
+type pastTasks []*master.TaskReport
+
+func (p *pastTasks) add(t *master.TaskReport) {
+	*p = append((*p)[max(len(*p)+1-maxEnded, 0):], t)
+}
 
 // books is the part of the cluster's state that one viewer may see. It starts with a read of the master, and is updated by events.
 type books struct {
-	agents     map[offer.AgentID]master.AgentReport
-	away       map[offer.AgentID]awayAgent
-	frameworks map[offer.FrameworkID]master.FrameworkReport
-	tasks      map[taskKey]*master.TaskReport // rows are read-only
-	ended      []*master.TaskReport           // the newest last
-	executors  map[msg.ExecutorRef]master.ExecutorReport
-	offers     map[msg.OfferID]msg.Offer
+	agents        map[offer.AgentID]master.AgentReport
+	away          map[offer.AgentID]awayAgent
+	frameworks    map[offer.FrameworkID]master.FrameworkReport
+	tasks         map[taskKey]*master.TaskReport // rows are read-only
+	failed, ended pastTasks                      // apart, so that successes push no failure out
+	executors     map[msg.ExecutorRef]master.ExecutorReport
+	offers        map[msg.OfferID]msg.Offer
 
 	used, offered map[offer.AgentID]*use
 	held          map[offer.FrameworkID]*use // by tasks and executors
@@ -29,7 +37,7 @@ type books struct {
 }
 
 // awayAgent is an agent that is not registered. host is "" if it is unknown.
-type awayAgent struct{ host, why string }
+type awayAgent struct{ host, state string }
 
 type taskKey struct {
 	framework offer.FrameworkID
@@ -68,9 +76,14 @@ func newBooks(s master.StateResult) *books {
 			}
 		}
 	}
-	ended := s.Tasks.Completed
-	for i := max(0, len(ended)-maxEnded); i < len(ended); i++ {
-		b.ended = append(b.ended, new(ended[i]))
+
+	var ended []*master.TaskReport
+	for i := range s.Tasks.Completed {
+		ended = append(ended, &s.Tasks.Completed[i])
+	}
+	slices.SortStableFunc(ended, func(x, y *master.TaskReport) int { return cmp.Compare(changed(x), changed(y)) })
+	for _, t := range ended {
+		b.pastOf(t).add(new(*t)) // a copy, or one row would keep all others in memory
 	}
 
 	b.countHeld(s.Frameworks.Frameworks)
@@ -110,22 +123,22 @@ func (b *books) countHeld(frameworks []master.FrameworkRow) {
 func (b *books) setAway(recovered []master.RecoveredRow, unreachable []master.UnreachableRow, gone []master.GoneRow) {
 	clear(b.away)
 	for _, a := range recovered {
-		b.away[a.Info.ID] = awayAgent{a.Info.Hostname, awayRecovered}
+		b.away[a.Info.ID] = awayAgent{a.Info.Hostname, admin.Awaited}
 	}
 	for _, a := range unreachable {
-		b.away[a.ID] = awayAgent{a.Hostname, awayUnreachable}
+		b.away[a.ID] = awayAgent{a.Hostname, admin.Unreachable}
 	}
 	for _, a := range gone {
-		b.away[a.ID] = awayAgent{why: awayGone}
+		b.away[a.ID] = awayAgent{state: admin.Gone}
 	}
 }
 
-// Reasons why an agent is not registered.
-const (
-	awayRecovered   = "to come back"
-	awayUnreachable = "out of contact"
-	awayGone        = "given up"
-)
+func (b *books) pastOf(t *master.TaskReport) *pastTasks {
+	if groupOf(t) == taskFailed {
+		return &b.failed
+	}
+	return &b.ended
+}
 
 func (b *books) hostOf(id offer.AgentID) string {
 	return cmp.Or(b.agents[id].Info.Hostname, b.away[id].host)
@@ -158,11 +171,11 @@ func (b *books) apply(e master.Event) {
 	case master.AgentsInherited:
 		b.setAway(e.Recovered, e.Unreachable, e.Gone)
 	case master.AgentRecovered:
-		b.away[e.Agent.Info.ID] = awayAgent{e.Agent.Info.Hostname, awayRecovered}
+		b.away[e.Agent.Info.ID] = awayAgent{e.Agent.Info.Hostname, admin.Awaited}
 	case master.AgentUnreachable:
-		b.away[e.Agent.ID] = awayAgent{e.Agent.Hostname, awayUnreachable}
+		b.away[e.Agent.ID] = awayAgent{e.Agent.Hostname, admin.Unreachable}
 	case master.AgentGone:
-		b.away[e.Agent.ID] = awayAgent{why: awayGone}
+		b.away[e.Agent.ID] = awayAgent{state: admin.Gone}
 	case master.AgentForgotten:
 		delete(b.away, e.Agent)
 	case master.FrameworkAdded:
@@ -187,9 +200,7 @@ func (b *books) apply(e master.Event) {
 		b.put(e.Task)
 	case master.TaskRemoved:
 		b.drop(keyOf(e.Task))
-		if b.ended = append(b.ended, e.Task); len(b.ended) >= 2*maxEnded {
-			b.ended = append([]*master.TaskReport(nil), b.ended[maxEnded:]...)
-		}
+		b.pastOf(e.Task).add(e.Task)
 	case master.LeftoverChanged:
 		b.changeLeftover(e)
 	case master.OfferMade:
@@ -211,15 +222,17 @@ func (b *books) forgetLoss(t *master.TaskReport) {
 		return
 	}
 
-	for i, row := range slices.Backward(b.ended) {
-		if keyOf(row) != keyOf(t) {
-			continue
-		}
+	for _, past := range []*pastTasks{&b.failed, &b.ended} {
+		for i, row := range slices.Backward(*past) {
+			if keyOf(row) != keyOf(t) {
+				continue
+			}
 
-		if row.State == msg.TaskLost || row.State == msg.TaskUnreachable {
-			b.ended = slices.Concat(b.ended[:i], b.ended[i+1:])
+			if row.State == msg.TaskLost || row.State == msg.TaskUnreachable {
+				*past = slices.Delete(*past, i, i+1)
+			}
+			break
 		}
-		return
 	}
 }
 

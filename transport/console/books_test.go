@@ -4,11 +4,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/proffer-go/proffer/internal/protocol/admin"
 	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/framework"
@@ -107,7 +109,7 @@ func TestEventsKeepBooksCurrent(t *testing.T) {
 // plain has what is shown, without empty rows.
 func plain(b *books) map[string]any {
 	agents, held := map[offer.AgentID]agentRow{}, map[offer.FrameworkID]map[string]float64{}
-	for _, a := range b.agentRows(query{limit: maxRows}).Rows {
+	for _, a := range (&feed{books: b}).agentRows(query{limit: maxRows}).Rows {
 		agents[offer.AgentID(a.ID)] = a
 	}
 	for id, u := range b.held {
@@ -148,8 +150,8 @@ func TestDocumentsStaySmall(t *testing.T) {
 func TestUnreachableAgentKeepsItsName(t *testing.T) {
 	b := newBooks(master.StateResult{Agents: master.AgentsResult{Unreachable: []master.UnreachableRow{{ID: "a", Hostname: "gpu1"}}}})
 	b.apply(master.AgentUnreachable{Agent: master.UnreachableRow{ID: "b", Hostname: "gpu2"}})
-	require.Equal(t, []agentRow{{ID: "a", Host: "gpu1", State: awayUnreachable}, {ID: "b", Host: "gpu2", State: awayUnreachable}},
-		b.agentRows(query{text: "gpu", limit: 9}).Rows)
+	require.Equal(t, []agentRow{{ID: "a", Host: "gpu1", State: admin.Unreachable}, {ID: "b", Host: "gpu2", State: admin.Unreachable}},
+		(&feed{books: b}).agentRows(query{text: "gpu", limit: 9}).Rows)
 }
 
 func TestEndingTaskIsNotShownAsHealthy(t *testing.T) {
@@ -160,4 +162,22 @@ func TestEndingTaskIsNotShownAsHealthy(t *testing.T) {
 
 	unhealthy := msg.TaskStatus{Healthy: new(false)}
 	require.Equal(t, new(false), healthOf(&master.TaskReport{State: msg.TaskKilled, Forwarded: unhealthy}))
+}
+
+func TestSuccessesPushNoFailureOut(t *testing.T) {
+	b := newBooks(master.StateResult{})
+	for _, state := range []msg.TaskState{msg.TaskFailed, msg.TaskFinished} {
+		for i := range 3 * maxEnded {
+			b.apply(master.TaskRemoved{Task: &master.TaskReport{ID: msg.TaskID(fmt.Sprint(state, i)), State: state}})
+		}
+	}
+
+	require.Equal(t, map[string]int{taskFailed: maxEnded, taskFinished: maxEnded}, b.countTasks())
+}
+
+func TestListsHaveTheStartOfAMessage(t *testing.T) {
+	rows := []taskRow{{Message: "short"}, {Message: "panic: oh\n\ngoroutine 1"}, {Message: strings.Repeat("€", 4000)}}
+	shorten(rows)
+
+	require.Equal(t, []taskRow{{Message: "short"}, {Message: "panic: oh …"}, {Message: strings.Repeat("€", 66) + " …"}}, rows)
 }

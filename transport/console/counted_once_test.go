@@ -95,7 +95,7 @@ func TestSharedVolumeCountsOnce(t *testing.T) {
 
 	for _, task := range tasks {
 		for _, b := range c.bothBooks() {
-			require.Equal(t, resource.Whole(400), b.sums(agent).used.all["disk"])
+			require.Equal(t, resource.Whole(400), b.used[agent].all["disk"])
 			require.Equal(t, 0.4, b.usersByRole(amounts{"disk": resource.Whole(1000)})["lab"][0].Share)
 			c.books = b // a page that opens now must see the volume's last use end, too
 		}
@@ -105,7 +105,7 @@ func TestSharedVolumeCountsOnce(t *testing.T) {
 	}
 
 	for _, b := range c.bothBooks() {
-		require.Empty(t, b.sums(agent).used.all)
+		require.Empty(t, b.used[agent].all)
 	}
 }
 

@@ -1,6 +1,10 @@
 package console
 
 import (
+	"iter"
+	"maps"
+	"slices"
+
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
 )
@@ -8,96 +12,251 @@ import (
 // everything is the share of the whole cluster.
 const everything = 1.0
 
-// A claim competes with its siblings for the share of their parent.
-type claim struct {
-	weight    float64
-	demand    float64 // what it holds and asks for, within its limit; 0: it is idle
-	guarantee float64
-	limit     float64
+// A part of the cluster has a fraction of each resource, in the order of supply.names.
+type part []float64
+
+// share returns the dominant share of p.
+func (p part) share() (largest float64) {
+	for _, fraction := range p {
+		largest = max(largest, fraction)
+	}
+	return largest
 }
 
-// shareOut divides the fair share of n among the roles below it.
-func (n *roleNode) shareOut(total amounts) {
+// add adds other, so many times.
+func (p part) add(other part, times float64) {
+	for i := range p {
+		p[i] += other[i] * times
+	}
+}
+
+// supply is what the roles share.
+type supply struct {
+	total  amounts
+	usable amounts // total, without what stays idle on agents that take no tasks
+	names  []string
+}
+
+func newSupply(total, usable amounts) supply {
+	return supply{total: total, usable: usable, names: slices.Sorted(maps.Keys(total))}
+}
+
+func (s supply) nothing() part { return make(part, len(s.names)) }
+
+func (s supply) partOf(some iter.Seq2[string, resource.Scalar]) part {
+	p := s.nothing()
+	for name, amount := range some {
+		if i, exists := slices.BinarySearch(s.names, name); exists {
+			p[i] = amount.Float() / s.total[name].Float()
+		}
+	}
+	return p
+}
+
+// A claim competes with its siblings for the part of their parent. It grows in the proportions of its demand.
+type claim struct {
+	weight float64
+	demand part    // what it holds and asks for, within its limit
+	kept   part    // by its reservations and its guarantee, whether it uses them or not
+	most   float64 // the share at which it meets its limit
+}
+
+// shareOut divides the fair part of n among the roles below it.
+func (n *roleNode) shareOut(s supply) {
 	if len(n.children) == 0 {
 		return
 	}
 
-	shares := divide(n.fair, n.claims(total))
+	parts := divide(n.fair, n.claims(s))
 	for i, child := range n.children {
-		child.fair = shares[i]
-		child.shareOut(total)
+		child.fair = parts[i]
+		child.shareOut(s)
 	}
 }
 
-// claims returns a claim for each child of n, and a last one for the frameworks of n itself.
-func (n *roleNode) claims(total amounts) (claims []claim) {
-	own := n.Allocated
+// claims returns a claim for each child of n, and a last one for the frameworks of n itself. Borrowers have no share.
+func (n *roleNode) claims(s supply) (claims []claim) {
+	held := n.Allocated.Sub(n.Borrowed)
 	for _, child := range n.children {
-		own = own.Sub(child.Allocated)
-		claims = append(claims, child.claim(total))
+		held = held.Sub(child.Allocated.Sub(child.Borrowed))
+		claims = append(claims, child.claim(s))
 	}
 
-	return append(claims, claim{weight: role.DefaultWeight, demand: dominant(own, total) + n.asksFor, limit: everything})
+	own := claim{weight: role.DefaultWeight, demand: s.partOf(held.All()), kept: s.nothing(), most: everything}
+	if n.takesAll {
+		own.askForAll(s)
+	}
+	for _, tasks := range n.asksFor {
+		own.demand.add(s.partOf(tasks.Unit.All()), float64(tasks.Count))
+	}
+
+	own.trim()
+	return append(claims, own)
 }
 
-func (n *roleNode) claim(total amounts) claim {
-	c := claim{weight: n.Weight, guarantee: dominant(n.Guarantee, total), limit: shareAtLimit(n.Limit, n.Allocated, total)}
-	for _, part := range n.claims(total) {
-		c.demand = min(c.demand+part.demand, c.limit)
+func (n *roleNode) claim(s supply) claim {
+	c := claim{weight: n.Weight, demand: s.nothing(), kept: s.nothing(), most: everything}
+	for _, below := range n.claims(s) {
+		c.demand.add(below.demand, 1)
 	}
+
+	share := c.demand.share()
+	guarantee, reserved := s.partOf(n.Guarantee.All()), s.partOf(n.Reserved.All())
+	for i, name := range s.names {
+		c.kept[i] = max(guarantee[i], reserved[i])
+
+		if limit, isLimited := n.Limit.Get(name); isLimited && c.demand[i] > 0 {
+			allowed := max(limit.Float()/s.total[name].Float(), reserved[i])
+			c.most = min(c.most, share*allowed/c.demand[i])
+		}
+	}
+
+	c.trim()
 	return c
 }
 
-// shareAtLimit returns the share at which a role meets a limit, if its tasks stay like those that it has.
-func shareAtLimit(limits resource.Limits, held resource.Quantities, total amounts) float64 {
-	share := everything
-	for name, limit := range limits.All() {
-		everyTaskNeedsIt := name == "cpus" || name == "mem"
+// askForAll stands for a framework without a hint. Its further tasks are taken to be like those that run.
+func (c *claim) askForAll(s supply) {
+	if share := c.demand.share(); share > 0 {
+		c.demand.add(c.demand, everything/share)
+		return
+	}
 
-		if used := held.Get(name); used > 0 {
-			share = min(share, dominant(held, total)*limit.Float()/used.Float())
-		} else if everyTaskNeedsIt && total[name] > 0 {
-			share = min(share, limit.Float()/total[name].Float())
+	for i, name := range s.names {
+		if name == "cpus" || name == "mem" {
+			c.demand[i] = everything
 		}
 	}
-	return share
 }
 
-// divide shares whole by weight, within guarantees and limits. While some demand is not met, no claim gets more than its demand.
-func divide(whole float64, claims []claim) []float64 {
-	demand := 0.0
-	enough := 0.0 // a share for each unit of weight that satisfies every claim
-	for _, c := range claims {
-		demand += c.demand
+// trim cuts the demand down to the limit.
+func (c *claim) trim() {
+	share := c.demand.share()
+	if share <= c.most {
+		return
+	}
+
+	for i := range c.demand {
+		c.demand[i] *= c.most / share
+	}
+}
+
+// slack absorbs the errors of rounding in sums of fractions.
+const slack = 1e-11
+
+// A division shares a whole by weighted dominant resource fairness. All claims grow together, and each stops when a resource that it
+// needs is used up. While some demand is not met, no claim gets more than its demand.
+type division struct {
+	whole  part
+	claims []claim
+	scarce bool
+
+	parts   []part
+	growing []int // indexes of claims
+	taken   part  // the sum of parts
+}
+
+func divide(whole part, claims []claim) []part {
+	d := division{whole: whole, claims: claims, taken: make(part, len(whole))}
+	d.cutKept()
+
+	enough := 0.0 // a level that satisfies every claim
+	for i, c := range claims {
+		d.parts = append(d.parts, make(part, len(whole)))
+		d.growing = append(d.growing, i)
 		enough = max(enough, everything/c.weight)
 	}
-	scarce := demand > whole
+
+	d.scarce = true
+	d.scarce = !d.fitsAt(enough)
+
+	for range whole { // each round uses up a resource
+		d.grow(enough)
+		d.growing = slices.DeleteFunc(d.growing, d.isStopped)
+	}
+	return d.parts
+}
+
+// cutKept shrinks all reservations and guarantees alike, if together they exceed the whole.
+func (d *division) cutKept() {
+	sum := make(part, len(d.whole))
+	for _, c := range d.claims {
+		sum.add(c.kept, 1)
+	}
+
+	for r := range sum {
+		if sum[r] <= d.whole[r] {
+			continue
+		}
+		for _, c := range d.claims {
+			c.kept[r] *= d.whole[r] / sum[r]
+		}
+	}
+}
+
+// grow raises the growing claims to the highest level that fits, up to enough.
+func (d *division) grow(enough float64) {
+	if d.fitsAt(enough) {
+		return
+	}
 
 	const halvings = 64
-	shares := make([]float64, len(claims))
-	tooLittle := 0.0
+	fits := 0.0
 	for range halvings {
-		level := (tooLittle + enough) / 2
-		sum := 0.0
-		for i, c := range claims {
-			shares[i] = c.shareAt(level, scarce)
-			sum += shares[i]
-		}
-
-		if sum < whole {
-			tooLittle = level
+		if level := (fits + enough) / 2; d.fitsAt(level) {
+			fits = level
 		} else {
 			enough = level
 		}
 	}
-	return shares
+	d.fitsAt(fits)
 }
 
-// shareAt returns the share of c if each unit of weight gets level.
-func (c claim) shareAt(level float64, scarce bool) float64 {
-	share := max(level*c.weight, min(c.guarantee, c.demand))
-	if scarce || c.demand == 0 {
-		return min(share, c.demand)
+// fitsAt gives each growing claim a share of level for each unit of its weight, and reports whether all parts fit into the whole.
+func (d *division) fitsAt(level float64) bool {
+	for _, i := range d.growing {
+		d.claims[i].fill(d.parts[i], level, d.scarce)
 	}
-	return min(max(share, c.demand), c.limit)
+
+	clear(d.taken)
+	for _, p := range d.parts {
+		d.taken.add(p, 1)
+	}
+
+	for r := range d.whole {
+		if d.taken[r] > d.whole[r]+slack {
+			return false
+		}
+	}
+	return true
+}
+
+// isStopped reports whether a claim needs more of a resource that is used up.
+func (d *division) isStopped(i int) bool {
+	c := d.claims[i]
+	for r := range d.whole {
+		if d.taken[r] >= d.whole[r] && c.demand[r] > 0 && d.parts[i][r] > c.kept[r] {
+			return true
+		}
+	}
+	return false
+}
+
+// fill sets p to the part of c at a level.
+func (c claim) fill(p part, level float64, scarce bool) {
+	times := 0.0 // of its demand
+	if demand := c.demand.share(); demand > 0 {
+		dominant := slices.Index(c.demand, demand)
+		share := max(level*c.weight, min(c.kept[dominant], demand))
+
+		if scarce {
+			times = min(share/demand, 1)
+		} else {
+			times = max(min(share, c.most)/demand, 1)
+		}
+	}
+
+	for r := range p {
+		p[r] = max(c.demand[r]*times, c.kept[r])
+	}
 }

@@ -85,11 +85,11 @@ func (h *history) take(ctx context.Context, node *host.MasterNode) {
 		}
 	}
 	for name, q := range total {
-		s.use[name] = float32(used[name].Float() / q.Float())
+		s.use[name] = float32(min(used[name], q).Float() / q.Float()) // preempted tasks hold theirs until they end
 	}
 	shares := map[role.Name]float64{}
 	for _, r := range rows {
-		shares[r.Role] = dominant(r.Allocated, total)
+		shares[r.Role] = r.Share
 	}
 	names := slices.SortedFunc(maps.Keys(shares), func(x, y role.Name) int { return cmp.Or(-cmp.Compare(shares[x], shares[y]), cmp.Compare(x, y)) })
 	for _, name := range names[:min(len(names), maxSampledRoles)] {
@@ -101,16 +101,6 @@ func (h *history) take(ctx context.Context, node *host.MasterNode) {
 		h.samples = slices.Delete(h.samples, 0, 1)
 	}
 	h.samples = append(h.samples, s)
-}
-
-// latest returns the time of the latest sample, or 0 if there is none.
-func (h *history) latest() int64 {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if len(h.samples) == 0 {
-		return 0
-	}
-	return h.samples[len(h.samples)-1].at.UnixMilli()
 }
 
 // historyDoc has a line for each resource and role. It has a value for each of Times; -1 is a gap.

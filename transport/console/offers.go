@@ -30,7 +30,7 @@ type hoardRow struct {
 // everything.
 func (f *feed) allocator(ctx context.Context) (a *offer.Allocator, done func(), err error) {
 	f.mu.Lock()
-	whole := f.books == nil || f.whole
+	whole := f.whole
 	f.mu.Unlock()
 	if !whole {
 		return nil, nil, errPartly
@@ -80,15 +80,6 @@ func (f *feed) openOffers(ctx context.Context, q query) (any, error) {
 		}
 		return r
 	}), nil
-}
-
-// place returns a readable name of an agent: its host, and the end of its id.
-func (b *books) place(id offer.AgentID) string {
-	short := string(id)[strings.LastIndexByte(string(id), '-')+1:]
-	if a, known := b.agents[id]; known && a.Info.Hostname != "" {
-		return a.Info.Hostname + " " + short
-	}
-	return short
 }
 
 // numbers returns the allocator's numbers of the open offers.

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"math"
 	"strings"
 
 	"github.com/proffer-go/proffer/offer"
@@ -15,7 +14,6 @@ type overview struct {
 	Roles   list[roleRow] `json:"roles"`
 	Failed  list[taskRow] `json:"failed"`  // the latest failed tasks
 	Waiting int           `json:"waiting"` // tasks, by the hints
-	Sample  int64         `json:"sample"`  // time of the latest sample of the history
 }
 
 // roleRow is a role together with all roles below it. Shares are dominant shares, from 0 to 1.
@@ -23,8 +21,9 @@ type roleRow struct {
 	Role       string             `json:"role"`
 	Depth      int                `json:"depth"`
 	Weight     float64            `json:"weight"`
-	Share      float64            `json:"share"`   // used
-	Offered    float64            `json:"offered"` // used and offered
+	Share      float64            `json:"share"`   // as proffer roles prints it: with offers and idle reservations, and without Borrowed
+	Used       float64            `json:"used"`    // the share of regular tasks
+	Offered    float64            `json:"offered"` // Used, with offers
 	Fair       float64            `json:"fair"`    // 0: it asks for nothing
 	Allocated  map[string]float64 `json:"allocated"`
 	Reserved   map[string]float64 `json:"reserved"`
@@ -37,7 +36,7 @@ type roleRow struct {
 	Users      list[userRow]      `json:"users"`     // of the role itself, the largest share first
 
 	Borrowed    map[string]float64 `json:"borrowed,omitempty"` // the part of Allocated that preemptible work has
-	Regular     float64            `json:"regular"`            // Share without that
+	WithLoans   float64            `json:"withLoans"`          // the share of all tasks
 	Preemptions uint64             `json:"preemptions,omitempty"`
 }
 
@@ -54,42 +53,38 @@ const (
 	maxFailed  = 5
 )
 
-func (f *feed) overview(q query, sample int64) overview {
-	total := amounts{}
-	for _, a := range f.books.agents {
-		for name, q := range a.Total.ScalarQuantities().All() {
-			total.add(name, q)
-		}
-	}
-
-	o := overview{Sample: sample, Failed: f.books.taskRows(query{state: taskFailed, limit: maxFailed})}
+func (f *feed) overview(q query) overview {
+	o := overview{Failed: f.taskRows(query{state: taskFailed, limit: maxFailed})}
 	for client, w := range f.roles.waiting { // any order: it is a sum
 		if f.books.frameworks[client.framework].State == master.FrameworkConnected {
 			o.Waiting += w.Count
 		}
 	}
 
-	shown, matching := f.roleTree(total).find(q)
-	users := f.books.usersByRole(total)
+	present := f.presentScene()
+	shown, matching := f.roleTree(present).find(q)
+	users := f.books.usersByRole(present.total)
 	o.Roles = list[roleRow]{Rows: []roleRow{}, Total: matching}
 	for _, r := range shown {
-		o.Roles.Rows = append(o.Roles.Rows, f.roleRow(r, users[r.Role], total))
+		o.Roles.Rows = append(o.Roles.Rows, f.roleRow(r, users[r.Role], present.supply))
 	}
 	return o
 }
 
-func (f *feed) roleRow(r *roleNode, users []userRow, total amounts) roleRow {
+func (f *feed) roleRow(r *roleNode, users []userRow, s supply) roleRow {
 	if len(users) == 1 && users[0].Name == "" { // its row would only repeat that of the role
 		users = nil
 	}
 
+	regular := r.Allocated.Sub(r.Borrowed)
 	return roleRow{
 		Role:        string(r.Role),
 		Depth:       strings.Count(string(r.Role), "/"),
 		Weight:      r.Weight,
-		Share:       r.share,
-		Offered:     dominant(r.Allocated.Add(r.Offered), total),
-		Fair:        math.Round(r.fair*1e9) / 1e9, // without the error of the search
+		Share:       r.Share,
+		Used:        dominant(regular, s.total),
+		Offered:     dominant(regular.Add(r.Offered), s.total),
+		Fair:        s.fairShare(r.fair).Share,
 		Allocated:   quantities(r.Allocated),
 		Reserved:    quantities(r.Reserved),
 		Guarantee:   quantities(r.Guarantee),
@@ -97,10 +92,10 @@ func (f *feed) roleRow(r *roleNode, users []userRow, total amounts) roleRow {
 		Excess:      excess(r.Allocated, r.Limit),
 		Frameworks:  len(r.Frameworks),
 		Declining:   r.declining,
-		Waiting:     cut(r.waiting, maxClients, compareClients, func(c clientRow) clientRow { return c }),
-		Users:       cut(users, maxUsers, compareUsers, func(u userRow) userRow { return u }),
+		Waiting:     cut(r.waiting, maxClients, compareClients, itself),
+		Users:       cut(users, maxUsers, compareUsers, itself),
 		Borrowed:    quantities(r.Borrowed),
-		Regular:     dominant(r.Allocated.Sub(r.Borrowed), total),
+		WithLoans:   dominant(r.Allocated, s.total),
 		Preemptions: f.roles.preemptions[r.Role],
 	}
 }

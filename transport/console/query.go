@@ -1,8 +1,8 @@
 package console
 
 import (
-	"fmt"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 )
@@ -11,9 +11,11 @@ import (
 type query struct {
 	view                         string // the part of the page
 	text                         string // rows must contain it, in lower case
-	state                        string // of tasks: a group of states; "" all
+	state                        string // of agents, or a group of the states of tasks; "" all
 	framework, role, agent, task string // rows must belong to it; "" all
 	limit                        int    // rows
+
+	run *regexp.Regexp // set if text is the id of a run; it finds r1, but not r10
 }
 
 const (
@@ -21,15 +23,20 @@ const (
 	maxRows     = 1000
 )
 
-func parseQuery(v url.Values) (q query, err error) {
-	q = query{view: v.Get("view"), text: strings.ToLower(strings.TrimSpace(v.Get("q"))), state: v.Get("state"), framework: v.Get("framework"),
+var runID = regexp.MustCompile(`^r[0-9]{1,18}$`)
+
+// parseQuery never fails, because users edit the address of the page.
+func parseQuery(v url.Values) query {
+	q := query{view: v.Get("view"), text: strings.ToLower(strings.TrimSpace(v.Get("q"))), state: v.Get("state"), framework: v.Get("framework"),
 		role: v.Get("role"), agent: v.Get("agent"), task: v.Get("task"), limit: defaultRows}
-	if text := v.Get("limit"); text != "" {
-		if q.limit, err = strconv.Atoi(text); err != nil || q.limit < 1 || q.limit > maxRows {
-			return q, fmt.Errorf("limit=%.20q: want a number from 1 to %d", text, maxRows)
-		}
+
+	if limit, err := strconv.Atoi(v.Get("limit")); err == nil && limit > 0 {
+		q.limit = min(limit, maxRows)
 	}
-	return q, nil
+	if q.view == "tasks" && runID.MatchString(q.text) {
+		q.run = regexp.MustCompile(`\b` + q.text + `\b`)
+	}
+	return q
 }
 
 // finds reports whether one of the texts contains the search text.
@@ -37,8 +44,10 @@ func (q query) finds(texts ...string) bool {
 	if q.text == "" {
 		return true
 	}
+
 	for _, t := range texts {
-		if strings.Contains(strings.ToLower(t), q.text) {
+		t = strings.ToLower(t)
+		if strings.Contains(t, q.text) && (q.run == nil || q.run.MatchString(t)) {
 			return true
 		}
 	}

@@ -2,18 +2,19 @@ package console
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/proffer-go/proffer/offer"
-	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/role"
 )
 
 // fewRoles is the largest number of roles that are simply sorted by name. They fit on a screen, and their rows should not jump.
 const fewRoles = 12
 
-// roleNode is a role in the overview. Shares are dominant shares, from 0 to 1.
+// roleNode is a role in the overview.
 type roleNode struct {
 	offer.RoleReport
 	children []*roleNode
@@ -21,39 +22,55 @@ type roleNode struct {
 	// Of its own frameworks:
 	waiting   []clientRow
 	declining int
-	asksFor   float64 // the share that they want in addition
+	asksFor   []master.WaitingKind // the regular tasks that wait for resources, and could get them
+	takesAll  bool                 // one gives no hint
 
 	// With the roles below it:
-	share        float64
 	waitingTasks int // a framework without a hint counts as one
-	fair         float64
+	fair         part
 }
 
-// roleTree returns a root above all roles that the viewer may see.
-func (f *feed) roleTree(total amounts) *roleNode {
-	nodes := make(map[role.Name]*roleNode, len(f.roles.rows))
-	for _, report := range f.roles.rows {
-		nodes[report.Role] = f.roleNode(report, total)
+// A scene is a cluster to divide: the present one, or that of a question.
+type scene struct {
+	supply
+	roles    []offer.RoleReport
+	canStart func(role.Name, master.WaitingKind) bool
+}
+
+func (f *feed) presentScene() scene {
+	return scene{
+		supply:   f.books.supply(),
+		roles:    f.roles.rows,
+		canStart: func(_ role.Name, tasks master.WaitingKind) bool { return !tasks.Never },
+	}
+}
+
+// roleTree returns a root above all roles of a scene.
+func (f *feed) roleTree(s scene) *roleNode {
+	nodes := make(map[role.Name]*roleNode, len(s.roles))
+	for _, report := range s.roles {
+		nodes[report.Role] = f.roleNode(report, s)
 	}
 
-	root := &roleNode{fair: 1}
-	for _, report := range f.roles.rows {
+	root := &roleNode{fair: s.partOf(maps.All(s.usable))}
+	for _, report := range s.roles {
 		parent := cmp.Or(nodes[above(report.Role)], root)
 		parent.children = append(parent.children, nodes[report.Role])
 	}
 
 	root.addUpWaiting()
-	root.shareOut(total)
+	root.shareOut(s.supply)
 	return root
 }
 
-func (f *feed) roleNode(report offer.RoleReport, total amounts) *roleNode {
-	n := &roleNode{RoleReport: report, share: dominant(report.Allocated, total)}
+func (f *feed) roleNode(report offer.RoleReport, s scene) *roleNode {
+	n := &roleNode{RoleReport: report}
 
 	for _, id := range report.Frameworks {
 		key := clientKey{id, report.Role}
-		if _, visible := f.roles.clients[key]; !visible {
-			n.asksFor = everything
+		metrics, visible := f.roles.clients[key]
+		if !visible {
+			n.takesAll = true
 			continue
 		}
 
@@ -64,20 +81,20 @@ func (f *feed) roleNode(report offer.RoleReport, total amounts) *roleNode {
 		} else if client.State == clientDeclined {
 			n.declining++
 		}
-		n.asksFor += client.asksFor(f.roles.waiting[key].Unit, total)
+
+		switch {
+		case client.State == clientAway, metrics.Suppressed, f.borrows(id):
+		case !metrics.Hinted:
+			n.takesAll = n.takesAll || !client.Never
+		default:
+			for _, tasks := range kindsOf(f.roles.waiting[key]) {
+				if s.canStart(report.Role, tasks) {
+					n.asksFor = append(n.asksFor, tasks)
+				}
+			}
+		}
 	}
 	return n
-}
-
-// asksFor returns the share that the waiting tasks of c need, if each needs unit.
-func (c clientRow) asksFor(unit resource.Quantities, total amounts) float64 {
-	switch {
-	case c.State == clientAway || c.State == clientContent:
-		return 0
-	case c.Tasks == 0: // it gives no hint
-		return everything
-	}
-	return float64(c.Tasks) * dominant(unit, total)
 }
 
 func (n *roleNode) addUpWaiting() int {
@@ -114,7 +131,7 @@ func (n *roleNode) find(q query) (shown []*roleNode, total int) {
 
 // byUrgency sorts by waiting tasks, and then by share. A role comes before its children, because its figures include theirs.
 func byUrgency(x, y *roleNode) int {
-	return cmp.Or(cmp.Compare(y.waitingTasks, x.waitingTasks), cmp.Compare(y.share, x.share), byName(x, y))
+	return cmp.Or(cmp.Compare(y.waitingTasks, x.waitingTasks), cmp.Compare(y.Share, x.Share), byName(x, y))
 }
 
 func byName(x, y *roleNode) int { return cmp.Compare(x.Role, y.Role) }

@@ -26,7 +26,7 @@ func overviewOf(t *testing.T, q query, tenants ...tenant) overview {
 	cpus := func(n int) resource.Resources { return resource.MustParse(fmt.Sprint("cpus:", n)) }
 
 	f := &feed{books: newBooks(master.StateResult{})}
-	f.books.agents["a"] = master.AgentReport{Total: cpus(100)}
+	f.books.agents["a"] = master.AgentReport{Total: cpus(100), Connected: true}
 	f.books.frameworks["f"] = master.FrameworkReport{State: master.FrameworkConnected}
 	f.roles.clients = map[clientKey]offer.ClientMetrics{}
 	f.roles.waiting = map[clientKey]master.WaitingRow{}
@@ -36,11 +36,11 @@ func overviewOf(t *testing.T, q query, tenants ...tenant) overview {
 		require.NoError(t, err)
 
 		f.roles.rows = append(f.roles.rows, offer.RoleReport{Role: x.name, Weight: cmp.Or(x.weight, 1), Allocated: cpus(x.runs).Quantities(),
-			Guarantee: config.Guarantees, Limit: config.Limits, Frameworks: []offer.FrameworkID{"f"}})
+			Share: float64(x.runs) / 100, Guarantee: config.Guarantees, Limit: config.Limits, Frameworks: []offer.FrameworkID{"f"}})
 		f.roles.clients[clientKey{"f", x.name}] = offer.ClientMetrics{Hinted: true}
 		f.roles.waiting[clientKey{"f", x.name}] = master.WaitingRow{Unit: cpus(1).Quantities(), Count: x.waits}
 	}
-	return f.overview(q, 0)
+	return f.overview(q)
 }
 
 func TestUseAboveALimitIsMarked(t *testing.T) {
@@ -92,4 +92,18 @@ func TestRolesThatWaitComeFirst(t *testing.T) {
 	all := overviewOf(t, query{limit: 1}, tenants...)
 	require.Equal(t, 34, all.Roles.Total)
 	require.Equal(t, 11, all.Waiting)
+}
+
+func TestFairSharesOfSeveralResources(t *testing.T) {
+	ask := func(weight float64, cpus, gpus float64) claim {
+		return claim{weight: weight, demand: part{cpus, gpus}, kept: part{0, 0}, most: everything}
+	}
+	reserved := claim{weight: 1, demand: part{0, 0}, kept: part{0.2, 0}, most: everything}
+
+	// The gpus run out at a share of 0.5. Their users then hold 0.05 of the cpus each, which leaves 1 - 0.1 - 0.2 for the third.
+	parts := divide(part{1, 1}, []claim{ask(1, 0.1, 1), ask(1, 0.1, 1), ask(1, 1, 0), reserved})
+
+	for i, want := range []part{{0.05, 0.5}, {0.05, 0.5}, {0.7, 0}, {0.2, 0}} {
+		require.InDeltaSlice(t, want, parts[i], 1e-6)
+	}
 }

@@ -2,100 +2,14 @@ package console
 
 import (
 	"cmp"
-	"maps"
-	"slices"
 	"strings"
 
+	"github.com/proffer-go/proffer/internal/protocol/admin"
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
-	"github.com/proffer-go/proffer/resource"
-	"github.com/proffer-go/proffer/role"
 )
-
-type agentRow struct {
-	ID         string             `json:"id"`
-	Host       string             `json:"host"`
-	State      string             `json:"state"` // "" it is offered
-	Trouble    string             `json:"trouble,omitempty"`
-	Total      map[string]float64 `json:"total"`
-	Used       map[string]float64 `json:"used"`
-	Offered    map[string]float64 `json:"offered"`
-	Reserved   map[string]float64 `json:"reserved"`
-	Idle       map[string]float64 `json:"idle"`
-	ForRoles   []reservedRow      `json:"forRoles,omitempty"`
-	Tasks      int                `json:"tasks"`
-	Attributes string             `json:"attributes,omitempty"`
-	Functions  []string           `json:"functions,omitempty"`
-	Since      int64              `json:"since,omitempty"`
-}
-
-// agentRows returns agents that are not registered first, then the others by host.
-func (b *books) agentRows(q query) list[agentRow] {
-	type entry struct{ id, host, away string }
-	var found []entry
-	for id, a := range b.agents {
-		if q.finds(string(id), a.Info.Hostname, a.Info.Attributes.String()) {
-			found = append(found, entry{string(id), a.Info.Hostname, ""})
-		}
-	}
-	for id, a := range b.away {
-		if q.finds(string(id), a.host, a.why) {
-			found = append(found, entry{string(id), a.host, a.why})
-		}
-	}
-	return cut(found, q.limit, func(x, y entry) int {
-		return cmp.Or(-cmp.Compare(x.away, y.away), cmp.Compare(x.host, y.host), compareIDs(x.id, y.id))
-	}, func(e entry) agentRow {
-		if e.away != "" {
-			return agentRow{ID: e.id, Host: e.host, State: e.away}
-		}
-		id := offer.AgentID(e.id)
-		a, s := b.agents[id], b.sums(id)
-		functions, attributes := taskmeta.SplitAttributes(a.Info.Attributes)
-		return agentRow{ID: e.id, Host: e.host, State: agentState(a), Total: s.total.all.numbers(), Used: s.used.all.numbers(),
-			Offered: s.offered.all.numbers(), Reserved: s.total.reserved.numbers(), Idle: s.idle.numbers(), Tasks: b.running[id],
-			ForRoles: reservedRows(a.Total), Attributes: attributes, Functions: functions, Since: millis(a.Registered),
-			Trouble: strings.Trim(a.Health.Sick+"\n"+a.Health.Trouble, "\n")}
-	})
-}
-
-// reservedRow has the reservations of one role on an agent.
-type reservedRow struct {
-	Role    string             `json:"role"`
-	Amounts map[string]float64 `json:"amounts"`
-	Sets    []string           `json:"sets,omitempty"`
-}
-
-func reservedRows(total resource.Resources) (rows []reservedRow) {
-	byRole := map[role.Name]resource.Resources{}
-	for x := range total.Items() {
-		if x.IsReserved() {
-			byRole[x.Owner()] = byRole[x.Owner()].Add(x.Resources())
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(byRole)) {
-		rows = append(rows, reservedRow{string(name), scalarsOf(byRole[name]), setsOf(byRole[name])})
-	}
-	return rows
-}
-
-func agentState(a master.AgentReport) string {
-	switch {
-	case !a.Connected:
-		return "disconnected"
-	case a.Drain != nil:
-		return a.Drain.String()
-	case a.Deactivated:
-		return "deactivated"
-	case a.Health.Sick != "":
-		return "sick"
-	case !a.Window.IsZero():
-		return "to be maintained"
-	}
-	return ""
-}
 
 // compareIDs sorts ids that end with a number by this number.
 func compareIDs(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) }
@@ -114,10 +28,13 @@ type taskRow struct {
 	State     string             `json:"state"`
 	Group     string             `json:"group"`
 	Reason    string             `json:"reason,omitempty"`
+	Cause     string             `json:"cause,omitempty"` // in the page's own words; it comes before Message
 	Message   string             `json:"message,omitempty"`
 	Healthy   *bool              `json:"healthy,omitempty"`
 	Resources map[string]float64 `json:"resources"`
 	Sets      []string           `json:"sets,omitempty"`
+	Volumes   []admin.Volume     `json:"volumes,omitempty"`
+	Borrows   bool               `json:"borrows,omitempty"`
 	Launched  int64              `json:"launched"`
 	Changed   int64              `json:"changed"`
 
@@ -125,7 +42,8 @@ type taskRow struct {
 }
 
 // taskRows returns tasks, the latest change first.
-func (b *books) taskRows(q query) list[taskRow] {
+func (f *feed) taskRows(q query) list[taskRow] {
+	b := f.books
 	var found []*master.TaskReport
 	for t := range b.allTasks() {
 		if q.state != "" && groupOf(t) != q.state || q.framework != "" && string(t.Framework) != q.framework ||
@@ -136,7 +54,25 @@ func (b *books) taskRows(q query) list[taskRow] {
 			found = append(found, t)
 		}
 	}
-	return cut(found, q.limit, laterChange, b.taskRow)
+
+	rows := cut(found, q.limit, laterChange, b.taskRow)
+	f.markLending(rows.Rows)
+	return rows
+}
+
+// shorten cuts the messages in a list. The page of a task has the whole text.
+func shorten(rows []taskRow) {
+	const most = 200 // bytes
+
+	for i, row := range rows {
+		line, _, _ := strings.Cut(row.Message, "\n")
+		if len(line) > most {
+			line = strings.ToValidUTF8(line[:most], "")
+		}
+		if line != strings.TrimSpace(row.Message) && line != row.Message {
+			rows[i].Message = line + " …"
+		}
+	}
 }
 
 func (b *books) functionOf(t *master.TaskReport) string {
@@ -161,7 +97,9 @@ func (b *books) taskRow(whole *master.TaskReport) taskRow {
 	r := taskRow{ID: string(t.ID), Name: t.Name, Framework: string(t.Framework), By: b.frameworks[t.Framework].Info.Name, Role: string(t.Role),
 		Agent: string(t.Agent), Host: b.hostOf(t.Agent), State: t.State.String(), Group: groupOf(t), Resources: scalarsOf(t.Resources),
 		Launched: millis(t.Launched), Changed: millis(changed(t)), User: t.User, Sets: setsOf(t.Resources), Function: b.functionOf(t), task: whole}
+	r.Volumes = admin.Volumes(t.Resources, t.Resources)
 	if t.Forwarded.Task != "" {
+		r.Cause = causeOf(t)
 		r.Reason = string(t.Forwarded.Reason)
 		r.Healthy = healthOf(t)
 	}
@@ -209,6 +147,39 @@ type clientRow struct {
 	Tasks     int    `json:"tasks,omitempty"`  // that wait, by its hint
 	Reason    string `json:"reason,omitempty"` // why it waits
 	Never     bool   `json:"never,omitempty"`  // waiting does not help
+
+	Kinds []kindRow `json:"kinds,omitempty"` // of the waiting tasks, if there are several
+}
+
+// kindRow has waiting tasks that need the same.
+type kindRow struct {
+	Needs  map[string]float64 `json:"needs"`
+	Tasks  int                `json:"tasks"`
+	Reason string             `json:"reason"`
+	Never  bool               `json:"never,omitempty"`
+}
+
+// maxKinds limits the kinds of one framework in a role.
+const maxKinds = 5
+
+// kindsOf also has an entry if all tasks are of one kind.
+func kindsOf(w master.WaitingRow) []master.WaitingKind {
+	if len(w.Kinds) > 0 {
+		return w.Kinds
+	}
+	return []master.WaitingKind{{Unit: w.Unit, Count: w.Count, Reason: w.Reason, Never: w.Never}}
+}
+
+// kindRows prefers the kinds that cannot start, because they need an operator.
+func kindRows(kinds []master.WaitingKind) (rows []kindRow) {
+	for _, never := range []bool{true, false} {
+		for _, k := range kinds {
+			if k.Never == never && len(rows) < maxKinds {
+				rows = append(rows, kindRow{quantities(k.Unit), k.Count, k.Reason, k.Never})
+			}
+		}
+	}
+	return rows
 }
 
 // The states of a framework in a role.
@@ -228,7 +199,7 @@ func (f *feed) client(k clientKey) clientRow {
 	switch {
 	case fw.State != master.FrameworkConnected:
 		r.State = clientAway
-	case c.Suppressed, c.Hinted && why.Count == 0:
+	case (c.Suppressed || c.Hinted) && why.Count == 0:
 		r.State = clientContent
 	case c.Hinted && !c.AtLimit: // its tasks wait, whatever it does with offers
 	case c.Outstanding > 0 && !c.Hinted:
@@ -240,6 +211,7 @@ func (f *feed) client(k clientKey) clientRow {
 	}
 	if r.waits() {
 		r.Tasks, r.Reason, r.Never = why.Count, why.Reason, why.Never
+		r.Kinds = kindRows(why.Kinds)
 	}
 	return r
 }

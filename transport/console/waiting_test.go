@@ -151,7 +151,7 @@ func TestCommandsAreAsSecretAsOutput(t *testing.T) {
 			l.submit("second", "cpus:1;mem:32", true, msg.CommandInfo{Value: "command-of-bob", Env: env, User: "bob"})
 			for _, principal := range viewers {
 				var all string
-				for _, view := range []string{"overview", "agents", "frameworks", "tasks", "task", "offers", "why"} {
+				for _, view := range []string{"overview", "agents", "volumes", "frameworks", "tasks", "task", "offers", "why"} {
 					all += look(t, l.Console, principal, view)
 				}
 				require.NotContains(t, all, "hidden-value")

@@ -24,6 +24,7 @@ const (
 type whyDoc struct {
 	Clients  list[clientRow]  `json:"clients"` // to choose from
 	Chosen   *clientRow       `json:"chosen"`
+	Ended    bool             `json:"ended,omitempty"` // the selected framework has, so Chosen is another one
 	Verdicts list[verdictRow] `json:"verdicts"`
 }
 
@@ -37,7 +38,7 @@ type verdictRow struct {
 
 // whyNot asks the allocator about the selected framework. If none is selected, it uses the one that has waited longest.
 func (f *feed) whyNot(ctx context.Context, q query) (any, error) {
-	d := whyDoc{}
+	d := whyDoc{Verdicts: list[verdictRow]{Rows: []verdictRow{}}}
 	var agents []offer.AgentID
 	var whole bool
 	func() {
@@ -51,21 +52,14 @@ func (f *feed) whyNot(ctx context.Context, q query) (any, error) {
 		for k := range f.roles.clients {
 			clients = append(clients, f.client(k))
 		}
-		d.Clients = cut(clients, maxChoices, compareClients, func(c clientRow) clientRow { return c })
-		for _, c := range slices.Concat(d.Clients.Rows, clients) {
-			if q.framework == "" || c.Framework == q.framework && (q.role == "" || c.Role == q.role) {
-				d.Chosen = &c
-				break
-			}
-		}
-		if d.Chosen != nil && !slices.Contains(d.Clients.Rows, *d.Chosen) {
-			d.Clients.Rows = append(d.Clients.Rows, *d.Chosen)
-		}
-		for _, a := range f.books.agentRows(query{text: q.text, limit: maxVerdicts}).Rows {
+		d.choose(clients, q)
+
+		found := f.agentRows(query{text: q.text, limit: maxVerdicts})
+		for _, a := range found.Rows {
 			agents = append(agents, offer.AgentID(a.ID))
 			d.Verdicts.Rows = append(d.Verdicts.Rows, verdictRow{Agent: a.ID, Host: a.Host})
 		}
-		d.Verdicts.Total = len(f.books.agents) + len(f.books.away)
+		d.Verdicts.Total = found.Total
 	}()
 	if d.Chosen == nil {
 		d.Verdicts.Rows = []verdictRow{}
@@ -102,6 +96,24 @@ func (f *feed) whyNot(ctx context.Context, q query) (any, error) {
 		}
 	}
 	return d, nil
+}
+
+// choose sets Clients, Chosen and Ended.
+func (d *whyDoc) choose(clients []clientRow, q query) {
+	d.Clients = cut(clients, maxChoices, compareClients, itself)
+	if len(clients) == 0 {
+		return
+	}
+
+	isSelected := func(c clientRow) bool { return c.Framework == q.framework && (q.role == "" || c.Role == q.role) }
+	all := slices.Concat(d.Clients.Rows, clients)
+	at := slices.IndexFunc(all, isSelected)
+
+	d.Chosen = &all[max(at, 0)]
+	d.Ended = at < 0 && q.framework != ""
+	if at >= len(d.Clients.Rows) {
+		d.Clients.Rows = append(d.Clients.Rows, *d.Chosen)
+	}
 }
 
 func (f *feed) frameworkInfo(id offer.FrameworkID) msg.FrameworkInfo {

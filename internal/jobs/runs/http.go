@@ -3,6 +3,7 @@ package runs
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -44,11 +45,11 @@ type submission struct {
 // request has the parts of a request. Each route uses some of them.
 type request struct {
 	submission
-	list          string
-	principal, id string
-	query         url.Values
-	index         *int // nil: all commands
-	from, last    int
+	list             string
+	principal, id    string
+	query            url.Values
+	index            *int // nil: all commands
+	from, last, rank int
 }
 
 // routes is the API. Every request may be repeated.
@@ -64,6 +65,7 @@ var routes = map[string]func(*Service, request) (any, error){
 	"GET /runs/{id}/commands": func(s *Service, q request) (any, error) {
 		return s.page(q.principal, q.id, q.index, q.from, q.query.Has("waiting"))
 	},
+	"GET /runs/{id}/failures":  func(s *Service, q request) (any, error) { return s.failures(q.principal, q.id, q.from) },
 	"GET /runs/{id}/addresses": func(s *Service, q request) (any, error) { return s.addresses(q.principal, q.id) },
 	"POST /runs/{id}/kill":     func(s *Service, q request) (any, error) { return s.kill(q.principal, q.id, q.index) },
 	"POST /runs/{id}/kill-now": func(s *Service, q request) (any, error) { return s.killNow(q.principal, q.id, q.index) },
@@ -125,19 +127,33 @@ func (h *Host) serve(w http.ResponseWriter, r *http.Request, route func(*Service
 			result, err = h.call(r.Context(), func(s *Service) (any, error) { return route(s, q) })
 		}
 	}
+	if err == nil {
+		result, err = h.complete(r.Context(), q, result)
+	}
 	if refused, ok := errors.AsType[*mesosv1.StatusError](err); ok { // routes have no other errors
 		w.Header().Set(refusedHeader, "1")
 		http.Error(w, refused.Text, refused.Code)
 		return
 	}
-	if report, ok := result.(Report); ok && report.spec != nil { // the Service must not wait for the master
-		ask := func(call msg.OperatorCall) (master.Result, error) {
-			return h.Master.Ask(r.Context(), q.principal, call)
-		}
-		report.explain(ask)
-		result = report
-	}
 	writeResult(w, result)
+}
+
+// complete adds what only the master or an agent knows, because the Service must not wait for them.
+func (h *Host) complete(ctx context.Context, q request, result any) (any, error) {
+	ask := func(call msg.OperatorCall) (master.Result, error) { return h.Master.Ask(ctx, q.principal, call) }
+
+	switch result := result.(type) {
+	case Report:
+		if result.spec != nil {
+			result.explain(ask)
+		}
+		return result, nil
+	case backlogs:
+		result.explain(ask)
+	case commandOutput:
+		return h.readOutput(ctx, result, q.query)
+	}
+	return result, nil
 }
 
 func writeResult(w http.ResponseWriter, result any) {
@@ -152,7 +168,7 @@ func readRequest(w http.ResponseWriter, r *http.Request) (q request, err error) 
 	if q.query.Has("index") {
 		q.index = new(int)
 	}
-	for name, n := range map[string]*int{"index": q.index, "from": &q.from, "last": &q.last} {
+	for name, n := range map[string]*int{"index": q.index, "from": &q.from, "last": &q.last, "rank": &q.rank} {
 		if q.query.Has(name) {
 			if *n, err = strconv.Atoi(q.query.Get(name)); err != nil || *n < 0 {
 				return q, fmt.Errorf("its %s must be a number from 0 on", name)

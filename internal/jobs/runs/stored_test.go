@@ -178,7 +178,9 @@ func TestWhoWaits(t *testing.T) {
 	w.submit("ann", job("urgent", 1, 9), Options{Priority: 1})
 	w.Advance(time.Second)
 	got := w.service.waitingRuns("ann")[w.report("ann", "r1").Framework]
-	require.Equal(t, []any{5, 5006, "urgent", 4999, 3}, []any{got.Runs, got.Commands, got.First[0].Name, got.First[1].Commands.Waiting, len(got.First)})
+	require.Equal(t, []any{6, 5013, "urgent", 4999, 6}, []any{got.Runs, got.Commands, got.First[0].Name, got.First[1].Commands.Waiting, len(got.First)})
+	require.Equal(t, "held", got.First[5].Name)
+	require.Contains(t, got.First[5].Reason, "r1")
 	w.service.cfg.Authorize = func(master.Request) error { return errors.New("no") }
 	require.Empty(t, w.service.waitingRuns("bob"))
 }

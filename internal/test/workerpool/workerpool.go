@@ -61,6 +61,9 @@ func Start(t *testing.T) *Pool {
 	return p
 }
 
+// Master returns the node of the master.
+func (p *Pool) Master() *host.MasterNode { return p.master }
+
 // AddWorker starts a worker with 8 cpus. Its functions, crop and resize, run until they are killed.
 func (p *Pool) AddWorker(name string) {
 	endless := host.Func(func(ctx context.Context, _ msg.TaskInfo) ([]byte, error) {

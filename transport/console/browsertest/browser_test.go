@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
@@ -42,7 +43,71 @@ func open(t *testing.T, width int) context.Context {
 		endAll()
 	})
 	require.NoError(t, chromedp.Do(ctx))
+
+	const noteErrors = `window.scriptErrors = [];
+		addEventListener("error", (e) => scriptErrors.push(e.error?.stack ?? e.message));
+		addEventListener("unhandledrejection", (e) => scriptErrors.push(e.reason.stack));`
+	_, err = chromedp.Call(ctx, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: noteErrors})
+	require.NoError(t, err)
+
+	t.Cleanup(func() { require.Empty(t, ask[[]string](t, ctx, "window.scriptErrors ?? []")) })
 	return ctx
+}
+
+// visit opens a page in a new browser.
+func visit(t *testing.T, url string) context.Context {
+	t.Helper()
+	ctx := open(t, 1280)
+	do(t, ctx, chromedp.Navigate(url))
+	return ctx
+}
+
+// goTo changes the view within the page.
+func goTo(t *testing.T, ctx context.Context, view, query string) {
+	t.Helper()
+	ask[any](t, ctx, fmt.Sprintf("location.hash = '#%s?%s'", view, query))
+	showsView(t, ctx, view)
+}
+
+// click waits for a link or a button whose text begins with label, and clicks it.
+func click(t *testing.T, ctx context.Context, label string) {
+	t.Helper()
+	holds(t, ctx, fmt.Sprintf(`(() => {
+		const found = [...document.querySelectorAll("a, button")].find((e) => e.checkVisibility() && e.innerText.startsWith(%q));
+		found?.click();
+		return Boolean(found);
+	})()`, label))
+}
+
+// enter types a text in place of a field's value.
+func enter(t *testing.T, ctx context.Context, selector, text string) {
+	t.Helper()
+	do(t, ctx, chromedp.Focus(selector))
+	ask[any](t, ctx, "document.activeElement.select()")
+	do(t, ctx, chromedp.KeyEvent("\b"+text))
+}
+
+// hasValue waits until a field has a value.
+func hasValue(t *testing.T, ctx context.Context, selector, want string) {
+	t.Helper()
+	holds(t, ctx, fmt.Sprintf("document.querySelector(%q)?.value === %q", selector, want))
+}
+
+func text(t *testing.T, ctx context.Context) string {
+	t.Helper()
+	return ask[string](t, ctx, "document.body.innerText")
+}
+
+// matches waits until the text of an element matches a pattern.
+func matches(t *testing.T, ctx context.Context, selector, pattern string) {
+	t.Helper()
+	holds(t, ctx, fmt.Sprintf(`[...document.querySelectorAll(%q)].some((e) => new RegExp(%q, "s").test(e.innerText))`, selector, pattern))
+}
+
+// rowMatches waits until the text of a table's row matches a pattern.
+func rowMatches(t *testing.T, ctx context.Context, key, pattern string) {
+	t.Helper()
+	matches(t, ctx, fmt.Sprintf("tr[data-key=%q]", key), pattern)
 }
 
 // do runs steps in the browser.

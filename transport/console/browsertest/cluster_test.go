@@ -4,9 +4,11 @@ import (
 	"bufio"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -48,8 +50,8 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// proffer starts a command and returns its first line, when it is ready. The command ends with the test.
-func proffer(t *testing.T, args ...string) (*exec.Cmd, string) {
+// launch starts a command, and returns its output. The command ends with the test.
+func launch(t *testing.T, args ...string) (*exec.Cmd, io.Reader) {
 	t.Helper()
 	program, err := build()
 	require.NoError(t, err)
@@ -61,6 +63,13 @@ func proffer(t *testing.T, args ...string) (*exec.Cmd, string) {
 		_ = c.Process.Signal(syscall.SIGTERM)
 		_ = c.Wait()
 	})
+	return c, out
+}
+
+// proffer is like launch, but returns the command's first line, when it is ready.
+func proffer(t *testing.T, args ...string) (*exec.Cmd, string) {
+	t.Helper()
+	c, out := launch(t, args...)
 	line, err := bufio.NewReader(out).ReadString('\n')
 	require.NoError(t, err, args)
 	return c, strings.TrimSpace(line)
@@ -70,6 +79,53 @@ func proffer(t *testing.T, args ...string) (*exec.Cmd, string) {
 func local(t *testing.T, args ...string) string {
 	_, line := proffer(t, append([]string{"local", "--listen", "127.0.0.1:0"}, args...)...)
 	return strings.TrimPrefix(line, "master ")
+}
+
+// finish runs a command of a user to its end, and returns its output.
+func finish(t *testing.T, url, command string, args ...string) string {
+	t.Helper()
+	program, err := build()
+	require.NoError(t, err)
+
+	out, err := exec.CommandContext(t.Context(), program, slices.Concat(strings.Fields(command), []string{"--master", url}, args)...).CombinedOutput()
+	require.NoError(t, err, "%s %v: %s", command, args, out)
+	return string(out)
+}
+
+// threeAgents starts a cluster of 12 cpus.
+func threeAgents(t *testing.T, args ...string) string {
+	return local(t, append([]string{"--agents", "3", "--resources", "cpus:4;mem:8192;disk:1000"}, args...)...)
+}
+
+// backlog submits more commands than the cluster can hold. They run until the test ends.
+func backlog(t *testing.T, url, role string, args ...string) {
+	finish(t, url, "submit", slices.Concat([]string{"--role", role, "--array", "1-40"}, args, []string{"sleep", "600"})...)
+}
+
+// daemon is a master in a process of its own.
+type daemon struct {
+	*exec.Cmd
+	url, registry string
+}
+
+func startMaster(t *testing.T, args ...string) daemon {
+	return daemon{url: "http://127.0.0.1:0", registry: filepath.Join(t.TempDir(), "registry")}.start(t, args...)
+}
+
+// start starts a master with the address and the registry of d.
+func (d daemon) start(t *testing.T, args ...string) daemon {
+	process, line := proffer(t, append([]string{"master", "--registry", d.registry, "--listen", strings.TrimPrefix(d.url, "http://")}, args...)...)
+	return daemon{process, strings.TrimPrefix(line, "master "), d.registry}
+}
+
+func (d daemon) stop(t *testing.T) {
+	require.NoError(t, d.Process.Signal(syscall.SIGTERM))
+	require.NoError(t, d.Wait()) // until then it holds the registry
+}
+
+func startAgent(t *testing.T, masters, workDir string) *exec.Cmd {
+	agent, _ := proffer(t, "agent", "--master", masters, "--work-dir", workDir, "--listen", "127.0.0.1:0", "--resources", "cpus:4;mem:1024;disk:100")
+	return agent
 }
 
 // job is a task that a framework launches.

@@ -28,17 +28,6 @@ func photograph(t *testing.T, ctx context.Context, name string) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, name+".png"), picture, 0o644))
 }
 
-func goTo(t *testing.T, ctx context.Context, view, query string) {
-	ask[any](t, ctx, fmt.Sprintf("location.hash = '#%s?%s'", view, query))
-	t.Log(view, showsView(t, ctx, view))
-}
-
-// rowMatches waits until the text of a table's row matches a pattern.
-func rowMatches(t *testing.T, ctx context.Context, key, pattern string) {
-	t.Helper()
-	holds(t, ctx, fmt.Sprintf(`/%s/s.test(document.querySelector('tr[data-key=%q]')?.innerText)`, pattern, key))
-}
-
 func TestEmbeddedPageOfAWorkerPool(t *testing.T) {
 	ctx := open(t, 1200)
 	pool := workerpool.Start(t)

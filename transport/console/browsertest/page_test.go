@@ -95,8 +95,7 @@ func TestSubmittedRuns(t *testing.T) {
 	holds(t, ctx, `[...document.querySelectorAll('td.number')].slice(0, 4).map((c) => c.textContent).join() === '4,2,3,1'`)
 	proffer(t, "submit", "--master", url, "--name", "long", "--array", "1-5000", "true")
 	do(t, ctx, chromedp.Evaluate[chromedp.Void]("location.hash = '#overview'"))
-	shows(t, ctx, "r1 <b>night</b> (4), r2 long (5,000)")
-	shows(t, ctx, "5,004 commands")
+	rowMatches(t, ctx, "*", "r1 <b>night</b> of .*, 4 commands.*r2 long of .*, 5,000 commands")
 }
 
 func TestTimeLimitsAreShown(t *testing.T) {
@@ -191,10 +190,11 @@ func TestTeamHasOneColour(t *testing.T) {
 	do(t, ctx, chromedp.Navigate(local(t, "--resources", "cpus:1;mem:1024;disk:100")))
 	showsView(t, ctx, "overview")
 	require.Equal(t, "b line1,c line2,c line2,a line0,b line1", ask[string](t, ctx, `import("/console/overview.js").then(({ overview }) => {
-		const page = { head: { resources: [], tasks: {} }, view: { roles: { rows: [] }, failed: {} } };
+		const page = { head: { resources: [], agents: {}, tasks: {} }, view: { roles: { rows: [] }, failed: {} } };
 		const history = { times: [1, 2], use: [], roles: ["b", "c"].map((name) => ({ name, values: [0, 1] })) };
-		const used = { dates: ["d"], rows: ["b", "a", "c"].map((role, i) => ({ role, day: "d", cpu_hours: i + 1, gpu_hours: 0 })) };
-		return overview(page, {}, 3, history, {}, used).flatMap((part) => [...part.querySelectorAll(".chart li")])
-			.map((item) => item.dataset.key + " " + item.className).join();
+		const day = new Date().toISOString().slice(0, 10);
+		const usage = { rows: ["b", "a", "c"].map((role, i) => ({ role, day, cpu_hours: i + 1, gpu_hours: 0 })) };
+		return overview.draw(page, { query: {} }, { history: { data: history }, usage: { data: usage } }).filter(Boolean)
+			.flatMap((part) => [...part.querySelectorAll(".chart li")]).map((item) => item.dataset.key + " " + item.className).join();
 	})`))
 }

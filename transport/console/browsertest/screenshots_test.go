@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
@@ -32,6 +31,9 @@ func busy(t *testing.T) string {
 	_, err = operator.Ask(t.Context(), msg.UpdateQuota{Configs: []quota.Config{eng, ops}})
 	require.NoError(t, err)
 
+	sweep := "echo step $PROFFER_INDEX; [ $PROFFER_INDEX != 3 ] || { echo 'no convergence' >&2; exit 1; }"
+	finish(t, url, "submit", "--role", "research", "--name", "sweep", "--array", "1-6", "sh", "-c", sweep)
+
 	var servers, reports, training, builds []job
 	for i := range 6 {
 		servers = append(servers, job{"web-" + strconv.Itoa(i), "shop", "echo listening on port 8080; while sleep 1; do echo GET /products 200; done", "cpus:1.5;mem:2048"})
@@ -50,6 +52,9 @@ func busy(t *testing.T) string {
 	} {
 		f.subscribe(t, url)
 	}
+
+	finish(t, url, "volume create", "S0", "eng/data", "orders", "2048")
+	finish(t, url, "submit", "--role", "research", "--name", "large model", "--cpus", "64", "sleep", "600")
 	return url
 }
 
@@ -63,16 +68,16 @@ func TestScreenshots(t *testing.T) {
 	after, err := time.ParseDuration(cmp.Or(os.Getenv("PROFFER_SCREENSHOTS_AFTER"), "15s"))
 	require.NoError(t, err)
 	time.Sleep(after)
-	for _, width := range []int64{1600, 400} {
+	for _, width := range []int64{1280, 390} {
 		ctx := open(t, int(width))
 		do(t, ctx, chromedp.EmulateViewport(width, 900), chromedp.Navigate(url))
 		shows(t, ctx, "Live")
 		for _, scheme := range []string{"light", "dark"} {
-			_, err := chromedp.Call(ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
-			require.NoError(t, err)
+			useColours(t, ctx, scheme)
 			for name, at := range map[string]string{
 				"overview": "#overview", "agents": "#agents", "frameworks": "#frameworks", "tasks": "#tasks", "offers": "#offers", "why": "#why",
-				"whatif": "#whatif?change=weight&role=research&weight=8",
+				"volumes": "#volumes", "runs": "#runs", "run": "#run?id=r1", "command": "#command?id=r1&index=3",
+				"whatif": "#whatif?change=quota&role=eng&guarantee=cpus:16",
 				"task":   "#task?" + ask[string](t, ctx, "fetch('state').then(r => r.json()).then(s => { const f = s.frameworks.find(f => f.name === 'shop'), t = f.tasks[0]; return String(new URLSearchParams({framework: f.id, agent: t.slave_id, task: t.id})) })"),
 			} {
 				ask[any](t, ctx, "location.hash = '"+at+"'")

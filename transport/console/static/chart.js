@@ -1,9 +1,11 @@
 // A line chart of the last hour.
+import { now as masterTime } from "./clock.js";
 import { h, svg } from "./dom.js";
 import { age, percent } from "./format.js";
 
 /** chart draws a line for each row {name, values}. Values are from 0 to 1, one for each of times. colour gives a row its class. */
-export function chart(title, times, rows, now, colour = (_, i) => `line${i}`) {
+export function chart(title, times, rows, colour = (_, i) => `line${i}`) {
+  const now = masterTime();
   const from = Math.min(times[0], now - 5 * 60_000);
   const x = (time) => ((time - from) / (now - from)) * 600;
   const y = (value) => 100 - value * 100;

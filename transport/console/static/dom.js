@@ -15,39 +15,73 @@ function build(element, attributes, children) {
   return element;
 }
 
-const keyOf = (node) => (node.nodeType === Node.ELEMENT_NODE ? node.getAttribute("data-key") : null);
+/** lazy gives a table's row its children only if they are needed: morph keeps a row whose data is the same as before. */
+export const lazy = (row, data, children) => Object.assign(row, { stamp: JSON.stringify(data), lazyChildren: children });
+
+function complete(element) {
+  if (element.lazyChildren) element.append(...element.lazyChildren());
+  element.lazyChildren = null;
+}
+
+const isElement = (node) => node.nodeType === Node.ELEMENT_NODE;
+const keyOf = (node) => (isElement(node) ? node.getAttribute("data-key") : null);
 const alike = (a, b) => a.nodeName === b.nodeName && keyOf(a) === keyOf(b);
 
 /** morph makes the children of an element like the given nodes. Elements with the same data-key are kept, wherever they move to. */
 export function morph(parent, wanted) {
+  const keys = new Set(wanted.map(keyOf));
   const keyed = new Map();
-  for (const node of parent.childNodes) if (keyOf(node) !== null) keyed.set(keyOf(node), node);
+  for (const node of [...parent.childNodes]) {
+    if (!keys.has(keyOf(node))) node.remove(); // first, or all later ones would have to move
+    else if (keyOf(node) !== null) keyed.set(keyOf(node), node);
+  }
+
   let next = parent.firstChild;
   for (const want of wanted) {
     const known = keyed.get(keyOf(want));
-    if (known && known !== next && alike(known, want)) {
-      parent.insertBefore(known, next);
-      next = known;
-    }
-    if (!next || !alike(next, want)) {
+    keyed.delete(keyOf(want));
+
+    // The nodes before it are dropped rather than passed: an element that moves loses the focus.
+    while (known && next && next !== known && keyOf(next) === null) next = removeAndStep(next);
+    if (known && known !== next) next = parent.insertBefore(known, next);
+
+    if (next && alike(next, want)) {
+      morphNode(next, want);
+      next = next.nextSibling;
+    } else {
+      if (isElement(want)) [want, ...want.querySelectorAll("tr")].forEach(complete);
       parent.insertBefore(want, next);
-      continue;
     }
-    const node = next;
-    next = node.nextSibling;
-    if (node.nodeType !== Node.ELEMENT_NODE) {
-      if (node.data !== want.data) node.data = want.data;
-      continue;
-    }
-    const chosen = want.hasAttribute("selected") !== node.hasAttribute("selected");
-    for (const { name } of [...node.attributes]) if (!want.hasAttribute(name)) node.removeAttribute(name);
-    for (const { name, value } of want.attributes) if (node.getAttribute(name) !== value) node.setAttribute(name, value);
-    if (chosen) node.selected = want.hasAttribute("selected"); // browsers ignore the attribute after the user has chosen
-    morph(node, [...want.childNodes]);
   }
-  while (next) {
-    const gone = next;
-    next = gone.nextSibling;
-    gone.remove();
+
+  while (next) next = removeAndStep(next);
+}
+
+function removeAndStep(node) {
+  const next = node.nextSibling;
+  node.remove();
+  return next;
+}
+
+function morphNode(node, want) {
+  if (!isElement(node)) {
+    if (node.data !== want.data) node.data = want.data;
+    return;
+  }
+
+  if (want.stamp !== undefined && want.stamp === node.stamp) return;
+  node.stamp = want.stamp;
+  complete(want);
+
+  const isUsers = (name) => name === "open"; // of a <details>
+  for (const { name } of [...node.attributes]) if (!want.hasAttribute(name) && !isUsers(name)) node.removeAttribute(name);
+  for (const { name, value } of want.attributes) if (node.getAttribute(name) !== value) node.setAttribute(name, value);
+
+  const value = want.value; // a <select> loses it with its options
+  morph(node, [...want.childNodes]);
+
+  if (node.matches("input, select") && node.value !== value) { // browsers ignore the attribute once the user has typed
+    node.value = value;
+    if (node === document.activeElement) node.select?.();
   }
 }

@@ -12,7 +12,7 @@ export const noun = (n, one) => (n === 1 ? one : `${one}s`);
 const sizes = ["MiB", "GiB", "TiB", "PiB"];
 const inBytes = new Set(["mem", "disk"]); // the API reports them in MiB
 
-/** amount formats an amount of a resource: 0.25, or 7.5 GiB. */
+/** amount formats an amount of a resource: 0.25, or 7.5 GiB. The value is a number, or its decimal text. */
 export function amount(name, value) {
   if (!inBytes.has(name)) return exact.format(value);
   let unit = 0;

@@ -1,22 +1,32 @@
 // Open offers, grouped by the framework that must answer them.
+import { since } from "./clock.js";
 import { h } from "./dom.js";
-import { age, amounts, count, percent } from "./format.js";
-import { link, table } from "./parts.js";
+import { amounts, count, percent, sentence } from "./format.js";
+import { line, link, more, note, table } from "./parts.js";
 
-export function offers({ head, view }, hash, now) {
-  if (view.refused) return [h("h2", {}, "Open offers"), h("p", { class: "empty" }, view.refused)];
-  return [
-    h("h2", {}, "Open offers"),
-    h("p", { class: "note" }, "Nobody else can use what a framework has on offer, until it answers."),
-    table("Frameworks with open offers", [["Framework", "name"], ["Offers", "number"], ["Oldest", "number"], ["Holds back", ""], ["On", "wide"], ["Others who want it", ""]],
-      view.rows.map((o) => ({
-        key: `${o.framework} ${o.role}`,
-        cells: [
-          [h("a", { href: link("tasks", { framework: o.framework }) }, o.name), h("div", { class: "note" }, o.role)],
-          [count(o.offers), view.total > 1 && h("div", { class: "note" }, percent(o.offers / head.offers))],
-          age(o.oldest, now), amounts(o.resources), o.agents.join(", ") + (o.offers > o.agents.length ? " …" : ""),
-          o.deprived.join(", ") || h("span", { class: "note" }, "nobody"),
+export const offers = {
+  draw({ head, view }, hash) {
+    const title = h("h2", {}, "Open offers");
+    if (view.refused) return [title, h("p", { class: "empty" }, sentence(view.refused))];
+
+    return [
+      title,
+      h("p", { class: "note" }, "Nobody else can use what a framework has on offer, until it answers."),
+      table({
+        caption: "Frameworks with open offers",
+        rows: view.rows.map((o) => ({ ...o, part: view.total > 1 && percent(o.offers / Math.max(head.offers, o.offers)) })),
+        key: (o) => `${o.framework} ${o.role}`,
+        empty: "There are no open offers.",
+        columns: [
+          ["Framework", "name", (o) => [h("a", { href: link("tasks", { framework: o.framework }) }, o.name), line(o.role)]],
+          ["Offers", "number", (o) => [count(o.offers), line(o.part)]],
+          ["Oldest", "number", (o) => since(o.oldest)],
+          ["Holds back", "", (o) => amounts(o.resources)],
+          ["On", "", (o) => o.agents && o.agents.join(", ") + (o.offers > o.agents.length ? " …" : "")],
+          ["Others who want it", "", (o) => o.deprived.join(", ") || note("nobody")],
         ],
-      })), "There are no open offers."),
-  ];
-}
+      }),
+      more(view, hash),
+    ];
+  },
+};

@@ -1,117 +1,160 @@
 // The first view: how full the cluster is, who holds what, and what went wrong.
-import { h } from "./dom.js";
-import { amount, amounts, count, frameworkTag, noun, percent, resourceName, withoutOffer } from "./format.js";
+import { agentStates } from "./agents.js";
 import { chart } from "./chart.js";
-import { reason } from "./frameworks.js";
-import { bar, fill, filter, legend, link, more, table } from "./parts.js";
+import { since } from "./clock.js";
+import { h } from "./dom.js";
+import { amount, amounts, count, frameworkTag, noun, percent, resourceName } from "./format.js";
+import { bar, fill, filter, legend, line, link, more, note, table, tools } from "./parts.js";
+import { latestRuns, runTable } from "./runs.js";
 import { taskTable } from "./tasks.js";
-import { usagePlots, usageTeams } from "./usage.js";
+import { usageSection, usageSource, usageTeams } from "./usage.js";
+import { backlogsOf, backlogSource, reasons, waitingRuns } from "./waiting.js";
 
 const fewRoles = 12; // they need no filter
 
-export function overview(page, hash, now, history, backlogs, used) {
-  const { head, view } = page;
-  const search = hash.query?.q;
-  const filtering = Boolean(search) || Boolean(document.activeElement?.dataset.query);
-  // A team has one colour in all plots. The order of the names changes less often than that of the shares.
-  const teams = [...new Set([...usageTeams(used), ...history?.roles ?? []].map((t) => t.name))].sort();
-  const colour = (team) => `line${teams.indexOf(team.name)}`;
-  return [
-    h("section", { "aria-labelledby": "full" }, h("h2", { id: "full" }, "How full it is"), usage(head, page.embedded), legend()),
-    h("section", { "aria-labelledby": "counts" }, h("h2", { id: "counts", class: "unseen" }, "What there is"), counts(head, page.embedded ? view.waiting : 0)),
-    h("section", { "aria-labelledby": "roles" }, h("h2", { id: "roles" }, "Roles"),
-      (view.roles.total > fewRoles || filtering) && h("div", { class: "tools", "data-key": "tools" }, filter(hash, "Filter by name")),
-      roles(view.roles, now, backlogs, search),
-      more(view.roles, hash, Number(hash.query?.limit ?? 100))),
-    history?.times.length > 1 && h("section", { class: "charts", "aria-label": "The last hour" },
-      chart("Used, of the cluster", history.times, history.use.map((r) => ({ ...r, name: resourceName(r.name) })), now),
-      history.roles.length > 0 && chart("Shares of roles", history.times, history.roles, now, colour)),
-    usagePlots(used, colour),
-    view.failed.total > 0 && h("section", { "aria-labelledby": "failed" },
-      h("h2", { id: "failed" }, "Tasks that failed last"), taskTable(view.failed.rows, now)),
-  ].filter(Boolean);
-}
+export const overview = {
+  sources: (page) => ({
+    history: ["console/history", 5000],
+    backlogs: backlogSource(page),
+    runs: !page.embedded && [latestRuns, 5000],
+    usage: !page.embedded && usageSource(),
+  }),
 
-const usage = (head, embedded) => head.resources.length === 0 ? h("p", { class: "empty" }, "No agent has registered yet.", !embedded && " Start one: proffer agent --master ADDRESS --work-dir DIR") :
-  h("dl", { class: "usage" }, head.resources.map((r) => h("div", { "data-key": r.name },
+  draw({ head, view, embedded }, hash, sources) {
+    const history = sources.history.data;
+    const backlogs = backlogsOf(sources.backlogs);
+    const failedRuns = (sources.runs?.data ?? []).filter((r) => r.commands.failed > 0).slice(-3).reverse();
+    const hasFilter = view.roles.total > fewRoles || Boolean(hash.query.q) || Boolean(document.activeElement?.matches("[data-filter]"));
+
+    // A team has one colour in all plots. The order of the names changes less often than that of the shares.
+    const teams = [...new Set([...usageTeams(sources.usage?.data), ...history?.roles ?? []].map((t) => t.name))].sort();
+    const colour = (team) => `line${teams.indexOf(team.name)}`;
+
+    return [
+      section("full", "How full it is", fills(head, embedded), legend(), counts(head, embedded ? view.waiting : 0)),
+      section("roles", "Roles", hasFilter && tools(filter(hash, "Filter by name")), roleTable(view.roles, backlogs, hash.query.q), more(view.roles, hash)),
+      view.failed.total > 0 && section("failed", "Tasks that failed last", taskTable(view.failed.rows)),
+      failedRuns.length > 0 && section("failed-runs", "Latest runs with failures", runTable(failedRuns, backlogs)),
+      history?.times.length > 1 && h("section", { class: "charts", "data-key": "history", "aria-label": "The last hour" },
+        chart("Used, of the cluster", history.times, history.use.map((r) => ({ ...r, name: resourceName(r.name) }))),
+        history.roles.length > 0 && chart("Shares of roles", history.times, history.roles, colour)),
+      usageSection(sources.usage, hash, colour),
+    ];
+  },
+};
+
+const section = (id, title, ...children) => h("section", { "data-key": id, "aria-labelledby": id }, h("h2", { id }, title), children);
+
+function fills(head, embedded) {
+  if (head.resources.length === 0) {
+    return h("p", { class: "empty" }, "No agent has registered yet.", !embedded && " Start one: proffer agent --master ADDRESS --work-dir DIR");
+  }
+
+  const others = {
+    borrowed: "borrowed", over: head.lends ? "held by preempted tasks that are ending" : "used beyond the total", offered: "offered",
+    idle: "reserved and idle", closed: "on agents that take no tasks",
+  };
+
+  return h("dl", { class: "usage" }, head.resources.map((r) => h("div", { "data-key": r.name },
     h("dt", {}, resourceName(r.name)),
     h("dd", {},
-      h("span", { class: "figure" }, percent(r.total ? r.used / r.total : 0)),
-      fill(r.name, r.total, r.used, r.offered, r.idle),
-      h("span", { class: "note" }, `${amount(r.name, r.used)} of ${amount(r.name, r.total)} used`,
-        r.offered > 0 && `, ${amount(r.name, r.offered)} offered`, r.idle > 0 && `, ${amount(r.name, r.idle)} reserved and idle`)))));
+      h("span", { class: "figure" }, percent(r.used / r.total)),
+      fill(r),
+      note(`${amount(r.name, r.used)} of ${amount(r.name, r.total)} used`,
+        Object.entries(others).map(([kind, text]) => r[kind] > 0 && `, ${amount(r.name, r[kind])} ${text}`))))));
+}
 
 /** counts lists what there is. waiting is 0 for the daemon, whose runs hint at only some of their commands. */
 function counts(head, waiting) {
-  const tasks = (group, text) => head.tasks[group] > 0 && h("li", { class: group }, h("a", { href: link("tasks", { state: group }) }, h("b", {}, count(head.tasks[group])), ` ${noun(head.tasks[group], "task")} ${text}`));
-  return h("ul", { class: "counts" },
-    h("li", {}, h("a", { href: "#agents" }, h("b", {}, count(head.agents)), head.agents === 1 ? " agent" : " agents")),
-    head.sick > 0 && h("li", { class: "failed" }, h("a", { href: "#agents" }, h("b", {}, count(head.sick)), ` ${noun(head.sick, "agent")} sick`)),
-    head.away > 0 && h("li", { class: "failed" }, h("a", { href: "#agents" }, h("b", {}, count(head.away)), head.away === 1 ? " agent away" : " agents away")),
-    h("li", {}, h("a", { href: "#frameworks" }, h("b", {}, count(head.frameworks)), head.frameworks === 1 ? " framework" : " frameworks")),
-    waiting > 0 && h("li", {}, h("a", { href: "#why" }, h("b", {}, count(waiting)), ` ${noun(waiting, "task")} waiting`)),
-    tasks("running", "running"), tasks("waiting", "starting"), tasks("failed", "failed"), tasks("unreachable", "out of contact"),
-    h("li", {}, h("a", { href: "#offers" }, h("b", {}, count(head.offers)), head.offers === 1 ? " open offer" : " open offers")));
-}
+  const item = (href, n, one, text = "", kind = null) => h("li", { class: kind }, h("a", { href }, h("b", {}, count(n)), ` ${noun(n, one)} ${text}`));
+  const tasks = (group, text) => head.tasks[group] > 0 && item(link("tasks", { state: group }), head.tasks[group], "task", text, group);
 
-const roles = (list, now, backlogs, search) => table("Roles, their shares and who waits",
-  [["Role", ""], ["Share of the cluster", "share"], ["Fair", "number"], ["Weight", "number wide"], ["Holds", "wide"], ["Guarantee", "wide"], ["Limit", "wide"], ["Who waits", "reason"]],
-  list.rows.flatMap((r) => [{
-    key: r.role,
-    cells: [
-      search ? r.role : h("span", { class: `role depth${Math.min(r.depth, 6)}` }, r.depth > 0 ? r.role.slice(r.role.lastIndexOf("/") + 1) : r.role),
-      [h("span", { class: "figure" }, percent(r.share)),
-        bar(`${r.role} uses ${percent(r.share)}; its fair share is ${percent(r.fair)}`,
-          [["used", r.regular], ["borrowed", r.share - r.regular], ["offered", r.offered - r.share]], r.fair),
-        lending(r), excess(r)],
-      r.fair > 0 ? percent(r.fair) : "–",
-      String(Math.round(r.weight * 1000) / 1000),
-      amounts(r.allocated),
-      Object.keys(r.guarantee).length ? amounts(r.guarantee) : "–",
-      Object.keys(r.limit).length ? amounts(r.limit) : "–",
-      clients(r, now, backlogs),
-    ],
-  }, ...users(r)]), search ? "There is no such role." : "No framework has subscribed yet, and no role has quota.");
-
-/** excess marks use above the role's limit. It stands below the share, because narrow screens hide the limit's column. */
-const excess = (r) => Boolean(r.excess) && h("div", {
-  class: "note excess",
-  title: "Running tasks outlive a lowered limit. Under Mesos's rules, a limit does not bind sub-roles: use --offer-rules v2.",
-}, `above its limit by ${amounts(r.excess)}`);
-
-/** lending tells what a role has borrowed, and how often its tasks were stopped. */
-const lending = (r) => Boolean(r.borrowed || r.preemptions) && h("div", { class: "note borrowed" },
-  [r.borrowed && `borrowed: ${amounts(r.borrowed)}`, r.preemptions && `${count(r.preemptions)} ${noun(r.preemptions, "task")} preempted`].filter(Boolean).join("; "));
-
-/** users returns the rows below a role: what each of its users holds. */
-function users({ role, depth, users: { rows, total } }) {
-  const row = (key, name, share, holds) => ({
-    key: `${role} ${key}`,
-    kind: "user",
-    cells: [h("span", { class: `note depth${Math.min(depth + 1, 6)}` }, name), share, "", "", holds, "", "", ""],
+  const warnings = Object.entries(agentStates).filter(([state]) => state !== "active" && state !== "gone").map(([state, text]) => {
+    const group = head.agents[state];
+    return Boolean(group) && item(link("agents", { state }), group.count, "agent", group.only ? `${text}: ${group.only}` : text, "failed");
   });
-  const tasks = (text, q) => h("a", { href: link("tasks", { role, q }) }, text);
-  const all = rows.map((u) => row(`user ${u.name}`, ["user ", tasks(u.name || "unnamed", u.name)], percent(u.share), amounts(u.allocated)));
-  return total > rows.length ? [...all, row("more", tasks(`and ${count(total - rows.length)} more users`), "", "")] : all;
+
+  return h("ul", { class: "counts" },
+    item("#agents", head.agents.active?.count ?? 0, "agent", "active"),
+    warnings,
+    item("#frameworks", head.frameworks, "framework"),
+    waiting > 0 && item("#why", waiting, "task", "waiting"),
+    tasks("running", "running"), tasks("waiting", "starting"), tasks("failed", "failed"), tasks("preempted", "preempted"),
+    tasks("unreachable", "out of contact"),
+    item("#offers", head.offers, "open offer"));
 }
 
-function clients({ frameworks, declining, waiting }, now, backlogs) {
-  if (waiting.total === 0 && declining > 0) return h("a", { class: "note", href: "#frameworks" }, `${count(declining)} ${noun(declining, "framework")} declined offers`);
-  if (waiting.total === 0) return frameworks > 0 ? h("span", { class: "note" }, "nobody") : "";
-  const rest = waiting.total - waiting.rows.length;
+const none = () => h("span", { class: "none" }, "–");
+const unbroken = (set) => amounts(set).split(/(?<=,) /).map((text) => [h("span", { class: "amount" }, text), " "]);
+const quota = (set) => (Object.keys(set).length > 0 ? unbroken(set) : none());
+
+/** ofRole makes a cell that is empty in the rows of users. */
+const ofRole = (cell) => (row) => !row.user && cell(row);
+
+function roleTable(list, backlogs, search) {
+  const byRole = Map.groupBy(Object.values(backlogs), (backlog) => backlog.first[0].role);
+
+  return table({
+    caption: "Roles, their shares and who waits",
+    rows: list.rows.flatMap((r) => [{ ...r, search, backlogs: byRole.get(r.role) ?? [] }, ...userRows(r)]),
+    key: (r) => (r.user ? `${r.role} ${r.user.text}` : r.role),
+    kind: (r) => r.user && "user",
+    empty: search ? "There is no such role." : "No framework has subscribed yet, and no role has quota.",
+    columns: [
+      ["Role", "", (r) => (r.user ? userName(r) : roleName(r))],
+      ["Share of the cluster", "share", (r) => (r.user ? r.allocated && percent(r.share) : share(r))],
+      ["Fair", "number", ofRole((r) => (r.fair > 0 ? percent(r.fair) : none()))],
+      ["Weight", "number", ofRole((r) => String(Math.round(r.weight * 1000) / 1000))],
+      ["Holds", "", (r) => r.allocated && unbroken(r.allocated)],
+      ["Guarantee", "", ofRole((r) => quota(r.guarantee))],
+      ["Limit", "", ofRole((r) => quota(r.limit))],
+      ["Who waits", "reason waits", ofRole(whoWaits)],
+    ],
+  });
+}
+
+const indented = (depth, kind, ...children) => h("span", { class: `${kind} depth${Math.min(depth, 6)}` }, children);
+
+const roleName = (r) => (r.search ? r.role : indented(r.depth, "role", r.role.slice(r.role.lastIndexOf("/") + 1)));
+
+function share(r) {
+  const parts = [["used", r.used], ["offered", r.offered - r.used], ["idle", r.share - r.offered], ["borrowed", r.withLoans - r.used]];
+  const lending = [r.borrowed && `borrowed: ${amounts(r.borrowed)}`, r.preemptions && `${count(r.preemptions)} ${noun(r.preemptions, "task")} preempted`];
+
   return [
-    waiting.rows.map((c, i) => h("div", { "data-key": c.framework },
-      h("a", { href: link("why", { framework: c.framework, role: c.role }) }, c.name || c.framework),
-      h("span", { class: "note", title: c.framework }, frameworkTag(c.framework, c.name || c.framework), withoutOffer(c.since, now)),
-      backlogs[c.framework] && waitingRuns(backlogs[c.framework]),
-      (c.tasks > 1 || backlogs[c.framework] || !c.reason || c.reason !== waiting.rows[i + 1]?.reason) && reason(c, backlogs[c.framework]))), // a shared reason follows the last one
-    rest > 0 && h("a", { href: "#frameworks" }, `and ${count(rest)} more`),
+    h("span", { class: "figure" }, percent(r.share)),
+    bar(`${r.role} has ${percent(r.share)}; its fair share is ${percent(r.fair)}`, parts, r.fair),
+    line(Object.keys(r.reserved).length > 0 && `reserved: ${amounts(r.reserved)}`),
+    line(lending.filter(Boolean).join("; "), "borrowed"),
+    line(r.excess && `above its limit by ${amounts(r.excess)}`, "refused"),
   ];
 }
 
-/** waitingRuns names the first runs of a backlog, each with its waiting commands. */
-function waitingRuns({ runs, first }) {
-  const names = first.map((r) => `${r.id} ${r.name} (${count(r.commands.waiting)})`);
-  if (runs > first.length) names.push(`and ${count(runs - first.length)} more`);
-  return h("div", {}, h("a", { href: "#runs" }, names.join(", ")));
+/** userRows returns the rows below a role: what each of its users holds. */
+function userRows({ role, depth, users: { rows, total } }) {
+  const all = rows.map((u) => ({ ...u, role, depth, user: { name: u.name, text: `user ${u.name || "unnamed"}` } }));
+  return total > rows.length ? [...all, { role, depth, user: { text: `and ${count(total - rows.length)} more users` } }] : all;
+}
+
+const userName = ({ role, depth, user }) => indented(depth + 1, "note", h("a", { href: link("tasks", { role, q: user.name }) }, user.text));
+
+function whoWaits({ frameworks, declining, waiting, backlogs }) {
+  if (waiting.total + backlogs.length + declining === 0) return frameworks > 0 && note("nobody");
+
+  const mostBacklogs = 5;
+  const others = waiting.rows.filter((c) => !backlogs.some((backlog) => backlog.first[0].framework === c.framework));
+  const rest = Math.max(waiting.total - waiting.rows.length, backlogs.length - mostBacklogs);
+
+  const isOneTask = (c) => Boolean(c) && !(c.tasks > 1) && !c.kinds;
+  const sharesReason = (c, next) => isOneTask(c) && isOneTask(next) && c.reason === next.reason; // it follows the last one
+
+  return [
+    backlogs.slice(0, mostBacklogs).map((backlog) => waitingRuns(backlog)),
+    others.map((c, i) => h("div", { "data-key": c.framework },
+      h("a", { href: link("why", { framework: c.framework, role: c.role }) }, c.name || c.framework),
+      h("span", { class: "note", title: c.framework }, frameworkTag(c.framework, c.name || c.framework), since(c.since, "withoutOffer")),
+      !sharesReason(c, others[i + 1]) && reasons(c))),
+    rest > 0 && h("a", { href: "#frameworks" }, `and ${count(rest)} more`),
+    declining > 0 && h("div", {}, h("a", { class: "note", href: "#frameworks" }, `${count(declining)} ${noun(declining, "framework")} declined offers`)),
+  ];
 }

@@ -1,28 +1,40 @@
-// The page: it selects the current view and renders it with the master's data.
-import { h, morph } from "./dom.js";
-import { Live } from "./live.js";
+// The page: it selects the current view and draws it with the master's data.
+//
+// A view has draw(page, hash, sources), which returns its elements. It may also have:
+//   sources(page, hash)    what to read beside the master's stream; see Sources.want
+//   follows(hash)          the query for that stream, if it is not that of the URL
+//   on: {event: handler}   each handler gets the event, and the object "actions" below
+//   leave()                is called when the URL changes
 import { agents } from "./agents.js";
+import { now, since, tick } from "./clock.js";
+import { h, morph } from "./dom.js";
 import { frameworks } from "./frameworks.js";
+import { Live } from "./live.js";
 import { offers } from "./offers.js";
 import { overview } from "./overview.js";
-import { readBacklogs, readRuns, runs } from "./runs.js";
-import { read, task } from "./task.js";
+import { command, run } from "./run.js";
+import { runs } from "./runs.js";
+import { Sources } from "./sources.js";
+import { task } from "./task.js";
 import { tasks } from "./tasks.js";
-import { readUsage } from "./usage.js";
-import { ask, change, question, whatif } from "./whatif.js";
+import { volumes } from "./volumes.js";
+import { whatif } from "./whatif.js";
 import { why } from "./why.js";
 
-const views = { overview, agents, frameworks, runs, tasks, task, offers, why, whatif };
-const tabs = { overview: "Overview", agents: "Agents", frameworks: "Frameworks", runs: "Runs", tasks: "Tasks", offers: "Offers", why: "Why not?", whatif: "What if?" };
-
-let hash = readHash();
-let shown = null; // the master's last document, and the view that it belongs to
-const extra = {}; // data that is loaded separately: the history, the runs, the output of a task, the answer to a question
-let backlogs = {}; // the submitted runs that wait, by framework
-let usage = null; // by team and day
+const views = { overview, agents, volumes, frameworks, runs, run, command, tasks, task, offers, why, whatif };
+const tabs = {
+  overview: "Overview", agents: "Agents", volumes: "Volumes", frameworks: "Frameworks", runs: "Runs", tasks: "Tasks", offers: "Offers",
+  why: "Why not?", whatif: "What if?",
+};
+const tabOf = { run: "runs", command: "runs", task: "tasks" };
 
 const content = document.getElementById("content");
-const connection = document.getElementById("connection");
+
+let hash = readHash();
+let page = null; // the master's last document for this view
+let embedded = false;
+let connection = "connecting";
+let lastHeard = 0;
 
 /** readHash parses the URL fragment, such as #tasks?state=failed. */
 function readHash() {
@@ -30,156 +42,136 @@ function readHash() {
   return { view: Object.hasOwn(views, view) ? view : "overview", query: Object.fromEntries(new URLSearchParams(query)) };
 }
 
-const live = new Live((page) => {
-  shown = { page, of: followed };
-  render();
-  load();
-  loadBacklogs();
-  loadUsage();
+const sources = new Sources(render);
+
+const live = new Live((latest) => {
+  page = latest;
+  embedded = page.embedded;
+  update();
 }, (state) => {
-  connection.className = state;
-  connection.textContent = { connected: "Live", lost: "Connection lost. Trying again …", paused: "Paused" }[state];
-  document.body.classList.toggle("stale", state === "lost");
+  const isNew = state !== connection;
+  connection = state;
+
+  if (state === "connected") lastHeard = now();
+  if (state === "refused") page = null;
+  if (isNew) update();
 });
 
-let followed = "";
-
 function follow() {
-  followed = hash.view;
-  live.follow(new URLSearchParams({ ...hash.query, view: hash.view }));
+  const query = views[hash.view].follows?.(hash) ?? hash.query;
+  live.follow(new URLSearchParams({ ...query, view: hash.view }));
+}
+
+function load() {
+  sources.want((page?.head && views[hash.view].sources?.(page, hash)) || {});
+}
+
+function update() {
+  load();
+  render();
 }
 
 function render() {
-  const tab = hash.view === "task" ? "tasks" : hash.view;
-  morph(document.getElementById("tabs"), Object.entries(tabs).filter(([view]) => view !== "runs" || !shown?.page.embedded).map(([view, name]) =>
-    h("a", { "data-key": view, href: `#${view}`, "aria-current": view === tab && "page" }, name)));
-  if (!shown || shown.of !== hash.view) return;
-  const { page } = shown;
+  renderHeader();
+
+  const before = document.getElementById("output");
+  const showsEnd = before && before.scrollHeight - before.scrollTop - before.clientHeight < 5;
+
+  morph(content, draw().flat(Infinity).filter(Boolean));
+  content.dataset.view = page ? hash.view : "";
+
   const output = document.getElementById("output");
-  const atEnd = !output || output.scrollHeight - output.scrollTop - output.clientHeight < 5;
-  morph(content, page.problem ? [h("p", { class: "problem" }, page.problem, page.standby && !page.embedded && [" ", h("a", { href: "redirect" }, "Go to the master that leads")])] : views[hash.view](page, hash, Date.now(), extra[hash.view], backlogs, usage));
-  content.dataset.view = hash.view;
-  if (atEnd) document.getElementById("output")?.scrollTo(0, 1e9);
+  if ((showsEnd || output !== before) && !hash.query.from) output?.scrollTo(0, output.scrollHeight);
 }
 
-let loaded = ""; // the history or question that extra has
-let reading = false;
+function draw() {
+  if (connection === "refused") {
+    return [h("p", { class: "problem" }, "The master does not accept your login any more. ", h("button", { id: "login" }, "Log in again"))];
+  }
+  if (!page) return [h("p", { class: "empty" }, connection === "lost" ? "The master does not answer." : "Loading …")];
 
-let counting = false;
-
-/** loadBacklogs fetches the waiting runs for the views that show them, at most once a second. A hint does not count all their commands. */
-async function loadBacklogs() {
-  if (counting || !["overview", "frameworks"].includes(hash.view) || !JSON.stringify(shown.page.view ?? "").includes('"runs-')) return;
-  counting = true;
-  const page = shown.page;
-  backlogs = await readBacklogs().catch(() => ({}));
-  render();
-  setTimeout(() => {
-    counting = false;
-    if (shown.page !== page) loadBacklogs();
-  }, 1000);
+  if (page.problem) {
+    return [h("p", { class: "problem" }, page.problem, page.standby && !embedded && [" ", h("a", { href: "redirect" }, "Go to the master that leads")])];
+  }
+  return views[hash.view].draw(page, hash, sources.all);
 }
 
-let usageRead = 0;
+const connectionTexts = {
+  connecting: "Connecting …", connected: "Live", lost: "Connection lost. Trying again …", refused: "Please log in", paused: "Paused", idle: "Not live",
+};
 
-/** loadUsage fetches the use of the last days for the overview, at most once a minute. */
-async function loadUsage() {
-  if (hash.view !== "overview" || shown.page.embedded || Date.now() - usageRead < 60_000) return;
-  usageRead = Date.now();
-  usage = await readUsage(usageRead).catch(() => null);
-  render();
+function renderHeader() {
+  const current = tabOf[hash.view] ?? hash.view;
+  morph(document.getElementById("tabs"), Object.entries(tabs).filter(([view]) => view !== "runs" || !embedded).map(([view, name]) =>
+    h("a", { "data-key": view, href: `#${view}`, "aria-current": view === current && "page" }, name)));
+
+  const state = connection === "connected" && page?.problem ? "idle" : connection;
+  const status = document.getElementById("connection");
+  status.className = state;
+  morph(status, [document.createTextNode(connectionTexts[state])]);
+
+  const isStale = state === "lost" && Boolean(page);
+  document.body.classList.toggle("stale", isStale);
+  morph(document.getElementById("stale"), isStale ? [h("p", {}, "The master is silent. This is what it said ", since(lastHeard), " ago.")] : []);
 }
 
-/** load fetches the data that a view needs in addition to the cluster's state. */
-async function load() {
-  const { view, query } = hash;
-  if (view === "overview" && shown.page.view && loaded !== `history ${shown.page.view.sample}`) {
-    loaded = `history ${shown.page.view.sample}`;
-    const response = await fetch("console/history");
-    if (response.ok) extra.overview = await response.json();
-  } else if (view === "whatif" && question(hash) !== loaded) {
-    loaded = question(hash);
-    extra.whatif = loaded && (await ask(loaded));
-  } else if (view === "task" && !shown.page.embedded && !reading) {
-    reading = true;
-    const output = await read(query).catch((error) => ({ error: String(error) }));
-    reading = false;
-    if (hash.query !== query) return load();
-    extra.task = output;
-  } else if (view === "runs" && !reading) {
-    reading = true;
-    extra.runs = await readRuns().catch((error) => ({ problem: String(error) }));
-    reading = false;
-  } else return;
-  render();
+let typing = 0;
+
+/** followSoon waits for a pause in the typing. The URL keeps a filter, so that it can be shared and survives a reload. */
+function followSoon() {
+  const address = location.hash;
+
+  clearTimeout(typing);
+  typing = setTimeout(() => {
+    if (location.hash !== address) return; // its hashchange comes next
+
+    history.replaceState(null, "", `#${hash.view}?${new URLSearchParams(hash.query)}`);
+    follow();
+    render();
+  }, 200);
 }
+
+const actions = { hash: () => hash, sources, update, followSoon };
+
+for (const kind of ["input", "submit", "click"]) {
+  content.addEventListener(kind, (event) => views[hash.view].on?.[kind]?.(event, actions));
+}
+
+content.addEventListener("input", ({ target }) => {
+  if ("go" in target.dataset) location.hash = target.value;
+  if (!("filter" in target.dataset)) return;
+
+  hash.query.q = target.value;
+  if (!target.value) delete hash.query.q;
+  followSoon();
+});
+
+content.addEventListener("click", ({ target }) => target.id === "login" && location.reload());
+
+document.querySelector(".skip").addEventListener("click", (event) => {
+  event.preventDefault(); // the fragment of the URL names the view
+  content.focus();
+});
 
 addEventListener("hashchange", () => {
-  const before = hash.view;
+  const before = hash;
   hash = readHash();
-  delete extra.task;
+  clearTimeout(typing);
+  views[before.view].leave?.();
+
+  if (before.view !== hash.view || before.query.task !== hash.query.task) {
+    page = null;
+    scrollTo(0, 0);
+  }
   follow();
-  render();
-  if (before !== hash.view) scrollTo(0, 0);
+  update();
 });
 
 setInterval(() => {
-  if (document.hidden || !shown) return;
-  render(); // update the displayed ages
-  if (hash.view === "task" || hash.view === "runs") load();
-  loadUsage();
-}, 1000);
-
-function go(view, query) {
-  location.hash = `${view}?${new URLSearchParams(query)}`;
-}
-
-// The text of a filter is stored in the URL, so that it can be shared and survives a reload.
-let typing = 0;
-content.addEventListener("input", (event) => {
-  const name = event.target.dataset.query;
-  if (!name) return;
-  clearTimeout(typing);
-  typing = setTimeout(() => {
-    const query = new URLSearchParams({ ...hash.query, [name]: event.target.value });
-    if (!event.target.value) query.delete(name);
-    history.replaceState(null, "", `#${hash.view}?${query}`);
-    hash = readHash();
-    follow();
-  }, 200);
-});
-
-content.addEventListener("change", ({ target }) => {
-  if ("go" in target.dataset) location.hash = target.value;
-  if ("kind" in target.dataset) go("whatif", { change: target.value });
-});
-
-content.addEventListener("submit", (event) => {
-  event.preventDefault();
-  loaded = "";
-  go(event.target.dataset.view, new FormData(event.target));
+  if (document.hidden) return;
+  tick();
   load();
-});
-
-// Changes of the cluster are made after a confirmation only.
-const confirmation = document.getElementById("confirm");
-content.addEventListener("click", ({ target }) => {
-  const kind = target.dataset.set;
-  if (!kind) return;
-  const q = hash.query;
-  const text = kind === "weight" ? `Set the weight of role ${q.role} to ${q.weight}?` :
-    `Set the quota of role ${q.role}? Guarantee: ${q.guarantee || "none"}. Limit: ${q.limit || "none"}.`;
-  confirmation.querySelector("p").textContent = text;
-  confirmation.returnValue = "";
-  confirmation.showModal();
-  confirmation.onclose = async () => {
-    if (confirmation.returnValue !== "yes") return;
-    const error = await change(kind, q);
-    if (error) extra.whatif = { error };
-    else location.hash = "#overview";
-    render();
-  };
-});
+}, 1000);
 
 render();
 follow();

@@ -1,41 +1,39 @@
-// One task, and the end of its output.
+// One task, and its output.
+import { since } from "./clock.js";
 import { h } from "./dom.js";
-import { age, amount, amounts, frameworkTag, noun, short, words } from "./format.js";
-import { link, state } from "./parts.js";
+import { amount, amounts, frameworkTag, sentence, words } from "./format.js";
+import { output, outputSource } from "./output.js";
+import { agentName, facts, link, note, state } from "./parts.js";
 import { taskTitle } from "./tasks.js";
+import { access } from "./volumes.js";
 
-export function task({ view, embedded }, hash, now, output) {
-  const t = view.rows[0];
-  if (!t) return [h("h2", {}, hash.query.task ?? "Task"), h("p", { class: "empty" }, "This task is not known any more.")];
-  const facts = [
-    ["State", [state(t.group, words(t.state)), h("span", { class: "note" }, ` for ${age(t.changed, now)}`)]],
-    t.reason && ["Reason", words(t.reason)], t.message && ["Message", t.message],
-    t.healthy !== undefined && ["Health", t.healthy ? "healthy" : state("failed", "unhealthy")],
-    t.function && ["Function", t.function], t.command && ["Command", h("code", {}, t.command)], t.user && ["User", t.user],
-    ["Framework", h("a", { href: link("tasks", { framework: t.framework }) }, t.by + frameworkTag(t.framework, t.by) || t.framework)], ["Role", t.role],
-    ["Agent", h("a", { href: link("tasks", { agent: t.agent }) }, `${t.host} ${short(t.agent)}`)], ["Has", amounts(t.resources, t.sets)],
-    ["Launched", `${new Date(t.launched).toLocaleString()}, ${age(t.launched, now)} ago`], ["Id", t.id],
-  ].filter(Boolean);
-  const file = hash.query.file ?? "stdout";
-  const summary = [
-    h("h2", {}, taskTitle(t)),
-    h("dl", { class: "facts" }, facts.map(([name, value]) => h("div", { "data-key": name }, h("dt", {}, name), h("dd", {}, value)))),
-  ];
-  if (embedded) return [...summary, h("p", { class: "note" }, "The output of a task needs the daemon, proffer master. This master runs inside a program.")];
-  return [
-    ...summary,
-    h("nav", { class: "choice", "aria-label": "Output" }, ["stdout", "stderr"].map((f) =>
-      h("a", { "data-key": f, href: link("task", { ...hash.query, file: f }), "aria-current": f === file && "true" }, f))),
-    output?.error ? h("p", { class: "empty" }, output.error) : output && h("p", { class: "note" }, size(output)),
-    h("pre", { id: "output", tabindex: "0", "aria-label": file }, output?.text ?? ""),
-  ].filter(Boolean);
-}
+const noOutput = "The output of a task needs the daemon, proffer master. This master runs inside a program.";
 
-const size = (o) => o.size === 0 ? "It has written nothing." : o.offset > 0 ? `The last ${bytes(o.size - o.offset)} of ${bytes(o.size)}` : bytes(o.size);
-const bytes = (n) => (n < 1024 ? `${n} ${noun(n, "byte")}` : n < 1 << 20 ? `${Math.round(n / 1024)} KiB` : amount("mem", n / (1 << 20)));
+export const task = {
+  sources: (page, hash) => ({ output: !page.embedded && page.view.total > 0 && outputSource("console/output", hash) }),
 
-/** read gets the end of the output. */
-export async function read(query) {
-  const response = await fetch(`console/output?${new URLSearchParams({ file: "stdout", ...query })}`);
-  return response.ok ? response.json() : { error: await response.text() };
-}
+  draw({ view, embedded }, hash, sources) {
+    const t = view.rows[0];
+    if (!t) return [h("h2", {}, hash.query.task ?? "Task"), h("p", { class: "empty" }, "This task is not known any more.")];
+
+    return [h("h2", {}, taskTitle(t)), summary(t), embedded ? h("p", { class: "note" }, noOutput) : output(sources.output, hash)];
+  },
+};
+
+const summary = (t) => facts([
+  ["State", [state(t.group, words(t.state)), note(" for ", since(t.changed))]],
+  ["Reason", t.cause ? sentence(t.cause) : t.reason && words(t.reason)],
+  ["Health", t.healthy !== undefined && (t.healthy ? "healthy" : state("failed", "unhealthy"))],
+  ["Function", t.function],
+  ["User", t.user],
+  ["Framework", h("a", { href: link("tasks", { framework: t.framework }) }, t.by + frameworkTag(t.framework, t.by) || t.framework)],
+  ["Role", t.role],
+  ["Agent", t.agent && h("a", { href: link("tasks", { agent: t.agent }) }, agentName(t.host, t.agent))],
+  ["Has", amounts(t.resources, t.sets) + (t.borrows ? ", borrowed" : "")],
+  ["Volumes", t.volumes?.map((v) => h("div", {},
+    h("a", { href: link("volumes", { agent: t.agent, q: v.id }) }, v.id), note(` of ${v.role}, ${amount("disk", v.mib)}, ${access(v)}`)))],
+  ["Launched", t.launched && [`${new Date(t.launched).toLocaleString()}, `, since(t.launched), " ago"]],
+  ["Id", t.id],
+  ["Command", t.command && h("code", {}, t.command), "long"],
+  ["Message", t.message && h("pre", { tabindex: "0" }, t.message), "long"],
+]);

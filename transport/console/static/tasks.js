@@ -1,26 +1,30 @@
-// Tasks, the latest change first, and one task with its output.
+// Tasks, the latest change first.
+import { since } from "./clock.js";
 import { h } from "./dom.js";
-import { age, amounts, count, frameworkTag, short, words } from "./format.js";
-import { filter, link, more, state, table } from "./parts.js";
+import { amounts, frameworkTag, short, words } from "./format.js";
+import { agentName, filter, line, link, more, state, stateFilter, table, tools } from "./parts.js";
 
-const groups = ["", "running", "waiting", "failed", "unreachable", "killed", "finished"];
-const names = { "": "all", waiting: "starting", unreachable: "out of contact" };
+const groups = {
+  running: "running", waiting: "starting", failed: "failed", unreachable: "out of contact", preempted: "preempted", killed: "killed",
+  finished: "finished",
+};
 
-export function tasks(page, hash, now) {
-  const { head, view } = page;
-  const all = Object.values(head.tasks).reduce((sum, n) => sum + n, 0);
-  return [
-    h("h2", {}, "Tasks"),
-    h("div", { class: "tools" },
-      h("nav", { class: "choice", "aria-label": "States" }, groups.filter((g) => !g || head.tasks[g] || g === hash.query.state).map((g) =>
-        h("a", { "data-key": g, href: link("tasks", { ...hash.query, state: g, limit: "" }), "aria-current": (hash.query.state ?? "") === g && "true" },
-          `${names[g] ?? g} `, h("span", { class: "note" }, count(g ? head.tasks[g] ?? 0 : all))))),
-      filter(hash, "Filter by name, function, user, role or host")),
-    chosen(hash),
-    taskTable(view.rows, now),
-    more(view, hash, Number(hash.query.limit ?? 100)),
-  ].filter(Boolean);
-}
+export const tasks = {
+  draw({ head, view, embedded }, hash) {
+    const all = Object.values(head.tasks).reduce((sum, n) => sum + n, 0);
+    const states = Object.entries(groups).map(([name, text]) => [name, text, head.tasks[name]]);
+
+    return [
+      h("h2", {}, "Tasks"),
+      tools(stateFilter(hash, [["", "all", all], ...states]), filter(hash, "Filter by name, function, user, role or host")),
+      chosen(hash),
+      taskTable(view.rows),
+      more(view, hash),
+      !embedded && h("p", { class: "more" }, "The master forgets old tasks, and ended ones at a restart. ",
+        h("a", { href: link("runs", { state: "failed" }) }, "Runs with failures"), " keep theirs."),
+    ];
+  },
+};
 
 /** chosen describes the other filters of the list. */
 function chosen(hash) {
@@ -33,25 +37,35 @@ function chosen(hash) {
 /** taskTitle prefers the function to a name that only repeats the id. */
 export const taskTitle = (t) => (t.id.startsWith(t.name) && t.function) || t.name || t.id;
 
-export const taskTable = (rows, now) => table("Tasks", [["Task", "name"], ["State", "reason"], ["User", "wide"], ["Framework", "wide"], ["Role", "wide"], ["Agent", "wide"], ["Has", "wide"], ["Changed", "number"]],
-  rows.map((t) => ({
-    key: `${t.framework} ${t.agent} ${t.id}`,
-    cells: [
-      [h("a", { href: link("task", { framework: t.framework, agent: t.agent, task: t.id }) }, taskTitle(t)),
-        [t.function, t.id].map((text) => Boolean(text) && text !== taskTitle(t) && h("div", { class: "note" }, text)),
-        t.command && t.command !== t.name && h("div", { class: "note command", title: t.command }, t.command)],
-      [isUnhealthy(t) ? state("failed", "unhealthy") : state(t.group, words(t.state)), why(t)],
-      t.user, [t.by, h("span", { class: "note", title: t.framework }, frameworkTag(t.framework, t.by))],
-      t.role, `${t.host} ${short(t.agent)}`, amounts(t.resources, t.sets), age(t.changed, now),
-    ],
-  })), "There is no such task.");
+export const taskTable = (rows) => table({
+  caption: "Tasks",
+  rows,
+  key: (t) => `${t.framework} ${t.agent} ${t.id}`,
+  empty: "There is no such task.",
+  columns: [
+    ["Task", "name", title],
+    ["State", "reason", (t) => [isUnhealthy(t) ? state("failed", "unhealthy") : state(t.group, words(t.state)), line(why(t))]],
+    ["User", "", (t) => t.user],
+    ["Framework", "", (t) => [t.by, h("span", { class: "note", title: t.framework }, frameworkTag(t.framework, t.by))]],
+    ["Role", "", (t) => t.role],
+    ["Agent", "", (t) => t.agent && agentName(t.host, t.agent)],
+    ["Has", "", (t) => [amounts(t.resources, t.sets), line(t.borrows && "borrowed", "borrowed")]],
+    ["Changed", "number", (t) => since(t.changed)],
+  ],
+});
+
+const title = (t) => [
+  h("a", { href: link("task", { framework: t.framework, agent: t.agent, task: t.id }) }, taskTitle(t)),
+  [t.function, t.id].map((text) => line(text !== taskTitle(t) && text)),
+  line(t.command !== t.name && t.command, "command"),
+];
 
 /** isUnhealthy tells whether a task runs, but fails its health check. */
 const isUnhealthy = (t) => t.state === "TASK_RUNNING" && t.healthy === false;
 
 /** why tells the reason of a state, where it says more than the state. */
 function why(t) {
-  const hasReason = t.group !== "running" && t.group !== "finished";
-  const text = isUnhealthy(t) ? t.message : hasReason && (t.message || (t.reason && words(t.reason)));
-  return Boolean(text) && h("div", { class: "note", title: t.message }, text);
+  if (t.cause) return t.cause;
+  if (isUnhealthy(t)) return t.message;
+  return t.group !== "running" && t.group !== "finished" && (t.message || (t.reason && words(t.reason)));
 }

@@ -1,16 +1,22 @@
-// A plot of the use by team over the last 30 days.
+// The use by team over the last 30 days: plots, and a table of all teams. Days begin at midnight UTC, as in proffer usage.
+import { now } from "./clock.js";
 import { h, svg } from "./dom.js";
 import { amount } from "./format.js";
+import { link, picker, table, trouble } from "./parts.js";
 
 const days = 30;
 const named = 5; // further teams share one colour
 const kinds = [["cpu_hours", "CPU hours"], ["gpu_hours", "GPU hours"]];
 
-/** readUsage fetches the use of each team on each day. It gives nothing for a master that does not count it. */
-export async function readUsage(now) {
-  const dates = Array.from({ length: days }, (_, i) => new Date(now - (days - 1 - i) * 86_400_000).toISOString().slice(0, 10));
-  const response = await fetch(`usage?${new URLSearchParams({ since: dates[0], until: dates.at(-1), by: "team,day" })}`);
-  return response.ok ? { dates, rows: (await response.json()).rows } : null;
+function lastDates() {
+  const today = now();
+  return Array.from({ length: days }, (_, i) => new Date(today - (days - 1 - i) * 86_400_000).toISOString().slice(0, 10));
+}
+
+/** usageSource reads the use of each team on each day. Its URL changes at midnight. */
+export function usageSource() {
+  const dates = lastDates();
+  return [`usage?${new URLSearchParams({ since: dates[0], until: dates.at(-1), by: "team,day" })}`, 10_000];
 }
 
 const sum = (rows, kind) => rows.reduce((all, r) => all + r[kind], 0);
@@ -28,11 +34,44 @@ export function usageTeams(usage) {
   return teams;
 }
 
-/** usagePlots draws the cpus, and the gpus if any were used. colour gives a team its class. */
-export function usagePlots(usage, colour) {
+/** usageSection plots the cpus, and the gpus if any were used. colour gives a team its class. */
+export function usageSection(source, hash, colour) {
+  const usage = source?.data;
   const teams = usageTeams(usage);
-  return teams.length > 0 && h("section", { class: "charts", "data-key": "usage", "aria-label": "The last 30 days" }, usedKinds(usage).map(([kind, title]) =>
-    plot(title, usage.dates, teams.map((t) => ({ name: t.name, colour: colour(t), total: sum(t.rows, kind), values: usage.dates.map((d) => sum(t.rows.filter((r) => r.day === d), kind)) })))));
+  if (teams.length === 0 || usedKinds(usage).length === 0) return null;
+
+  const dates = lastDates();
+  const lineOf = (team, kind) => {
+    const byDay = Map.groupBy(team.rows, (r) => r.day);
+    return { name: team.name, colour: colour(team), total: sum(team.rows, kind), values: dates.map((day) => sum(byDay.get(day) ?? [], kind)) };
+  };
+
+  return h("section", { "data-key": "usage", "aria-label": "The last 30 days" },
+    h("div", { class: "charts" }, usedKinds(usage).map(([kind, title]) => plot(title, dates, teams.map((team) => lineOf(team, kind))))),
+    figures(usage, dates, hash),
+    trouble(source));
+}
+
+/** figures lists all teams, for all days or for the one in the URL. */
+function figures(usage, dates, hash) {
+  const chosen = hash.query.day ?? "";
+  const option = (day) => [link("overview", { ...hash.query, day }), day || "the last 30 days", day === chosen];
+
+  const columns = usedKinds(usage);
+  const rows = [...Map.groupBy(usage.rows.filter((r) => !chosen || r.day === chosen), (r) => r.role)]
+    .map(([name, ofTeam]) => ({ name, sums: columns.map(([kind]) => sum(ofTeam, kind)) }))
+    .sort((a, b) => b.sums[0] - a.sums[0]);
+
+  return h("details", { class: "figures", "data-key": "figures", open: Boolean(chosen) },
+    h("summary", {}, "Figures of all teams, by day"),
+    picker("Day (UTC)", ["", ...dates.toReversed()].map(option)),
+    table({
+      caption: "Use by team",
+      rows,
+      key: (team) => team.name,
+      empty: "Nothing was used on that day.",
+      columns: [["Team", "name", (team) => team.name], ...columns.map(([, title], i) => [title, "number", (team) => hours(team.sums[i])])],
+    }));
 }
 
 const hours = (n) => (n > 0 && n < 0.1 ? "< 0.1" : amount("", Math.round(n * 10) / 10));

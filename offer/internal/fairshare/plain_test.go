@@ -49,7 +49,8 @@ func newSample(seed uint64, plain bool) *sample {
 	if s.pick(4) == 0 {
 		s.Cluster = New(sawtoothShare, agents)
 	} else {
-		s.Cluster = New(dominantShare, agents)
+		total := []float64{1, float64(16 * agents)}[s.pick(2)] // the second is near the real one, so that floors last for many jobs
+		s.Cluster = New(func(v *amount.Vec) float64 { return dominantShare(v) / total }, agents)
 		s.Monotonic = !plain
 		s.Special.Add(int32(s.gpus))
 	}
@@ -126,7 +127,9 @@ func (s *sample) addClient() {
 		client.Kinds.Add(int32(slices.Index(s.roles, n)))
 	}
 	if s.pick(4) == 0 {
-		s.Agents[s.pick(len(s.Agents))].Pin(client, s.amounts(4))
+		for range []int{1, len(s.Agents)}[s.pick(2)] {
+			s.Agents[s.pick(len(s.Agents))].Pin(client, s.amounts(4))
+		}
 	}
 
 	for range s.pick(4) {
@@ -181,6 +184,9 @@ func (s *sample) rerankPlainly(client *Node) {
 	for n := client; n.Up != nil; n = n.Up {
 		if len(n.wanting)+len(n.Wishes) == 0 {
 			n.Up.wanting = n.Up.wanting[1:]
+			putBestFirst(n.Up.wanting)
+			s.noteDone(n)
+			s.renewFirstPlainly(n.Up)
 			continue
 		}
 
@@ -189,6 +195,13 @@ func (s *sample) rerankPlainly(client *Node) {
 			child.share = s.share(&n.held) // so that shareOf is right, whichever it returns
 		}
 		s.rerank(n)
+		s.renewFirstPlainly(n.Up)
+	}
+}
+
+func (s *sample) renewFirstPlainly(n *Node) {
+	for putBestFirst(n.wanting); n.hasOutdatedFirst(); putBestFirst(n.wanting) {
+		s.rerank(n.wanting[0])
 	}
 }
 

@@ -19,9 +19,10 @@ type orphans struct {
 	members     map[orphanJob]int
 	byKey       map[string]int // jobs, by the digest
 	bySemaphore map[string]int
-	byBase      map[string]int  // tasks
-	guarded     map[string]*job // those with volumes, by base
-	next        offer.Time      // of the roll call
+	byBase      map[string]int                        // tasks
+	guarded     map[string]*job                       // those with volumes, by base
+	lost        map[offer.AgentID]map[msg.TaskID]*job // tasks of these jobs that may still run; see offered
+	next        offer.Time                            // of the roll call
 }
 
 type orphan struct {
@@ -46,6 +47,7 @@ func newOrphans(shared *session, changed func(taskmeta.Locks)) *orphans {
 		bySemaphore: map[string]int{},
 		byBase:      map[string]int{},
 		guarded:     map[string]*job{},
+		lost:        map[offer.AgentID]map[msg.TaskID]*job{},
 		next:        never,
 	}
 }
@@ -54,13 +56,16 @@ func newOrphans(shared *session, changed func(taskmeta.Locks)) *orphans {
 func (o *orphans) note(t msg.TaskStatus) {
 	switch known := o.tasks[t.Task]; {
 	case !mayRun(t):
+		if known != nil && !unreachable(t) {
+			o.forgetLost(known.agent, t.Task)
+		}
 		o.remove(t.Task)
 	case known != nil && known.job.locks != (taskmeta.Locks{}):
 		known.isAsked = false
 	case t.Reason == msg.ReasonReconciliation:
 		o.add(t)
 	case t.Reason == msg.ReasonAgentReregistered: // its agent was unreachable when the scheduler asked for all tasks
-		o.add(t) // its volume may be offered before the answer comes
+		o.add(t)
 		_ = o.session.driver.Reconcile(msg.TaskRef{Task: t.Task, Agent: t.Agent})
 	case len(o.guarded) > 0:
 		o.add(t)
@@ -95,8 +100,52 @@ func (o *orphans) guard(j *job) {
 }
 
 func (o *orphans) unguard(j *job) {
-	if o.guarded[j.base] == j {
-		delete(o.guarded, j.base)
+	if o.guarded[j.base] != j {
+		return
+	}
+
+	delete(o.guarded, j.base)
+	for agent, tasks := range o.lost { // any order
+		for id, owner := range tasks { // any order
+			if owner == j {
+				o.forgetLost(agent, id)
+			}
+		}
+	}
+}
+
+// noteEnd is called for a member that may have started. t is its last status.
+func (o *orphans) noteEnd(m *member, t msg.TaskStatus) {
+	j, agent := m.attempt.job, m.agent.spec.ID
+	if !j.hasVolumes || hasResult(t) {
+		return
+	}
+
+	if o.lost[agent] == nil {
+		o.lost[agent] = map[msg.TaskID]*job{}
+	}
+	o.lost[agent][m.id] = j
+}
+
+func (o *orphans) forgetLost(agent offer.AgentID, id msg.TaskID) {
+	delete(o.lost[agent], id)
+	if len(o.lost[agent]) == 0 {
+		delete(o.lost, agent)
+	}
+}
+
+// offered lets the lost tasks of an agent count as orphans until the master denies that. The offer may be the first sign that the agent is
+// back, as after an outage of the scheduler or of the master.
+func (o *orphans) offered(agent offer.AgentID) {
+	if len(o.lost[agent]) == 0 {
+		return
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(o.lost[agent])) {
+		if o.tasks[id] == nil {
+			o.add(msg.TaskStatus{Task: id, Agent: agent})
+			_ = o.session.driver.Reconcile(msg.TaskRef{Task: id, Agent: agent})
+		}
 	}
 }
 

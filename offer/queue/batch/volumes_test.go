@@ -3,12 +3,14 @@ package batch_test
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/offertest"
@@ -80,11 +82,8 @@ func TestAJobWaitsForItsLostAttemptOnAVolume(t *testing.T) {
 
 				isExplained := false
 				c.Always(func() error {
-					if len(c.Tasks()) > 1 {
-						return errors.New("two attempts use the volume")
-					}
-					isExplained = isExplained || b.Why("writer").Cause == queue.OnHold
-					return nil
+					isExplained = isExplained || strings.Contains(b.Explain("writer"), "an earlier attempt")
+					return c.hasOneWriter()
 				})
 
 				heal := c.Partition("agent-2", c.Leader())
@@ -98,4 +97,65 @@ func TestAJobWaitsForItsLostAttemptOnAVolume(t *testing.T) {
 			})
 		}
 	}
+}
+
+// No status tells the scheduler that the agent has returned.
+func TestAJobWaitsForALostAttemptThatHasReturnedUnseen(t *testing.T) {
+	for name, outage := range map[string]func(c *site, heal func()){
+		"the scheduler is away": func(c *site, heal func()) {
+			reconnect := c.Partition("scheduler-1", c.Leader())
+			c.Advance(time.Minute)
+			heal()
+			c.Advance(time.Minute)
+			reconnect()
+		},
+		"the master fails over": func(c *site, heal func()) {
+			c.KillLeader()
+			heal()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for seed := range long.Seeds(t, long.Or(t, 20, 3)) {
+				c := newVolumeSite(t, offertest.WithSeed(seed), offertest.WithStandbys(1), offertest.WithLatency(time.Millisecond, 20*time.Millisecond))
+				b := c.team("b", batch.Config{}, msg.FrameworkInfo{Capabilities: msg.Capabilities{PartitionAware: seed%2 == 0}})
+				require.NoError(t, b.Submit(queue.Job{ID: "writer", Role: "b", Needs: withData}, command))
+				c.Advance(time.Minute)
+				c.Always(c.hasOneWriter)
+
+				heal := c.Partition("agent-2", c.Leader())
+				c.Advance(3 * time.Minute)
+				outage(c, heal)
+				c.Advance(5 * time.Minute)
+
+				require.Len(t, c.starts["writer"], 2)
+				require.Equal(t, []string{"writer"}, c.running())
+			}
+		})
+	}
+}
+
+// The scheduler gives the agent up long before the new master would.
+func TestAJobWaitsForALostAttemptThatReturnsLateToANewMaster(t *testing.T) {
+	for seed := range long.Seeds(t, long.Or(t, 20, 3)) {
+		c := newVolumeSite(t, offertest.WithSeed(seed), offertest.WithStandbys(1), offertest.WithLatency(time.Millisecond, 20*time.Millisecond))
+		require.NoError(t, c.plainTeam("b").Submit(queue.Job{ID: "writer", Role: "b", Needs: withData}, command))
+		c.Advance(time.Minute)
+		c.Always(c.hasOneWriter)
+
+		heal := c.Partition("agent-2", "standby-1")
+		c.KillLeader()
+		c.Advance(3 * time.Minute)
+		heal()
+		c.Advance(5 * time.Minute)
+
+		require.Len(t, c.starts["writer"], 2)
+		require.Equal(t, []string{"writer"}, c.running())
+	}
+}
+
+func (c *site) hasOneWriter() error {
+	if len(c.Tasks()) > 1 {
+		return errors.New("two attempts use the volume")
+	}
+	return nil
 }

@@ -28,6 +28,7 @@ type books struct {
 	frameworks    map[offer.FrameworkID]master.FrameworkReport
 	tasks         map[taskKey]*master.TaskReport // rows are read-only
 	failed, ended pastTasks                      // apart, so that successes push no failure out
+	calls         map[taskKey]*master.TaskReport // failed calls, from readJobs; each replaces the killed task with its key
 	executors     map[msg.ExecutorRef]master.ExecutorReport
 	offers        map[msg.OfferID]msg.Offer
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/proffer-go/proffer/internal/protocol/admin"
+	"github.com/proffer-go/proffer/internal/protocol/quotanames"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/resource"
 	"github.com/proffer-go/proffer/role"
@@ -113,6 +114,12 @@ func (q *question) setQuota(form url.Values, a *offer.Allocator, cluster resourc
 	}
 
 	want := quota.Config{Role: q.after.Role, Guarantees: q.after.Guarantee, Limits: q.after.Limit}
+	for _, name := range quotanames.Doubtful(want) {
+		if cluster.Get(name) == 0 {
+			return quotanames.Refusal(want, name)
+		}
+	}
+
 	q.try = func(now offer.Time, a *offer.Allocator) error { return a.SetQuota(now, []quota.Config{want}, true) }
 
 	onlyRemoves := (!form.Has("guarantee") || want.Guarantees.IsEmpty()) && (!form.Has("limit") || want.Limits.IsEmpty())

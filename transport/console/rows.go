@@ -153,6 +153,7 @@ type clientRow struct {
 
 // kindRow has waiting tasks that need the same.
 type kindRow struct {
+	First  string             `json:"first,omitempty"` // the id of the earliest job, if its scheduler runs in this process
 	Needs  map[string]float64 `json:"needs"`
 	Tasks  int                `json:"tasks"`
 	Reason string             `json:"reason"`
@@ -170,12 +171,19 @@ func kindsOf(w master.WaitingRow) []master.WaitingKind {
 	return []master.WaitingKind{{Unit: w.Unit, Count: w.Count, Reason: w.Reason, Never: w.Never}}
 }
 
-// kindRows prefers the kinds that cannot start, because they need an operator.
-func kindRows(kinds []master.WaitingKind) (rows []kindRow) {
+// kindRows prefers the word of the scheduler to that of the master, and the kinds that cannot start, because they need an operator.
+func (f *feed) kindRows(key clientKey) (rows []kindRow) {
+	all := f.roles.jobs[key]
+	if all == nil {
+		for _, k := range f.roles.waiting[key].Kinds {
+			all = append(all, kindRow{Needs: quantities(k.Unit), Tasks: k.Count, Reason: k.Reason, Never: k.Never})
+		}
+	}
+
 	for _, never := range []bool{true, false} {
-		for _, k := range kinds {
+		for _, k := range all {
 			if k.Never == never && len(rows) < maxKinds {
-				rows = append(rows, kindRow{quantities(k.Unit), k.Count, k.Reason, k.Never})
+				rows = append(rows, k)
 			}
 		}
 	}
@@ -211,7 +219,7 @@ func (f *feed) client(k clientKey) clientRow {
 	}
 	if r.waits() {
 		r.Tasks, r.Reason, r.Never = why.Count, why.Reason, why.Never
-		r.Kinds = kindRows(why.Kinds)
+		r.Kinds = f.kindRows(k)
 	}
 	return r
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/proffer-go/proffer/internal/command/runspec"
 	"github.com/proffer-go/proffer/internal/jobs/runner"
 	"github.com/proffer-go/proffer/internal/jobs/runs"
+	"github.com/proffer-go/proffer/internal/protocol/admin"
 	"github.com/proffer-go/proffer/internal/protocol/httpclient"
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer"
@@ -357,7 +358,7 @@ func frameworkRows(r master.FrameworksResult) map[offer.FrameworkID]taskRow {
 	}
 	rows, short := map[offer.FrameworkID]taskRow{}, shortIDs(ids)
 	for i, f := range all {
-		run := runName(f.Info)
+		run := admin.RunName(f.Info)
 		rows[f.Info.ID] = taskRow{Name: cmp.Or(run, f.Info.Name), User: f.Info.User, Resources: amountsByName{}, Since: timeOf(f.Registered),
 			Framework: f.Info.ID, FrameworkName: f.Info.Name, Run: run, short: short[f.Info.ID], roles: f.Info.Roles, principal: f.Info.Principal,
 			submitted: taskmeta.HasLabel(f.Info.Labels, runs.Label), avoids: runner.AvoidedBy(f.Info), removed: i < len(r.Completed),

@@ -6,11 +6,14 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
+	"github.com/proffer-go/proffer/internal/protocol/wiring"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue"
+	"github.com/proffer-go/proffer/role"
 )
 
 // calls has the calls of Do. A job of Do has a call until it ends, also if its caller has left. So a later call with the same id can
@@ -23,6 +26,8 @@ type calls struct {
 	// take them over until leftUntil.
 	left      map[queue.JobID]*call
 	leftUntil offer.Time
+
+	failed []wiring.FailedCall // the latest failures that the master does not know, for the web page
 }
 
 // call is the wait for the end of one job.
@@ -71,6 +76,27 @@ func (cs *calls) end(id queue.JobID, last msg.TaskStatus) {
 func (cs *calls) fail(id queue.JobID, err error) {
 	cs.answer(id, nil, fmt.Errorf("job %q: %w", id, err))
 	cs.begin(id)
+}
+
+// Limits of calls.failed.
+const (
+	mostFailures     = 100
+	mostFailureBytes = 1000 // of each text
+)
+
+// noteFailure remembers why a call has failed. running is the task that is killed for it, or nil.
+func (cs *calls) noteFailure(now offer.Time, spec queue.Job, task msg.TaskInfo, running *member, cause string) {
+	cut := func(text string) string { return strings.Clone(msg.CutText(text, mostFailureBytes)) }
+	failure := wiring.FailedCall{Job: cut(string(spec.ID)), Role: role.Name(cut(string(spec.Role))), Needs: spec.Needs, Cause: cut(cause), At: now}
+
+	if task.Executor != nil {
+		failure.Function = cut(taskmeta.FunctionName(task.Executor.ID, *task.Executor))
+	}
+	if running != nil {
+		failure.Task, failure.Agent = string(running.id), running.agent.spec.ID
+	}
+
+	cs.failed = append(cs.failed[max(len(cs.failed)+1-mostFailures, 0):], failure)
 }
 
 // endSession lets all callers return ErrEnded, and returns the ids of their jobs.

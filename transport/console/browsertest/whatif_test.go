@@ -42,8 +42,11 @@ func TestAmountsAreThoseOfTheCommand(t *testing.T) {
 	ctx := visit(t, url+"/#whatif?change=quota")
 
 	enter(t, ctx, "[name=role]", "web")
-	enter(t, ctx, "[name=limit]", "cores:4\r")
-	shows(t, ctx, `no agent has a resource named "cores"`)
+	enter(t, ctx, "[name=limit]", "memory:4\r")
+	shows(t, ctx, `so write "mem"`)
+
+	enter(t, ctx, "[name=limit]", "seats:4\r")
+	shows(t, ctx, `no agent has a resource named "seats"`)
 
 	enter(t, ctx, "[name=limit]", "cpus:0.5;mem:4Gi\r")
 	confirm(t, ctx)

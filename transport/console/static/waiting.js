@@ -16,9 +16,19 @@ export const cause = ({ reason, never }, prefix = "") => Boolean(reason) &&
 
 const tasks = (n) => `${count(n)} ${noun(n, "task")}`;
 
+const mostKinds = 5; // that the master sends
+
+function kindName(k) {
+  const needs = Object.keys(k.needs).length > 0 ? ` of ${amounts(k.needs)}` : "";
+  return `${tasks(k.tasks)}${needs}${k.first ? `, ${k.tasks > 1 ? "first " : ""}job ${k.first}` : ""}`;
+}
+
 /** reasons tells why a framework waits in a role, for each kind of its tasks. */
 export function reasons(c) {
-  if (c.kinds) return c.kinds.map((k) => cause(k, `${tasks(k.tasks)}${Object.keys(k.needs).length > 0 ? ` of ${amounts(k.needs)}` : ""}. `));
+  if (c.kinds) {
+    const others = c.kinds.reduce((rest, k) => rest - k.tasks, c.tasks);
+    return [c.kinds.map((k) => cause(k, `${kindName(k)}. `)), c.kinds.length >= mostKinds && others > 0 && note(`and ${tasks(others)} of other kinds`)];
+  }
 
   const reason = c.reason || (c.state === "limit" && "its role is at its limit");
   return cause({ reason, never: c.never }, c.tasks > 1 && `${tasks(c.tasks)}. `);

@@ -139,8 +139,9 @@ func WhyWaiting(ask Ask, id offer.FrameworkID, spec *Spec, queued string) (reaso
 	return "", false
 }
 
-// shareInReason matches the end of the master's reason: the user's fair share and use, the kept room, and a sibling's holdings.
-var shareInReason = regexp.MustCompile(`\. (It is due|Its user is due|Others come first,) .*`)
+// shareInReason matches the end of the master's reason: the user's fair share and use, the kept room, a sibling's holdings, and an
+// unmet guarantee.
+var shareInReason = regexp.MustCompile(`\. (It is due|Its user is due|Others come first,|The guarantee of) .*`)
 
 // hasEnoughWorkingAgents reports whether the command could start if other tasks ended.
 func (s *Spec) hasEnoughWorkingAgents(all master.AgentsResult) bool {

@@ -18,6 +18,8 @@ import (
 // waitFor bounds the wait for something that the page must show. It shows it within a second; a busy machine may take longer.
 const waitFor = long.Slowdown * 20 * time.Second
 
+var tabs = []string{"overview", "agents", "volumes", "frameworks", "runs", "tasks", "offers", "why", "whatif"}
+
 // open starts a browser with a window of that width. It ends with the test.
 func open(t *testing.T, width int) context.Context {
 	t.Helper()

@@ -33,7 +33,7 @@ func TestEmbeddedPageOfAWorkerPool(t *testing.T) {
 	pool := workerpool.Start(t)
 	pool.Call("gold", 40)
 	pool.Call("basic", 40)
-	do(t, ctx, chromedp.EmulateViewport(1280, 665), chromedp.Navigate(pool.Serve(console.Options{})))
+	do(t, ctx, chromedp.EmulateViewport(1280, 674), chromedp.Navigate(pool.Serve(console.Options{})))
 	shows(t, ctx, "80 tasks waiting")
 
 	pool.AddWorker("worker-1")

@@ -56,6 +56,17 @@ func (idle) LaunchTask(d driver.ExecutorDriver, t msg.TaskInfo) {
 	_ = d.SendStatus(msg.TaskStatus{Task: t.ID, State: msg.TaskRunning})
 }
 
+// longestPause measures how long the browser's main thread is busy at a time.
+const longestPause = `(async () => {
+	let longest = 0;
+	for (const end = performance.now() + 3000; performance.now() < end;) {
+		const began = performance.now();
+		await new Promise((resolve) => setTimeout(resolve, 10));
+		longest = Math.max(longest, performance.now() - began - 10);
+	}
+	return Math.round(longest);
+})()`
+
 // The page follows 5,000 agents and 50,000 tasks. The test only logs its times, because they depend on the machine.
 func TestLargeCluster(t *testing.T) {
 	browser := open(t, 1600)
@@ -105,5 +116,10 @@ func TestLargeCluster(t *testing.T) {
 		addAgents(1)
 		news = append(news, shows(t, browser, fmt.Sprint("host-", agents, "-task")))
 	}
+
+	goTo(t, browser, "tasks", "limit=1000")
+	holds(t, browser, "document.querySelectorAll('tbody tr').length === 1000")
+	t.Logf("1,000 rows: the longest wait for a click in 3 s is %v ms", ask[int](t, browser, longestPause))
+
 	t.Logf("other views: shown after %v; new tasks: after %v", views, news)
 }

@@ -20,7 +20,7 @@ import (
 
 // busy starts a cluster with a bit of everything.
 func busy(t *testing.T) string {
-	url := local(t, "--agents", "4", "--resources", "cpus:8;mem:16384;disk:200000;cpus(eng/web):2;mem(eng/web):4096", "--attributes", "rack:a1")
+	url := local(t, "--agents", "4", "--hostname", "localhost", "--resources", "cpus:8;mem:16384;disk:200000;cpus(eng/web):2;mem(eng/web):4096", "--attributes", "rack:a1")
 	operator := mesosv1.Client{URL: url}
 	_, err := operator.Ask(t.Context(), msg.UpdateWeights{Weights: []role.Weight{{Role: "eng", Weight: 2}}})
 	require.NoError(t, err)
@@ -56,6 +56,19 @@ func busy(t *testing.T) string {
 	finish(t, url, "volume create", "S0", "eng/data", "orders", "2048")
 	finish(t, url, "submit", "--role", "research", "--name", "large model", "--cpus", "64", "sleep", "600")
 	return url
+}
+
+func TestPictureForTheReadme(t *testing.T) {
+	if os.Getenv("PROFFER_SCREENSHOTS") == "" {
+		t.Skip("PROFFER_SCREENSHOTS names no directory")
+	}
+
+	url := busy(t)
+	ctx := open(t, 1600)
+	do(t, ctx, chromedp.EmulateViewport(1600, 1181), chromedp.Navigate(url))
+	shows(t, ctx, "4 tasks failed")
+	shows(t, ctx, "It cannot start")
+	photograph(t, ctx, "cluster")
 }
 
 // TestScreenshots takes pictures of every view, for people to look at.

@@ -1,3 +1,5 @@
+//go:build unix
+
 package browsertest
 
 import (
@@ -8,17 +10,13 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/internal/test/workerpool"
 	"github.com/proffer-go/proffer/transport/console"
 )
-
-var tabs = []string{"overview", "agents", "volumes", "frameworks", "runs", "tasks", "offers", "why", "whatif"}
 
 func TestSilentMasterIsNotLive(t *testing.T) {
 	master := startMaster(t)
@@ -29,7 +27,8 @@ func TestSilentMasterIsNotLive(t *testing.T) {
 	defer master.Process.Signal(syscall.SIGCONT)
 
 	click(t, ctx, "Tasks")
-	require.Less(t, shows(t, ctx, "Connection lost"), long.Slowdown*15*time.Second)
+	shows(t, ctx, "Connection lost")
+	require.Less(t, ask[int](t, ctx, "import('./console/live.js').then((live) => live.silence)"), 15_000)
 	require.NotContains(t, text(t, ctx), "Filter by host")
 
 	require.NoError(t, master.Process.Signal(syscall.SIGCONT))

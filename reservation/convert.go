@@ -186,15 +186,15 @@ func sameTotals(a, b resource.Resources) bool {
 	}
 	for _, r := range []resource.Resources{a, b} {
 		compared := "" // each reservation of a port is an entry, and one comparison covers them all
-		for e := range r.All() {
-			if e.Kind == resource.KindScalar || e.Name == compared {
+		for e := range r.Items() {
+			if e.Kind() == resource.KindScalar || e.Name() == compared {
 				continue
 			}
 
-			if !sameAtoms(a, b, e.Name) {
+			if !sameAtoms(a, b, e.Name()) {
 				return false
 			}
-			compared = e.Name
+			compared = e.Name()
 		}
 	}
 	return true

@@ -26,8 +26,8 @@ func Extra(consumed, remaining resource.Resources) resource.Resources {
 // once returns r with one copy of every shared entry.
 func once(r resource.Resources) resource.Resources {
 	twice := false
-	for _, count := range r.All() {
-		twice = twice || count > 1
+	for e := range r.Items() {
+		twice = twice || e.Count() > 1
 	}
 	if !twice {
 		return r

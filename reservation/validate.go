@@ -119,7 +119,7 @@ func validateUnreserve(op Unreserve) error {
 
 // validateCreate checks the rules that Create documents.
 func validateCreate(total resource.Resources, op Create, c Context) error {
-	taken := volumeIDs(total, c.Volumes)
+	taken := takenIDs(op.Volumes, total, c.Volumes)
 	for r, count := range op.Volumes.All() {
 		if err := validateNewVolume(r, c); err != nil {
 			return fmt.Errorf("%w: %s", err, cite(r))
@@ -132,6 +132,24 @@ func validateCreate(total resource.Resources, op Create, c Context) error {
 		taken[id] = true
 	}
 	return nil
+}
+
+// takenIDs says for each wanted volume whether an existing one has its owner role and id.
+func takenIDs(wanted resource.Resources, existing ...resource.Resources) map[volumeKey]bool {
+	taken := map[volumeKey]bool{}
+	for key := range volumeIDs(wanted) { // any order: it fills a map
+		taken[key] = false
+	}
+
+	for _, r := range existing {
+		for e := range r.Items() {
+			key := volumeKey{owner: e.Owner(), id: e.VolumeID()}
+			if _, isWanted := taken[key]; isWanted && e.IsPersistentVolume() {
+				taken[key] = true
+			}
+		}
+	}
+	return taken
 }
 
 func validateNewVolume(r resource.Resource, c Context) error {

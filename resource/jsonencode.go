@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"slices"
 	"strconv"
 	"unicode/utf8"
 )
@@ -12,9 +13,15 @@ func (r Resources) MarshalJSON() ([]byte, error) { return r.AppendJSON(nil, Post
 // AppendJSON appends the JSON of r to b, in the form f. Only [PreRefinement] can fail: if a reservation is refined, the error wraps
 // [ErrForm], and b is returned unchanged.
 func (r Resources) AppendJSON(b []byte, f Form) ([]byte, error) {
+	const sample = 16 // so many entries predict the size of the others, so that a long text need not grow step by step
+
 	start := len(b)
 	b = append(b, '[')
 	for i := range r.e {
+		if i == sample {
+			b = slices.Grow(b, (len(b)-start)/sample*len(r.e))
+		}
+
 		e := &r.e[i]
 		v := e.resource()
 		w, err := v.in(f)

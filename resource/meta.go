@@ -87,6 +87,9 @@ func metaOf(r *Resource, d *Disk) *meta {
 		name: r.Name, kind: r.Kind, stack: normalStack(r.Reservations), alloc: r.AllocationRole,
 		provider: r.ProviderID, revocable: r.Revocable, shared: r.Shared, disk: d != nil,
 	}
+	if plain := plainMeta(r.Name, r.Kind); plain != nil {
+		m.name = plain.name // equal strings compare faster if they share their memory
+	}
 	if d != nil {
 		m.source = d.Source
 		if d.Persistence != nil {

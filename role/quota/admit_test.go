@@ -113,12 +113,28 @@ func TestAdmitWithoutGuaranteesLooksOnlyAtThePath(t *testing.T) {
 	require.Zero(t, testing.AllocsPerRun(10, func() { _ = tree.Admit("team-7/web/ci", need, need, nil) }))
 }
 
+func TestAdmitWithClearHeadroomLooksOnlyAtThePath(t *testing.T) {
+	tree := tenantQuotas(t, 100, "cpus:2", "")
+	for name, c := range map[string]struct{ need, free string }{
+		"within the own guarantee": {"cpus:2", "cpus:2"},
+		"beside all guarantees":    {"cpus:3", "cpus:205"}, // 3 + 100 × 2 + 2 for "system"
+	} {
+		var asked []role.Name
+		require.NoError(t, tree.Admit("tenant-5", quantities(t, c.need), quantities(t, c.free), func(r role.Name) resource.Quantities {
+			asked = append(asked, r)
+			return resource.Quantities{}
+		}))
+		require.Equal(t, []role.Name{"tenant-5"}, asked, name)
+	}
+}
+
 // Admit needs one account in memory for each role that it may visit, so its allocations show the visits without a clock.
 func TestAdmitDoesNotVisitRolesWithOnlyALimit(t *testing.T) {
-	need, free := quantities(t, "cpus:1"), quantities(t, "cpus:99")
+	need, free := quantities(t, "cpus:1"), quantities(t, "cpus:1") // so little that Admit must read the guarantee
+	consumed := holdings{"system": "cpus:2"}.shares(t).Held
 	allocatedBytes := func(tenants int) uint64 {
 		tree := tenantQuotas(t, tenants, "", "cpus:4")
-		return bytesOf(t, func() error { return tree.Admit("tenant-5", need, free, nil) })
+		return bytesOf(t, func() error { return tree.Admit("tenant-5", need, free, consumed) })
 	}
 
 	require.Less(t, allocatedBytes(2_000), allocatedBytes(10)+1_000)

@@ -39,6 +39,26 @@ func BenchmarkAdmit(b *testing.B) {
 	}
 }
 
+// Each tenant uses its whole guarantee, and only the need is free. So Admit must read all guarantees.
+func BenchmarkAdmitOnAFullCluster(b *testing.B) {
+	need, held := quantities(b, "cpus:1"), quantities(b, "cpus:2")
+	for _, tenants := range []int{10, 1_000, 100_000} {
+		b.Run(fmt.Sprint(tenants), func(b *testing.B) {
+			tree, shares := tenantQuotas(b, tenants, "cpus:2", ""), drf.NewShares(held)
+			for c := range tree.All() {
+				require.NoError(b, shares.Grant(c.Role, held))
+			}
+
+			b.ReportAllocs()
+			for b.Loop() {
+				if err := tree.Admit("tenant-5", need, need, shares.Held); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}
+
 // The queues are siblings, and together want more than the total.
 func BenchmarkDivide(b *testing.B) {
 	for _, count := range []int64{10, 1_000, 100_000} {

@@ -99,6 +99,13 @@ func (e *events) operations() []master.OperationReport {
 	return slices.Clone(e.done[max(len(e.done)-keptEvents, 0):])
 }
 
+// doneOperation returns the last one of operations that has this id.
+func (e *events) doneOperation(id msg.OperationID) (master.OperationReport, bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return lastOperation(e.done[max(len(e.done)-keptEvents, 0):], id)
+}
+
 func (e *events) put(x event) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -33,6 +33,7 @@ func (s *Scheduler) InverseOffers(_ framework.Driver, offers []msg.InverseOffer)
 				g.firstAsked = s.clock.now
 			}
 			g.lastAsked = s.clock.now
+			s.lastAsked = max(s.lastAsked, g.lastAsked)
 			g.window = o.Window
 		}
 	})
@@ -90,6 +91,10 @@ func (s *Scheduler) isAskedToLeave(g *agent) bool {
 }
 
 func (s *Scheduler) mustLeave(t *task) bool {
+	if s.clock.now >= s.lastAsked.Add(requestLifetime) { // the usual case; each pass asks several times for each replica
+		return false
+	}
+
 	g := s.agents[t.Agent]
 	isLive := t.phase == running && !t.Stopping
 	return isLive && g != nil && s.isAskedToLeave(g)

@@ -65,6 +65,7 @@ type occupancy struct {
 // occupancy counts all volumes, and all tasks that may run, also successors and those that are stopping.
 func (s *Scheduler) occupancy(except ...*replica) *occupancy {
 	o := &occupancy{limits: s.cfg.MaxPer, hosts: map[string]int{}, counts: map[domain]int{}, overdue: map[domain][]msg.TaskID{}}
+	o.places = make([]place, 0, len(s.record.Replicas))
 	for _, r := range s.record.Replicas {
 		switch {
 		case slices.Contains(except, r):

@@ -50,7 +50,7 @@ func (m *model) boundOf(c *client) bound {
 	switch {
 	case w.Limit == m.Root && !k.quota.Required().IsZero():
 		return bound{by: byGuarantees}
-	case w.Got == 0 && !k.sumsToJob(s, m.drained.tasksOn):
+	case w.Got == 0 && !m.drained.sumsToJob(s):
 		if k.sumsToJob(s, k.tasksBeforeMaintenance) {
 			return bound{by: byLongRunning}
 		}

@@ -64,6 +64,7 @@ var families = []family{
 	{name: "gpu-holder", onCluster: 2, change: siblingHoldsGPUs},
 	{name: "gpu-backlog", onCluster: 2, change: siblingRunsGPUJobs},
 	{name: "gpu-waiter", onQueue: 3, onCluster: 2, change: siblingWaitsForGPUs},
+	{name: "serial-wide", onCluster: 4, change: serialWideJobs},
 	{name: "split-team", onQueue: 3, change: splitTeam},
 }
 

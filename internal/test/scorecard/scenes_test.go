@@ -197,6 +197,20 @@ func wideBesideSteady(w *workload, _ dice) {
 	w.add(1, stream{callers: 7, cpus: 1, takes: minute})
 }
 
+// serialWideJobs has jobs for a whole agent, each of which arrives when the previous one ends. Each must get the agent of its predecessor,
+// although a tenant with small jobs is below its share. If these take the agent first, it has to drain again.
+func serialWideJobs(w *workload, d dice) {
+	w.empty(d.pick(24, 32, 40), 8, 40*minute)
+	w.add(1, stream{callers: d.pick(4, 5, 6), cpus: w.cpus, takes: d.seconds(2*minute, 3*minute)})
+
+	backlog := stream{callers: w.totalCPUs() / 2, cpus: 2, begins: 10, takes: d.seconds(20*minute, 30*minute)}
+	w.add(1, backlog)
+
+	late := w.add(1, stream{callers: w.agents / 2, cpus: 2, takes: backlog.takes})
+	backlog.begins = minute
+	late.add(backlog)
+}
+
 // victimBesideServer has an urgent job for all of an agent but a server of another tenant. It needs one preemption, and must then wait
 // for the jobs of two rivals. Its victim must not restart meanwhile.
 func victimBesideServer(kind frameworkKind) func(*workload, dice) {

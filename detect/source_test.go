@@ -1,6 +1,7 @@
 package detect
 
 import (
+	"bytes"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -47,8 +48,7 @@ func TestReadSourceErrors(t *testing.T) {
 // docs/resources.md §1: there is a limit on the size of a file.
 func TestReadSourceIsBounded(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "large")
-	require.NoError(t, os.WriteFile(name, nil, 0o600))
-	require.NoError(t, os.Truncate(name, MaxSourceBytes))
+	require.NoError(t, os.WriteFile(name, bytes.Repeat([]byte("a"), MaxSourceBytes), 0o600))
 	got, err := ReadSource(fileURL(name))
 	require.NoError(t, err)
 	require.Len(t, got, MaxSourceBytes)

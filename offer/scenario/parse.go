@@ -13,7 +13,7 @@ import (
 	"github.com/proffer-go/proffer/role/quota"
 )
 
-// Parse reads a scenario file, in UTF-8 or UTF-16, with or without a byte order mark. If it fails, it returns an Error
+// Parse reads a scenario file, in UTF-8, or in UTF-16 with a byte order mark. If it fails, it returns an Error
 // with the case and the step, and no cases. It does not keep data.
 //
 // It refuses unknown options, operations and fields of steps, because they could change the results. It ignores unknown

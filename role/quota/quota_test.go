@@ -378,7 +378,7 @@ func TestParseUpdateSaysWhatToWrite(t *testing.T) {
 		`[{"limits":{}}]`:                                          `[0]: byte 1: malformed quota: no role given; write each quota as {"role":"eng"`,
 		`[{"role":"eng","limits":{"\u00a0cpus":{"value":2}}}]`:     `"\u00a0cpus": byte 0 is U+00A0 (no-break space)`,
 		`[{"role":"eng\u200b","guarantees":{"cpus":{"value":2}}}]`: `U+200B (zero-width space)`,
-		"\xff\xfe\x00\x00[":                                        `this is UTF-32`,
+		"\xff\xfe\x00\x00[":                                        `save the text as UTF-8`,
 	} {
 		_, err := quota.ParseUpdate([]byte(text))
 		require.ErrorContains(t, err, want, "%s", text)

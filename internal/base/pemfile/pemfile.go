@@ -17,11 +17,8 @@ var errEncrypted = errors.New("the key is encrypted; remove its password with: o
 
 // Decode returns the content of a file in the form that encoding/pem needs: without byte order marks, and not in UTF-16.
 func Decode(content []byte) []byte {
-	// Without a mark of UTF-16, the text around the blocks may have any encoding.
-	if usertext.Wide(content) {
-		if text, err := usertext.Decode(content); err == nil {
-			content = text
-		}
+	if text, err := usertext.Decode(content); err == nil { // else the text around the blocks may have any encoding
+		content = text
 	}
 
 	return bytes.ReplaceAll(content, []byte("\uFEFF"), nil) // files that were joined have one mark each
@@ -33,7 +30,12 @@ func Read(file string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Decode(content), nil
+
+	text := Decode(content)
+	if bytes.Contains(text, []byte("B\x00E\x00G\x00I\x00N")) {
+		return nil, fmt.Errorf("%s is UTF-16 without a byte order mark: %w", file, usertext.ErrEncoding)
+	}
+	return text, nil
 }
 
 // ReadAuthorities reads a file with the certificates of one or more authorities.

@@ -70,6 +70,12 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
+func TestUTF16WithoutAMarkGetsAdvice(t *testing.T) {
+	cert, _ := newPair(t)
+	_, err := pemfile.ReadAuthorities(write(t, asPowerShell(cert)[2:]))
+	require.ErrorContains(t, err, "save the text as UTF-8")
+}
+
 func TestJoinedFilesLoseNoBlock(t *testing.T) {
 	cert, key := newPair(t)
 	other, _ := newPair(t)

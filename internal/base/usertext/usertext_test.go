@@ -22,14 +22,13 @@ func TestDecode(t *testing.T) {
 		{name: "mark alone", file: "\xEF\xBB\xBF"},
 		{name: "UTF-16, little end first", file: "\xFF\xFEa\x00\xE9\x00\x3D\xD8\x00\xDE", want: "aé😀"},
 		{name: "UTF-16, big end first", file: "\xFE\xFF\x00a\x00\xE9\xD8\x3D\xDE\x00", want: "aé😀"},
-		{name: "UTF-16 without a mark", file: "a\x00b\x00", want: "ab"},
-		{name: "UTF-16 without a mark, big end first", file: "\x00a\x00b", want: "ab"},
-		{name: "UTF-16, cut off", file: "\xFF\xFEa\x00b", err: "UTF-16: the last character is cut off"},
-		{name: "UTF-16, half a pair", file: "\xFF\xFEa\x00\x3D\xD8", err: "UTF-16: byte 4 is half of a character"},
-		{name: "UTF-16, wrong pair", file: "\xFF\xFE\x3D\xD8a\x00", err: "UTF-16: byte 2 is half of a character"},
-		{name: "UTF-32", file: "\xFF\xFE\x00\x00a\x00\x00\x00", err: "this is UTF-32"},
-		{name: "UTF-32, big end first", file: "\x00\x00\xFE\xFF\x00\x00\x00a", err: "this is UTF-32"},
-		{name: "UTF-32 without a mark", file: "a\x00\x00\x00", err: "this is UTF-32"},
+		{name: "UTF-16 without a mark", file: "a\x00b\x00", err: "line 1 has a zero byte"},
+		{name: "UTF-16 without a mark, big end first", file: "\x00a\x00b", err: "line 1 has a zero byte"},
+		{name: "UTF-16, cut off", file: "\xFF\xFEa\x00b", want: "a\uFFFD"},
+		{name: "UTF-32", file: "\xFF\xFE\x00\x00a\x00\x00\x00", err: "line 1 has a zero byte"},
+		{name: "UTF-32, big end first", file: "\x00\x00\xFE\xFF\x00\x00\x00a", err: "line 1 has a zero byte"},
+		{name: "UTF-32 without a mark", file: "a\x00\x00\x00", err: "line 1 has a zero byte"},
+		{name: "Windows-1252 after a mark", file: "\xEF\xBB\xBFr\xE9gion:1", err: "which is not UTF-8"},
 		{name: "Windows-1252", file: "r\xE9gion:1", err: "byte 1 is 0xe9, which is not UTF-8"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -100,7 +99,7 @@ func TestAnyBytes(t *testing.T) {
 		b := rapid.SliceOf(rapid.SampledFrom([]byte{0, 'a', 0xEF, 0xBB, 0xBF, 0xFE, 0xFF, 0xD8, 0xDC, 0xE2, 0x80, 0x8D})).Draw(t, "b")
 		usertext.Invisible(string(b), "")
 		text, err := usertext.Decode(b)
-		if err != nil || len(text) > 1 && (text[0] == 0 || text[1] == 0) {
+		if err != nil {
 			return
 		}
 		again, err := usertext.Decode(text)

@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
 	"github.com/proffer-go/proffer/internal/base/usertext"
 )
@@ -124,7 +123,7 @@ func ReadList(r io.Reader) (*List, error) {
 		return nil, fmt.Errorf("the list is larger than %d MiB; split it", maxListBytes>>20)
 	}
 	if file, err = usertext.Decode(file); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w, with one item on each line", err)
 	}
 	text := strings.TrimSuffix(lineEnds.Replace(string(file)), "\x1a") // some Windows tools end a file with Ctrl-Z
 	l, number := &List{First: 1}, 0
@@ -134,10 +133,6 @@ func ReadList(r io.Reader) (*List, error) {
 		switch {
 		case strings.TrimSpace(line) == "":
 			continue
-		case strings.ContainsRune(line, 0):
-			return nil, fmt.Errorf("line %d has a zero byte, which no command can get; write one item on each line", number)
-		case !utf8.ValidString(line):
-			return nil, fmt.Errorf("line %d is not UTF-8: %w", number, usertext.ErrEncoding)
 		case len(line) > maxItemBytes:
 			return nil, fmt.Errorf("line %d has %d bytes, and %d are allowed; write one item on each line", number, len(line), maxItemBytes)
 		case l.Count == maxCommands:

@@ -4,8 +4,9 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
+
+	"github.com/proffer-go/proffer/internal/base/mountinfo"
 )
 
 // maxDepth limits the number of directories between a control group and its mount point.
@@ -15,10 +16,10 @@ const maxDepth = 256
 // The names are for an fs.FS of the whole host.
 type Dirs map[string][]string
 
-// Find returns the directories of this process's groups. membership is the text of /proc/self/cgroup, which has the groups. mountinfo is
+// Find returns the directories of this process's groups. membership is the text of /proc/self/cgroup, which has the groups. mountList is
 // the text of /proc/self/mountinfo, which has the mount points.
-func Find(membership, mountinfo string) (Dirs, error) {
-	mounts := mounts(mountinfo)
+func Find(membership, mountList string) (Dirs, error) {
+	mounts := mounts(mountList)
 	dirs := Dirs{}
 	for line := range strings.Lines(membership) {
 		fields := strings.SplitN(strings.TrimRight(line, "\n"), ":", 3)
@@ -37,25 +38,19 @@ func Find(membership, mountinfo string) (Dirs, error) {
 // mount is one mounted hierarchy: its mount point, and the group that is visible there.
 type mount struct{ point, root string }
 
-// mounts reads the lines "id parent dev root point options … - type source super-options" of mountinfo.
-// A hierarchy can be mounted more than once.
-func mounts(mountinfo string) map[string][]mount {
+// mounts returns the mounts of each controller. A hierarchy can be mounted more than once.
+func mounts(mountList string) map[string][]mount {
 	found := map[string][]mount{}
-	for line := range strings.Lines(mountinfo) {
-		left, right, ok := strings.Cut(line, " - ")
-		l, r := strings.Fields(left), strings.Fields(right)
-		if !ok || len(l) < 5 || len(r) < 3 {
-			continue
-		}
+	for _, m := range mountinfo.Parse(mountList) {
 		var controllers []string
-		switch r[0] {
+		switch m.Type {
 		case "cgroup2":
 			controllers = []string{""}
 		case "cgroup":
-			controllers = strings.Split(r[2], ",")
+			controllers = strings.Split(m.Options, ",")
 		}
 		for _, c := range controllers {
-			found[c] = append(found[c], mount{point: UnescapeMount(l[4]), root: UnescapeMount(l[3])})
+			found[c] = append(found[c], mount{point: m.Point, root: m.Root})
 		}
 	}
 	return found
@@ -100,20 +95,4 @@ func (m mount) upwards(group string) []string {
 		}
 	}
 	return dirs
-}
-
-// UnescapeMount decodes a name in the kernel's lists of mounts, which have space, tab, newline and backslash as \ooo.
-func UnescapeMount(s string) string {
-	var b strings.Builder
-	for i := 0; i < len(s); i++ {
-		if s[i] == '\\' && i+3 < len(s) {
-			if c, err := strconv.ParseUint(s[i+1:i+4], 8, 8); err == nil {
-				b.WriteByte(byte(c))
-				i += 3
-				continue
-			}
-		}
-		b.WriteByte(s[i])
-	}
-	return b.String()
 }

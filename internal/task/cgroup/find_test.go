@@ -39,10 +39,3 @@ func TestFindTakesTheFirstMountThatHasTheGroup(t *testing.T) {
 		require.Equal(t, want, dirs[""])
 	}
 }
-
-// Only three octal digits behind a backslash are an escape.
-func TestUnescapeMount(t *testing.T) {
-	require.Equal(t, `two words`, UnescapeMount(`two\040words`))
-	require.Equal(t, `a\9bc\04`, UnescapeMount(`a\9bc\04`), "not an escape")
-	require.Equal(t, `\777`, UnescapeMount(`\777`), "no byte")
-}

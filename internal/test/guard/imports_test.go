@@ -61,7 +61,8 @@ func TestEachRuleForImportsFindsAViolation(t *testing.T) {
 // The README says what importing package offer pulls in. The layers and the bans for pure packages cover all but modules.
 func TestOfferPullsInOnlyTheCore(t *testing.T) {
 	t.Chdir(projectRoot)
-	require.Equal(t, []string{"github.com/google/btree"}, slices.DeleteFunc(readImports(t).dependencies("offer"), isOwn))
+	want := []string{"github.com/google/btree", "golang.org/x/text/encoding/unicode", "golang.org/x/text/transform"}
+	require.Equal(t, want, slices.DeleteFunc(readImports(t).dependencies("offer"), isOwn))
 }
 
 // importGraph has the imports of each package on any system, without the standard library. Our own packages are named by their folders.

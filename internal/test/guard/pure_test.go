@@ -25,8 +25,8 @@ import (
 // math/rand/v2, iter and context only some names may be used: see selector.
 var pureStandard = []string{
 	"bytes", "cmp", "container/heap", "context", "crypto/sha256", "encoding", "encoding/base64", "encoding/binary", "encoding/hex", "encoding/json", "errors", "fmt",
-	"hash", "hash/fnv", "io", "iter", "maps", "math", "math/big", "math/bits", "math/rand/v2", "path", "reflect", "regexp", "regexp/syntax",
-	"slices", "sort", "strconv", "strings", "time", "unicode", "unicode/utf16", "unicode/utf8",
+	"hash", "hash/fnv", "io", "iter", "maps", "math", "math/big", "math/bits", "math/rand/v2", "net/netip", "path", "reflect", "regexp",
+	"regexp/syntax", "slices", "sort", "strconv", "strings", "time", "unicode", "unicode/utf16", "unicode/utf8",
 }
 
 // bannedImports are packages that somebody might reach for, each with the reason why no pure package may.

@@ -44,6 +44,11 @@ a,team_a,0,5400,1.5,4096,0.25,T4|A10
 b,b,90,60,1200,512,2,
 `
 
+func TestUTF16WithoutAMarkGetsAdvice(t *testing.T) {
+	_, err := workload.Read(strings.NewReader("1\x00 \x000\x00\n\x00"))
+	require.ErrorContains(t, err, "save the text as UTF-8")
+}
+
 func TestCSVAsPeopleSaveIt(t *testing.T) {
 	want := read(t, tidy)
 	require.Equal(t, workload.Job{Number: 1, Ran: 90 * time.Minute, Count: 1, User: -1, Group: -1, Queue: -1, Details: &workload.Details{

@@ -143,17 +143,18 @@ func open(r io.Reader) (*bufio.Reader, error) {
 		}
 		in = bufio.NewReaderSize(unpacked, headSize)
 	}
+
+	in = bufio.NewReaderSize(usertext.NewReader(in), headSize)
 	head, err := in.Peek(headSize)
 	switch {
 	case err != nil && err != io.EOF:
 		return nil, err
 	case bytes.HasPrefix(head, []byte("PK\x03\x04")), bytes.HasPrefix(head, []byte("\xd0\xcf\x11\xe0")):
 		return nil, errors.New("the file is a spreadsheet or a zip archive; save it as CSV, or unpack it")
-	case !usertext.Wide(head):
-		return in, nil
+	case bytes.IndexByte(head, 0) >= 0:
+		return nil, fmt.Errorf("the file has a zero byte: %w", usertext.ErrEncoding)
 	}
-	text, err := readText(in)
-	return bufio.NewReaderSize(strings.NewReader(text), headSize), err
+	return in, nil
 }
 
 // looksLikeCSV judges by the first line that is not a comment of the Standard Workload Format.

@@ -21,10 +21,7 @@ var (
 	ErrNotMountPoint = errors.New("detect: nothing is mounted there")
 )
 
-// CheckSources is like [CheckSourcesIn], with the current directory as the work directory.
-func CheckSources(r resource.Resources) error { return CheckSourcesIn("", r) }
-
-// CheckSourcesIn checks that the additional disks in r, those with a [resource.DiskSource], are usable on this host. Call it before an
+// CheckSources checks that the additional disks in r, those with a [resource.DiskSource], are usable on this host. Call it before an
 // agent offers them, so that no volume is created in place of a MOUNT disk that is not mounted.
 //
 // The root of a MOUNT disk must be a mount point, after symbolic links are resolved. A missing root of a PATH disk is created with its
@@ -33,7 +30,7 @@ func CheckSources(r resource.Resources) error { return CheckSourcesIn("", r) }
 //
 // The error names the invalid entry of r. It wraps [ErrSourceKind], [ErrSourceRoot], [ErrNotMountPoint], [ErrUnsupported] (for a MOUNT disk
 // on a system without /proc/mounts), or an error of the file system.
-func CheckSourcesIn(workDir string, r resource.Resources) error {
+func CheckSources(workDir string, r resource.Resources) error {
 	return checkSources(workDir, r, procFS{os.DirFS("/")})
 }
 

@@ -93,8 +93,8 @@ func TestRealHost(t *testing.T) {
 
 // docs/resources.md §6: on this host the root directory is a mount point, and a new directory is not.
 func TestRealCheckSources(t *testing.T) {
-	require.NoError(t, CheckSources(disks(t, resource.DiskSource{Type: resource.SourceMount, Root: "/"})))
-	require.ErrorIs(t, CheckSources(disks(t, resource.DiskSource{Type: resource.SourceMount, Root: t.TempDir()})), ErrNotMountPoint)
+	require.NoError(t, CheckSources("", disks(t, resource.DiskSource{Type: resource.SourceMount, Root: "/"})))
+	require.ErrorIs(t, CheckSources("", disks(t, resource.DiskSource{Type: resource.SourceMount, Root: t.TempDir()})), ErrNotMountPoint)
 }
 
 func failed(r Result, probes ...string) []ProbeFailure {

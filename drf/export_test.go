@@ -19,3 +19,6 @@ func (s *Shares) Dump() string {
 	}
 	return text
 }
+
+// TotalHeld returns the sum of all clients' holdings, as a copy.
+func (s *Sorter) TotalHeld() Vec { return s.nodes[0].held.Vec() }

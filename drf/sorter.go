@@ -320,9 +320,6 @@ func (s *Sorter) Held(c Client) (Vec, bool) {
 	return s.nodes[id].held.Vec(), true
 }
 
-// TotalHeld returns the sum of all clients' holdings, as a copy.
-func (s *Sorter) TotalHeld() Vec { return s.nodes[0].held.Vec() }
-
 var nothing Vec
 
 // checkRoom returns an error if the sum of all holdings would overflow with d added and back removed. No node holds more than the

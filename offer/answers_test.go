@@ -47,8 +47,7 @@ func TestOneAcceptDestroysTwoVolumes(t *testing.T) {
 	}
 	mine, other := out.Offers[0], out.Offers[1]
 	require.True(t, other.Resources.Contains(v1.Add(v2)))
-	_, err = a.Accept(now, []offer.OfferID{mine.ID},
-		[]reservation.Op{reservation.Destroy{Volumes: v1}, reservation.Destroy{Volumes: v2}}, resource.Resources{}, offer.Filter{})
+	err = a.Do(now, offer.Accept{Offers: []offer.OfferID{mine.ID}, Ops: []reservation.Op{reservation.Destroy{Volumes: v1}, reservation.Destroy{Volumes: v2}}})
 	require.NoError(t, err)
 	require.NoError(t, a.Check())
 	out.Reset()

@@ -73,10 +73,10 @@ func newBusy(t *testing.T) busy {
 	a.Poll(0, &out)
 	require.Len(t, out.Offers, 2)
 	require.Len(t, out.Asks, 2)
-	require.NoError(t, a.Decline(0, offer.DefaultFilter, out.Offers[0].ID))
+	require.NoError(t, a.Do(0, offer.Decline{Offers: []offer.OfferID{out.Offers[0].ID}, Filter: offer.DefaultFilter}))
 	_, err = a.AnswerInverse(0, out.Asks[1], false, offer.DefaultFilter)
 	require.NoError(t, err)
-	require.NoError(t, a.Release(0, offer.Allocation{Framework: "G", Role: "b", Agent: "used"}, parse("cpus:0.5")))
+	require.NoError(t, a.ReleaseTask(0, offer.Task{Allocation: offer.Allocation{Framework: "G", Role: "b", Agent: "used"}, Resources: parse("cpus:0.5")}))
 	a.NextDeadline()
 	require.NoError(t, a.Check())
 

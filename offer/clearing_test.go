@@ -29,7 +29,7 @@ func eachClearing(t *testing.T, test func(t *testing.T, l *loop, strict bool)) {
 		}
 		for range 2 {
 			for _, o := range l.wait(time.Second) {
-				require.NoError(t, l.a.Decline(l.now, offer.Filter{Refuse: day}, o.ID))
+				require.NoError(t, l.a.Do(l.now, offer.Decline{Offers: []offer.OfferID{o.ID}, Filter: offer.Filter{Refuse: day}}))
 			}
 		}
 		require.NoError(t, l.a.AddAgent(l.now, offer.AgentSpec{
@@ -173,9 +173,9 @@ func TestDroppedRoleClears(t *testing.T) {
 		require.NotContains(t, l.a.RoleOrder(), role.Name("r"))
 		require.Equal(t, offer.GateNotListed, l.a.Explain("F", "r", "A1").Gate)
 		al := offer.Allocation{Framework: "F", Role: "r", Agent: "B"}
-		require.NoError(t, l.a.Release(l.now, al, resource.MustParse("cpus:1")))
+		require.NoError(t, l.a.ReleaseTask(l.now, offer.Task{Allocation: al, Resources: resource.MustParse("cpus:1")}))
 		require.True(t, known("r"))
-		require.NoError(t, l.a.Release(l.now, al, resource.MustParse("mem:64")))
+		require.NoError(t, l.a.ReleaseTask(l.now, offer.Task{Allocation: al, Resources: resource.MustParse("mem:64")}))
 		require.False(t, known("r"))
 		update("r", "s")
 		require.Equal(t, 2, l.a.Metrics().Filters, "the role begins anew")
@@ -234,7 +234,7 @@ func TestNewWindowClearsInverseFilters(t *testing.T) {
 		require.Len(t, asks, 1)
 		l.answer(asks[0], false, day)
 		for _, o := range l.batch.Offers {
-			require.NoError(t, l.a.Decline(l.now, offer.Filter{Refuse: day}, o.ID))
+			require.NoError(t, l.a.Do(l.now, offer.Decline{Offers: []offer.OfferID{o.ID}, Filter: offer.Filter{Refuse: day}}))
 		}
 		l.window("A1", noon)
 		require.Equal(t, everyFilter, inForce(l))

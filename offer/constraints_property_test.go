@@ -217,7 +217,7 @@ func (m *constrained) remove(t *rapid.T) {
 
 func (m *constrained) decline(t *rapid.T) {
 	if o, ok := pick(t, "offer", m.out); ok {
-		require.NoError(t, m.l.a.Decline(m.l.now, someRefusal(t), o.ID))
+		require.NoError(t, m.l.a.Do(m.l.now, offer.Decline{Offers: []offer.OfferID{o.ID}, Filter: someRefusal(t)}))
 		m.poll(t)
 	}
 }

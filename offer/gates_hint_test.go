@@ -136,9 +136,9 @@ func TestHintThatLeftTooLittleIsLookedAtAgain(t *testing.T) {
 	require.Equal(t, []string{"A2 cpus:2.2"}, offered())
 	require.NoError(t, a.SetHint(0, "F", "r", &offer.Hint{Unit: resource.MustParse("cpus:1").Quantities(), Count: 3}))
 	require.Empty(t, offered())
-	require.NoError(t, a.Decline(0, offer.Filter{}, 1))
+	require.NoError(t, a.Do(0, offer.Decline{Offers: []offer.OfferID{1}}))
 	require.Empty(t, offered(), "one unit waits, and one is too little")
-	require.NoError(t, a.Decline(0, offer.Filter{}, 2))
+	require.NoError(t, a.Do(0, offer.Decline{Offers: []offer.OfferID{2}}))
 	require.Equal(t, []string{"A1 cpus:2"}, offered())
 }
 

@@ -112,7 +112,7 @@ func (l *lender) lendFreed(g *agent, except resource.Resources) (any bool) {
 	for _, r := range slices.Sorted(maps.Keys(mirrored)) {
 		freed := mirrored[r].SubSaturating(actual[r])
 		if lent := freed.SubSaturating(except); !lent.IsEmpty() {
-			_ = l.borrowers.Release(l.now(), Allocation{regularWork, r, g.id}, lent) // those books have it
+			_ = l.borrowers.ReleaseTask(l.now(), Task{Allocation: Allocation{regularWork, r, g.id}, Resources: lent}) // those books have it
 			any = true
 		}
 		except = except.SubSaturating(freed)

@@ -160,7 +160,7 @@ func TestNarrowedOffersAreRefusedLikeOthers(t *testing.T) {
 			l.agents(0, 1, "cpus:4;cpus(r):2")
 			got := l.wait(time.Second)
 			require.Len(t, got, 1)
-			require.NoError(t, l.a.Decline(l.now, offer.Filter{Refuse: time.Hour}, got[0].ID))
+			require.NoError(t, l.a.Do(l.now, offer.Decline{Offers: []offer.OfferID{got[0].ID}, Filter: offer.Filter{Refuse: time.Hour}}))
 			require.Empty(t, l.wait(time.Minute))
 			require.Equal(t, offer.GateRefused, l.a.Explain("F", "r", "A00").Gate)
 			require.NoError(t, l.a.UpdateFramework(l.now, wanting(t, "F", "", "r")))

@@ -38,7 +38,7 @@ func TestOperatorDestroysNoVolumeInUse(t *testing.T) {
 	_, stillOut := a.Outstanding(out.Offers[0].ID)
 	require.True(t, stillOut, "a refused operation takes nothing back")
 
-	require.NoError(t, a.Release(now, offer.Allocation{Framework: "f", Role: "etl", Agent: "g"}, use.Resources))
+	require.NoError(t, a.ReleaseTask(now, offer.Task{Allocation: offer.Allocation{Framework: "f", Role: "etl", Agent: "g"}, Resources: use.Resources}))
 	require.NoError(t, a.Operate(now, "g", destroy, nil))
 	require.NoError(t, a.Check())
 	report, _ := a.Agent("g")
@@ -97,7 +97,7 @@ func TestConvertDestroysASharedVolume(t *testing.T) {
 	mine, other := offer.Allocation{Framework: "f", Role: "r", Agent: "A"}, offer.Allocation{Framework: "g", Role: "r", Agent: "A"}
 	require.NoError(t, l.a.Charge(l.now, other, v))
 	require.ErrorIs(t, l.a.Convert(l.now, mine, reservation.Destroy{Volumes: v}), offer.ErrVolumeInUse)
-	require.NoError(t, l.a.Release(l.now, other, v))
+	require.NoError(t, l.a.ReleaseTask(l.now, offer.Task{Allocation: other, Resources: v}))
 	require.NoError(t, l.a.Suppress(l.now, "g"))
 	require.NoError(t, l.a.Convert(l.now, mine, reservation.Destroy{Volumes: v}))
 	require.NoError(t, l.a.Check())

@@ -25,7 +25,7 @@ func TestRefusalEndsBetweenTwoPolls(t *testing.T) {
 	var b offer.Batch
 	a.Poll(0, &b)
 	require.Len(t, b.Offers, 1)
-	require.NoError(t, a.Decline(0, offer.Filter{Refuse: 1500 * time.Millisecond}, b.Offers[0].ID))
+	require.NoError(t, a.Do(0, offer.Decline{Offers: []offer.OfferID{b.Offers[0].ID}, Filter: offer.Filter{Refuse: 1500 * time.Millisecond}}))
 	b.Reset()
 	a.Poll(offer.Time(time.Second), &b)
 	require.Empty(t, b.Offers)
@@ -117,11 +117,13 @@ func someCommand(t *rapid.T, now offer.Time, w *watcher) func(*offer.Allocator) 
 		return func(a *offer.Allocator) error { return a.AddAgent(now, offer.AgentSpec{ID: g, Total: total}) }
 	case k < 9 && len(w.out) > 0:
 		id := w.out[len(w.out)-1-min(x, len(w.out)-1)].ID
-		return func(a *offer.Allocator) error { return a.Decline(now, refuse, id) }
+		return func(a *offer.Allocator) error {
+			return a.Do(now, offer.Decline{Offers: []offer.OfferID{id}, Filter: refuse})
+		}
 	case k == 9 && len(w.out) > 0:
 		id := w.out[len(w.out)-1].ID
 		return func(a *offer.Allocator) error {
-			_, err := a.Accept(now, []offer.OfferID{id}, nil, resource.MustParse("cpus:1"), refuse)
+			err := a.Do(now, offer.Accept{Offers: []offer.OfferID{id}, Used: resource.MustParse("cpus:1"), Filter: refuse})
 			return err
 		}
 	case k == 10:

@@ -49,11 +49,10 @@ func TestReservingKeepsConsumed(t *testing.T) {
 		s.expect("A1 -> F/q: cpus:4")
 		reserved, err := resource.MustParse("cpus:3").PushReservation(resource.Reservation{Type: resource.Dynamic, Role: "q"})
 		require.NoError(t, err)
-		_, err = s.a.Accept(s.now, s.offers("F", "A1"), []reservation.Op{reservation.Reserve{Resources: reserved}},
-			resource.MustParse("cpus:1").Add(reserved), offer.Filter{})
+		err = s.a.Do(s.now, offer.Accept{Offers: s.offers("F", "A1"), Ops: []reservation.Op{reservation.Reserve{Resources: reserved}}, Used: resource.MustParse("cpus:1").Add(reserved)})
 		s.ok(err)
 		s.after(time.Second) // 4 are consumed: 3 reserved and 1 used
-		s.ok(s.a.Release(s.now, offer.Allocation{Framework: "F", Role: "q", Agent: "A1"}, reserved))
+		s.ok(s.a.ReleaseTask(s.now, offer.Task{Allocation: offer.Allocation{Framework: "F", Role: "q", Agent: "A1"}, Resources: reserved}))
 		s.after(time.Second, "A1 -> F/q: "+reserved.String())
 		s.release("F", "q", "A1", "cpus:1")
 		s.after(time.Second, "A1 -> F/q: cpus:1") // and not 4

@@ -59,7 +59,7 @@ func TestReclaimMakesRoomForALateGuarantee(t *testing.T) {
 		"G/small on A02: cpus:4; mem:100", "F/big on A01: cpus:2",
 	}, sortedByRole(giveBacks(r)))
 	for _, g := range r.Give {
-		require.NoError(t, l.a.Release(l.now, g.Allocation, asResources(g.Resources)))
+		require.NoError(t, l.a.ReleaseTask(l.now, offer.Task{Allocation: g.Allocation, Resources: asResources(g.Resources)}))
 	}
 	var got resource.Resources
 	for _, o := range l.wait(time.Second) {

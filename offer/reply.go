@@ -16,13 +16,13 @@ const NoRefusal time.Duration = -1
 // [github.com/proffer-go/proffer/offer/framework.Reply] instead.
 type Reply struct {
 	Operations []reservation.Op   // reservation and volume operations, applied in order before Used is charged
-	Used       resource.Resources // the resources of the launched tasks; charged until [Allocator.Release]
+	Used       resource.Resources // the resources of the launched tasks; charged until [Allocator.ReleaseTask]
 	// RefuseFor is the duration of the decline filter on the unused resources, at most 365 days. 0 means 5 seconds, and [NoRefusal] sets no
 	// filter.
 	RefuseFor time.Duration
 }
 
-// Answer accepts or declines outstanding offers. It applies r.Operations, charges r.Used to the framework until [Allocator.Release], and
+// Answer accepts or declines outstanding offers. It applies r.Operations, charges r.Used to the framework until [Allocator.ReleaseTask], and
 // frees the rest. A decline filter keeps that rest from the framework for r.RefuseFor, 5 seconds by default.
 //
 // If r has no Used and no Operations, Answer declines the offers, which may be of different agents, and returns the zero Allocation.
@@ -40,7 +40,7 @@ func (a *Allocator) Answer(now Time, r Reply, ids ...OfferID) (Allocation, error
 		f = Filter{Refuse: max(r.RefuseFor, 0)}
 	}
 	if len(r.Operations) == 0 && r.Used.IsEmpty() {
-		return Allocation{}, a.Decline(now, f, ids...)
+		return Allocation{}, a.decline(now, f, ids...)
 	}
-	return a.Accept(now, ids, r.Operations, r.Used, f)
+	return a.accept(now, ids, r.Operations, r.Used, f)
 }

@@ -44,7 +44,7 @@ func TestAnswerRunsOperationsFirst(t *testing.T) {
 	require.NoError(t, err)
 	al, err := a.Answer(0, offer.Reply{Operations: []reservation.Op{reservation.Reserve{Resources: reserved}}, Used: reserved}, o.ID)
 	require.NoError(t, err)
-	require.NoError(t, a.Release(0, al, reserved))
+	require.NoError(t, a.ReleaseTask(0, offer.Task{Allocation: al, Resources: reserved}))
 	require.NoError(t, a.Check())
 }
 

@@ -72,7 +72,7 @@ func TestOnlyTheNeededRoomIsKept(t *testing.T) {
 	s.agent("A", "cpus:8;mem:800", "used=S/s/cpus:1;mem:700")
 	s.framework("L", "l")
 	s.shapes("L", "l", shape(1, "cpus:2;mem:400"))
-	s.ok(s.a.Release(0, offer.Allocation{Framework: "S", Role: "s", Agent: "A"}, resources("mem:100")))
+	s.ok(s.a.ReleaseTask(0, offer.Task{Allocation: offer.Allocation{Framework: "S", Role: "s", Agent: "A"}, Resources: resources("mem:100")}))
 	s.expect()
 	own := spec("S", "s")
 	own.MinAllocatable = map[role.Name][]resource.Quantities{"s": nil}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/proffer-go/proffer/internal/base/strictjson"
 	"github.com/proffer-go/proffer/resource"
 )
 
@@ -102,9 +101,7 @@ func resizeToWire(w *wireOp, op Resize) error {
 // operations. The error wraps [ErrUnknownOp] for an unknown type, and otherwise [ErrMalformed]. To validate the operation, use [Apply].
 func UnmarshalOp(b []byte) (Op, error) {
 	var w wireOp
-	d := strictjson.New(b)
-	d.Lenient, d.LastWins = true, true
-	if err := d.Decode(&w); err != nil {
+	if err := json.Unmarshal(b, &w); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
 	op, err := w.op()

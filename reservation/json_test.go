@@ -63,9 +63,9 @@ func TestOperationJSONRefusals(t *testing.T) {
 		require.ErrorIs(t, err, want, text)
 	}
 	_, err := reservation.UnmarshalOp([]byte(`{"type":"RESERVE","reserve":{"resources":[],"source":7}}`))
-	require.ErrorContains(t, err, "reserve.source: byte 0: JSON: an array expected, not 7")
+	require.ErrorContains(t, err, "byte 0: JSON: an array expected, not 7")
 	_, err = reservation.UnmarshalOp([]byte(`{"type":"CREATE","create":[]}`))
-	require.EqualError(t, err, "malformed operation: create: byte 26: an object expected, not an array")
+	require.ErrorContains(t, err, "malformed operation: json: cannot unmarshal array")
 	for _, op := range []reservation.Op{
 		reservation.Resize{Volume: only(parse("disk:2")), Grow: parse("disk:1"), Shrink: 1},
 		reservation.Resize{Volume: only(parse("disk:2")), Grow: parse("disk:1;cpus:1")},

@@ -380,7 +380,7 @@ func (a *sharedAgent) volume(t *rapid.T) resource.Resources {
 
 // operate applies op as an operator would: to what is available.
 func (a *sharedAgent) operate(_ *rapid.T, op reservation.Op) error {
-	free := reservation.Available(a.total, a.allocated)
+	free := available(a.total, a.allocated)
 	c := operator()
 	c.Volumes, c.InUse = a.total.PersistentVolumes(), a.use.InUse
 	after, err := reservation.Apply(free, op, c)
@@ -389,7 +389,7 @@ func (a *sharedAgent) operate(_ *rapid.T, op reservation.Op) error {
 }
 
 func (a *sharedAgent) launch(t *rapid.T) {
-	p := reservation.NewPool(reservation.Available(a.total, a.allocated), framework("a"))
+	p := reservation.NewPool(available(a.total, a.allocated), framework("a"))
 	for range rapid.IntRange(1, 3).Draw(t, "tasks") {
 		task := parse("cpus:1")
 		for v := range a.total.Shared().All() {

@@ -59,7 +59,7 @@ func (s *script) run(t *testing.T, d *datadriven.TestData) string {
 	case "accept":
 		var n string
 		d.ScanArgs(t, "role", &n)
-		s.offered = reservation.Available(s.total, s.allocated).AllocatableTo(role.Name(n))
+		s.offered = available(s.total, s.allocated).AllocatableTo(role.Name(n))
 		c := framework(role.Name(n))
 		c.Volumes, c.InUse = s.total.PersistentVolumes(), s.use.InUse
 		s.pool = reservation.NewPool(s.offered, c)
@@ -90,7 +90,7 @@ func (s *script) operate(op reservation.Op) string {
 		}
 		return "pool\n" + block(s.pool.Remaining())
 	}
-	free := reservation.Available(s.total, s.allocated)
+	free := available(s.total, s.allocated)
 	c := operator()
 	c.Volumes, c.InUse = s.total.PersistentVolumes(), s.use.InUse
 	after, err := reservation.Apply(free, op, c)

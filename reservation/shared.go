@@ -8,14 +8,6 @@ import (
 	"github.com/proffer-go/proffer/role"
 )
 
-// Available returns the resources that an agent can still offer: those that are not allocated, and every
-// shared volume, also one in use. total has each shared volume once. Allocation roles are ignored. If more of a resource is allocated
-// than the agent has, none of it is available.
-func Available(total, allocated resource.Resources) resource.Resources {
-	free := total.NonShared().SubSaturating(allocated.NonShared().Unallocate())
-	return free.Add(total.Shared())
-}
-
 // Extra returns the copies of shared volumes that consumed has beyond those in remaining. An offer has one copy of a shared volume, but
 // each task that uses the volume holds its own. Add the extra copies to the framework's allocation, never to the agent's total. Other
 // resources are ignored.
@@ -99,11 +91,6 @@ func (t *UseTracker[U]) InUse(owner role.Name, id string) bool { return t.Count(
 
 // Count returns the number of uses of the volume, by all users.
 func (t *UseTracker[U]) Count(owner role.Name, id string) int { return t.total[volumeKey{owner, id}] }
-
-// CountOf returns the number of uses of the volume by one user.
-func (t *UseTracker[U]) CountOf(owner role.Name, id string, user U) int {
-	return t.uses[use[U]{volumeKey{owner, id}, user}]
-}
 
 // Len returns the number of volumes in use.
 func (t *UseTracker[U]) Len() int { return len(t.total) }

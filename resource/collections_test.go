@@ -183,18 +183,6 @@ func TestFilterByReservation(t *testing.T) {
 }
 
 // docs/resources.md §7
-func TestReservableTo(t *testing.T) {
-	rev := scalar("mem", 1)
-	rev.Revocable = true
-	r := resource.MustParse("cpus:1;cpus(a):2;cpus(a/b):3;cpus(c):4").Add(collect(t, rev, volume("v", 8)))
-	got := r.ReservableTo("a/b")
-	require.Equal(t, resource.MustParse("cpus:1;cpus(a):2"), got)
-	_, err := got.PushReservation(dynamic("a/b"))
-	require.NoError(t, err)
-	require.True(t, r.ReservableTo("*").IsEmpty())
-}
-
-// docs/resources.md §7
 func TestFilterByKindAndTag(t *testing.T) {
 	v := volume("v", 64)
 	s := volume("s", 32)
@@ -215,16 +203,9 @@ func TestFilterByKindAndTag(t *testing.T) {
 }
 
 // docs/resources.md §7
-func TestReservationsAndAllocations(t *testing.T) {
+func TestReservations(t *testing.T) {
 	r := resource.MustParse("cpus:1;cpus(a):2;mem(a):3;mem(b):4")
 	require.Equal(t, map[role.Name]resource.Resources{"a": resource.MustParse("cpus(a):2;mem(a):3"), "b": resource.MustParse("mem(b):4")}, r.Reservations())
-	_, err := r.Allocations()
-	require.ErrorIs(t, err, resource.ErrNotAllocated)
-	x, y := r.Allocate("x"), resource.MustParse("mem:1").Allocate("y")
-	got, err := x.Add(y).Allocations()
-	require.NoError(t, err)
-	require.Equal(t, map[role.Name]resource.Resources{"x": x, "y": y}, got)
-	require.Equal(t, y, x.Add(y).AllocatedToSubtree("y"))
 }
 
 // docs/resources.md §7
@@ -318,14 +299,6 @@ func TestReservationAncestor(t *testing.T) {
 }
 
 // docs/resources.md §7
-func TestStrip(t *testing.T) {
-	v := volume("v", 64)
-	v.Shared = true
-	r := collect(t, v, v).Add(resource.MustParse("cpus:1;cpus(a):2;ports:[1-2];x:3"))
-	require.Equal(t, resource.MustParse("cpus:3;disk:64;x:3"), r.Strip())
-}
-
-// docs/resources.md §7
 func TestFind(t *testing.T) {
 	have := resource.MustParse("cpus(role1):2;mem(role1):10;cpus:4;mem:20")
 	got, ok := have.Find(resource.MustParse("cpus(role1):3;mem(role1):15"))
@@ -359,14 +332,10 @@ func TestShrink(t *testing.T) {
 	r := resource.MustParse("cpus:4;cpus(a):2;mem:10;ports:[1-5]").Add(collect(t, mount("/m", 8), mount("/n", 5)))
 	q := mustQuantities(t, "cpus:5;disk:6;ports:9")
 	require.Equal(t, "cpus:4; cpus(reservations: [(STATIC,a)]):1; disk[MOUNT:/n]:5; ports:[1-5]", r.ShrinkTo(q, nil).String())
-	l := mustLimits(t, "cpus:5;disk:6;ports:3")
-	require.Equal(t, "cpus:4; cpus(reservations: [(STATIC,a)]):1; disk[MOUNT:/n]:5; mem:10", r.ShrinkToLimits(l, nil).String())
 	require.Equal(t, resource.MustParse("cpus:3;cpus(a):2"), resource.MustParse("cpus:4;cpus(a):2").ShrinkTo(mustQuantities(t, "cpus:5"), func(a, b resource.Resource) int {
 		return cmp.Compare(b.Owner(), a.Owner())
 	}))
 	require.True(t, r.ShrinkTo(resource.Quantities{}, nil).IsEmpty())
-	require.Equal(t, r, r.ShrinkToLimits(resource.Limits{}, nil))
-	require.True(t, resource.MustParse("cpus:1").ShrinkToLimits(mustLimits(t, "cpus:0"), nil).IsEmpty())
 	v := volume("v", 64)
 	v.Shared = true
 	require.Equal(t, collect(t, v, v), collect(t, v, v).ShrinkTo(mustQuantities(t, "disk:64"), nil), "a shared volume counts once")

@@ -9,7 +9,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/proffer-go/proffer/resource"
-	"github.com/proffer-go/proffer/resource/resourcetest"
 	"github.com/proffer-go/proffer/role"
 )
 
@@ -27,8 +26,6 @@ func refusals(r resource.Resources) []error {
 	_, err = r.PopReservation()
 	keep(err)
 	_, err = r.PushReservation(static("q"))
-	keep(err)
-	_, err = r.Allocations()
 	keep(err)
 	_, err = r.FlagText()
 	keep(err)
@@ -86,7 +83,7 @@ func TestValidationErrorsAreOneLine(t *testing.T) {
 	oneLine(t, scalar("cpus", 1, dynamic(deep), dynamic("y")).Validate())
 	oneLine(t, scalar("cpus", 1, dynamic(deep), static(deep+"/y")).Validate())
 	rapid.Check(t, func(t *rapid.T) {
-		r := resourcetest.HostileResource().Draw(t, "r")
+		r := hostileResource().Draw(t, "r")
 		if err := r.Validate(); err != nil {
 			oneLine(t, err)
 			return

@@ -112,7 +112,6 @@ func (m *algebra) compare() {
 	m.same("persistentVolumes", c.PersistentVolumes, a.PersistentVolumes())
 	m.same("scalars", c.Scalars, a.Scalars())
 	m.same("toUnreserved", c.ToUnreserved, a.ToUnreserved())
-	m.same("strip", c.Strip, a.Strip())
 	m.same("allocate", c.Allocated, a.Allocate("team/x"))
 	for n, w := range c.AllocatableTo {
 		m.same("allocatable to "+n, w, a.AllocatableTo(role.Name(n)))
@@ -128,7 +127,6 @@ func (m *algebra) compare() {
 	for n, w := range c.Reservations {
 		m.same("reservations of "+n, w, got[role.Name(n)])
 	}
-	m.allocations()
 	principal := "px"
 	pushed, err := a.Unreserved().PushReservation(resource.Reservation{Type: resource.Dynamic, Role: "x", Principal: &principal})
 	require.NoError(t, err, c.ID)
@@ -138,21 +136,6 @@ func (m *algebra) compare() {
 	m.same("pop", c.Popped, popped)
 	m.find()
 	m.quantities()
-}
-
-func (m *algebra) allocations() {
-	got, err := m.a.Allocations()
-	if string(m.c.Allocations["skipped"]) == "true" {
-		require.True(m.t, m.a.IsEmpty() || err != nil, m.c.ID)
-		return
-	}
-	require.NoError(m.t, err, m.c.ID)
-	require.Len(m.t, got, len(m.c.Allocations), m.c.ID)
-	for n, raw := range m.c.Allocations {
-		var w printed
-		decode(m.t, raw, &w)
-		m.same("allocations of "+n, w, got[role.Name(n)])
-	}
 }
 
 func (m *algebra) find() {

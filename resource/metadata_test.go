@@ -156,17 +156,6 @@ func TestUpgradeDiscardsOldFieldsBesideAStack(t *testing.T) {
 }
 
 // docs/resources.md §4
-func TestWireOwner(t *testing.T) {
-	for want, w := range map[string]resource.Wire{
-		"":    {Resource: scalar("cpus", 1), Role: ptr("*")},
-		"eng": {Resource: scalar("cpus", 1), Role: ptr("eng")},
-		"r/s": {Resource: scalar("cpus", 1, static("r"), dynamic("r/s"))},
-	} {
-		require.EqualValues(t, want, w.Owner())
-	}
-}
-
-// docs/resources.md §4
 func TestDowngradeLosesWhatStaticCannotSay(t *testing.T) {
 	v := static("a")
 	v.Principal = ptr("p")

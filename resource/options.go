@@ -5,11 +5,6 @@ import "github.com/proffer-go/proffer/role"
 // Option changes what a constructor or parser accepts.
 type Option func(*options)
 
-// ParseOption is an alias of [Option].
-//
-// Compatibility: new code uses Option.
-type ParseOption = Option
-
 type options struct {
 	defaultRole role.Name
 	dynamicBy   *string // nil: reservations in a text are static

@@ -14,7 +14,7 @@ import (
 // In a text, items are separated by semicolons. Each is name:value, or name(role):value for a static reservation. A value is a number,
 // ranges such as [1-5,9-9], or a set such as {a,b}. cpus are cores, or thousandths with the suffix m. mem and disk are MiB, or have the
 // suffix Ki, Mi, Gi or Ti. Errors are *ParseError, with the item, the byte offset and the reason. For a flag that may name a file, use
-// ParseSource.
+// ReadSource first.
 //
 // Items with the same name are added, and must be of the same kind: cpus:1;cpus:2 is 3 cpus. Spaces are allowed around words, but not
 // inside numbers. A text that begins with a square bracket must be valid JSON. Unknown and duplicate keys in it are errors, because they

@@ -221,10 +221,9 @@ func TestProperty07ResultsAreCanonical(t *testing.T) {
 		found, _ := a.Find(b.ToUnreserved())
 		popped, _ := a.Reserved().PopReservation()
 		q := resourcetest.Quantities().Draw(t, "q")
-		l := resourcetest.Limits().Draw(t, "l")
 		for _, r := range []resource.Resources{
-			a, b, a.Add(b), a.SubSaturating(b), b.SubSaturating(a), a.ToUnreserved(), a.Allocate("a"), a.Unallocate(), a.Strip(),
-			a.Reserved(), a.AllocatableTo("a/b"), a.ShrinkTo(q, nil), a.ShrinkToLimits(l, nil), found, popped,
+			a, b, a.Add(b), a.SubSaturating(b), b.SubSaturating(a), a.ToUnreserved(), a.Allocate("a"), a.Unallocate(),
+			a.Reserved(), a.AllocatableTo("a/b"), a.ShrinkTo(q, nil), found, popped,
 		} {
 			canonical(t, r)
 		}
@@ -391,7 +390,6 @@ func TestProperty16UnallocateForgetsAllocate(t *testing.T) {
 		a := resourcetest.Resources().Draw(t, "a")
 		r := resourcetest.Role().Draw(t, "role")
 		equal(t, a.Unallocate(), a.Allocate(r).Unallocate())
-		require.Equal(t, a.Allocate(r), a.Allocate(r).AllocatedToSubtree(r))
 	})
 }
 
@@ -477,7 +475,7 @@ func TestProperty27AllocatableToGrowsTowardsTheLeaf(t *testing.T) {
 // docs/resources.md §7
 func TestProperty29ParsersNeverPanicAndReprint(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		text := rapid.OneOf(resourcetest.HostileText(), rapid.String(), rapid.Map(rapid.SliceOf(rapid.Byte()), func(b []byte) string { return string(b) })).Draw(t, "text")
+		text := rapid.OneOf(hostileText(), rapid.String(), rapid.Map(rapid.SliceOf(rapid.Byte()), func(b []byte) string { return string(b) })).Draw(t, "text")
 		reprint(t, text)
 	})
 }
@@ -486,7 +484,7 @@ func TestProperty29ParsersNeverPanicAndReprint(t *testing.T) {
 // docs/resources.md §7
 func TestHostileResources(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		list := rapid.SliceOfN(resourcetest.HostileResource(), 1, 3).Draw(t, "list")
+		list := rapid.SliceOfN(hostileResource(), 1, 3).Draw(t, "list")
 		var bad bool
 		for _, r := range list {
 			bad = bad || r.Validate() != nil

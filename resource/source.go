@@ -36,13 +36,3 @@ func ReadSource(flag string, read func(path string) ([]byte, error)) (string, er
 	}
 	return string(b), nil
 }
-
-// ParseSource is like [Parse] for the value of a command-line flag, which may also be "file:///path"; see [ReadSource]. For a file, offsets
-// in errors count from its start.
-func ParseSource(flag string, read func(path string) ([]byte, error), opts ...Option) (Resources, error) {
-	text, err := ReadSource(flag, read)
-	if err != nil {
-		return Resources{}, err
-	}
-	return Parse(text, opts...)
-}

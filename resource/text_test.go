@@ -304,13 +304,13 @@ func TestSourceForms(t *testing.T) {
 		return nil, missing
 	}
 	for flag, want := range map[string]string{"file:///etc/r": "cpus:1", " file:///etc/j\n": "cpus:2", "cpus:3": "cpus:3", files["/etc/j"]: "cpus:2"} {
-		r, err := resource.ParseSource(flag, read)
+		r, err := parseSource(flag, read)
 		require.NoError(t, err)
 		require.Equal(t, want, r.String())
 	}
-	_, err := resource.ParseSource("file:///nowhere", read)
+	_, err := parseSource("file:///nowhere", read)
 	require.ErrorIs(t, err, missing)
-	_, err = resource.ParseSource("file://relative", read)
+	_, err = parseSource("file://relative", read)
 	require.ErrorIs(t, err, resource.ErrSyntax)
 }
 
@@ -360,4 +360,12 @@ func TestParseItemsKeepsWhatIsStated(t *testing.T) {
 	require.EqualValues(t, "r", items[4].Owner())
 	_, err = resource.ParseItems("cpus:0;y")
 	require.Error(t, err)
+}
+
+func parseSource(flag string, read func(path string) ([]byte, error)) (resource.Resources, error) {
+	text, err := resource.ReadSource(flag, read)
+	if err != nil {
+		return resource.Resources{}, err
+	}
+	return resource.Parse(text)
 }

@@ -81,22 +81,6 @@ func (r Resources) Unallocate() Resources {
 	return r
 }
 
-// Strip returns the scalar entries of r without their metadata, summed by name. It drops ranges and sets. A shared volume counts once. If
-// you only need the totals, [Resources.ScalarQuantities] is cheaper.
-func (r Resources) Strip() Resources {
-	out := make([]entry, 0, len(r.e))
-	for i := range r.e {
-		if m := r.e[i].m; m.kind == KindScalar {
-			p := plainMeta(m.name, m.kind)
-			if p == nil {
-				p = &meta{name: m.name, key: ":"}
-			}
-			out = append(out, entry{m: p, n: r.e[i].n})
-		}
-	}
-	return Resources{e: canon(out)}
-}
-
 // ReservationAncestor returns the longest common prefix of the reservation stacks of a and b, which must be the same resources apart from
 // their reservations. All entries of a must have one stack, and so must those of b. Otherwise the error wraps [ErrReservation]. The caller
 // must not modify the result.

@@ -160,7 +160,7 @@ func TestStoredAttributesAndAmounts(t *testing.T) {
 // docs/resources.md §1, §3: a file is decoded as editors save it.
 func TestSourceFilesAreDecoded(t *testing.T) {
 	for file, want := range map[string]string{"\xef\xbb\xbfcpus:24\r\n": "cpus:24", "\xff\xfec\x00p\x00u\x00s\x00:\x001\x00": "cpus:1"} {
-		r, err := resource.ParseSource("\ufefffile:///x", func(string) ([]byte, error) { return []byte(file), nil })
+		r, err := parseSource("\ufefffile:///x", func(string) ([]byte, error) { return []byte(file), nil })
 		require.NoError(t, err)
 		require.Equal(t, want, r.String())
 	}

@@ -71,9 +71,6 @@ func (w Wire) Check() error {
 	return nil
 }
 
-// Owner returns the role that w is reserved to, in any form, or "" if w is unreserved.
-func (w Wire) Owner() role.Name { return Upgrade(w).Resource.Owner() }
-
 // Upgrade converts w to the form [PostRefinement]. An existing stack has priority over the old fields. Without a stack, role "*" means
 // unreserved, and any other role gives one reservation: DYNAMIC if the field reservation is present, and otherwise STATIC. Upgrade does not
 // check w. It is idempotent.

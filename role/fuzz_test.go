@@ -2,7 +2,6 @@ package role_test
 
 import (
 	"encoding/json"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -25,28 +24,6 @@ func FuzzParse(f *testing.F) {
 		for _, p := range n.Ancestors() {
 			require.NoError(t, p.Validate())
 		}
-	})
-}
-
-// docs/roles.md §1
-func FuzzParseList(f *testing.F) {
-	for _, s := range []string{"", ",a,,b/c,", "a,a", "a, b", "*"} {
-		f.Add(s)
-	}
-	f.Fuzz(func(t *testing.T, s string) {
-		list, err := role.ParseList(s)
-		if err != nil {
-			require.Nil(t, list)
-			return
-		}
-		var parts []string
-		for _, n := range list {
-			require.NoError(t, n.Validate())
-			parts = append(parts, string(n))
-		}
-		again, err := role.ParseList(strings.Join(parts, ","))
-		require.NoError(t, err)
-		require.Equal(t, list, again)
 	})
 }
 

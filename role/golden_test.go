@@ -88,7 +88,7 @@ func goldenValidate(t *testing.T, g goldenFile, used map[string]int) int {
 
 func goldenList(t *testing.T, g goldenFile, used map[string]int) int {
 	for _, c := range g.List {
-		list, err := role.ParseList(c.Input)
+		list, err := parseList(c.Input)
 		if !expected(c.Input, c.Error == nil, used) {
 			require.ErrorIs(t, err, role.ErrInvalid, "%q", c.Input)
 			continue
@@ -108,4 +108,16 @@ func goldenSubrole(t *testing.T, g goldenFile) int {
 		require.Equal(t, c.Want, c.Left.IsStrictSubroleOf(c.Right), "%s below %s", c.Left, c.Right)
 	}
 	return len(g.Subrole)
+}
+
+// parseList reads a list as Mesos does: it trims no item, and skips empty ones.
+func parseList(text string) (names []role.Name, err error) {
+	for item := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == ',' }) {
+		name, err := role.Parse(item)
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, name)
+	}
+	return names, nil
 }

@@ -45,31 +45,6 @@ func Parse(s string) (Name, error) {
 	return n, nil
 }
 
-// ParseList parses a comma-separated list of role names, such as the value of a flag. It does not trim items, skips empty ones, and keeps
-// duplicates. Unlike [Parse], it also rejects quotes, # and =, which in typed input are usually mistakes. The error wraps [ErrInvalid], and
-// names the first invalid item.
-func ParseList(s string) ([]Name, error) {
-	s, err := usertext.TrimMark(s)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
-	}
-	var names []Name
-	for item := range strings.SplitSeq(s, ",") {
-		if item == "" {
-			continue
-		}
-		if at, n := usertext.Pasted(item); at >= 0 {
-			return nil, fmt.Errorf("%w %s: remove %s: a role that is typed has no quotes, # or =", ErrInvalid, quote(item), item[at:at+n])
-		}
-		n, err := Parse(item)
-		if err != nil {
-			return nil, err
-		}
-		names = append(names, n)
-	}
-	return names, nil
-}
-
 // ValidateList checks the roles of one framework: each is valid and listed once. An empty list is valid.
 // The error wraps ErrInvalid or ErrDuplicate.
 func ValidateList(names []Name) error {

@@ -51,28 +51,6 @@ func TestErrorQuotesNoMoreThanIsBearable(t *testing.T) {
 }
 
 // docs/roles.md §1
-func TestParseList(t *testing.T) {
-	for text, want := range map[string][]role.Name{
-		"":           nil,
-		",":          nil,
-		",abc,,edf,": {"abc", "edf"},
-		"a,a":        {"a", "a"},
-		"*,a/b":      {"*", "a/b"},
-	} {
-		got, err := role.ParseList(text)
-		require.NoError(t, err, "%q", text)
-		require.Equal(t, want, got, "%q", text)
-	}
-	for _, text := range []string{"foo,.,*", "a, b", " a", "a,/", "a ,b"} {
-		got, err := role.ParseList(text)
-		require.ErrorIs(t, err, role.ErrInvalid, "%q", text)
-		require.Nil(t, got)
-	}
-	_, err := role.ParseList("ok,.,-x")
-	require.ErrorContains(t, err, `"."`, "the first bad one is named")
-}
-
-// docs/roles.md §1
 func TestValidateListOfOneFramework(t *testing.T) {
 	require.NoError(t, role.ValidateList(nil))
 	require.NoError(t, role.ValidateList([]role.Name{"*", "a", "a/b"}))
@@ -185,8 +163,6 @@ func TestInvisibleCharacters(t *testing.T) {
 		require.ErrorIs(t, err, role.ErrInvalid)
 		require.ErrorIs(t, err, role.ErrInvisible)
 		require.ErrorContains(t, err, name)
-		_, err = role.ParseList("a," + s)
-		require.ErrorIs(t, err, role.ErrInvisible)
 		require.ErrorIs(t, role.Bounds{}.CheckList([]role.Name{"a", role.Name(s)}), role.ErrInvisible)
 		_, err = role.ParseWeights([]byte(`[{"role":"` + s + `","weight":2}]`))
 		require.ErrorIs(t, err, role.ErrInvisible)
@@ -222,19 +198,9 @@ func TestStoredInvisibleCharacters(t *testing.T) {
 	require.Zero(t, w.Len())
 }
 
-// docs/resources.md §3: people type lists of roles, programs make single ones.
+// docs/resources.md §3: programs may make roles that people must not type.
 func TestPastedRoles(t *testing.T) {
-	for list, want := range map[string]string{
-		`"web,db"`: `remove "`, `web,'db'`: "remove '", `["web"]`: `remove "`, "roles=web": "remove =", "web,#db": "remove #", "web,db\u200b": "U+200B",
-	} {
-		_, err := role.ParseList(list)
-		require.ErrorIs(t, err, role.ErrInvalid, "%s", list)
-		require.ErrorContains(t, err, want)
-	}
-	names, err := role.ParseList("\ufeffweb,пам'ять")
-	require.NoError(t, err)
-	require.Equal(t, []role.Name{"web", "пам'ять"}, names)
-	_, err = role.Parse(`"a=b"`)
+	_, err := role.Parse(`"a=b"`)
 	require.NoError(t, err)
 	_, err = role.ParseWeights([]byte(`{"eng":2}`))
 	require.ErrorContains(t, err, "byte 0: an array expected, not")

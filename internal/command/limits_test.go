@@ -18,7 +18,7 @@ import (
 
 // docs/frameworks.md §4: a task that needs more memory than it may have fails, and tells why, also if its agent was away at that time.
 func TestAgentLimitsMemory(t *testing.T) {
-	limits, err := process.OpenLimits("test-" + strconv.Itoa(os.Getpid()))
+	limits, err := process.LimitOptions{}.Open("test-" + strconv.Itoa(os.Getpid()))
 	if err != nil {
 		t.Skip("this host limits nothing: ", err)
 	}

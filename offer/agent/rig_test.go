@@ -351,7 +351,8 @@ func (r *rig) draw(b msg.Message) string {
 	case msg.UpdateAcked:
 		return fmt.Sprintf("ACKNOWLEDGED %s %d", b.Task, b.UUID[0])
 	}
-	usual := strings.NewReplacer("Health:{Sick: Trouble:}", "", " Survives:false", "")
+	const notStopping = " Stopping:false TasksEnd:false BackAfterStop:false"
+	usual := strings.NewReplacer("Health:{Sick: Trouble:"+notStopping+"}", "", notStopping, "", " Survives:false", "")
 	return usual.Replace(fmt.Sprintf("%T%+v", b, b)[len("msg."):])
 }
 

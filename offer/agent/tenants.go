@@ -39,7 +39,7 @@ func (f *framework) restoreTenants() {
 	f.info = taskmeta.WithRoles(f.info, own, sortedKeys(tenants))
 }
 
-// dropManyTenants shortens long lists of roles. Else an older master would refuse the whole report.
+// dropManyTenants shortens long lists of roles. Else a master of commit 2750338d would refuse the whole report.
 func dropManyTenants(frameworks []msg.FrameworkInfo) {
 	for i, info := range frameworks {
 		if len(info.Roles) > role.DefaultMaxRoles {

@@ -41,8 +41,7 @@ type (
 )
 
 // StandingHandler is an optional interface of a [Scheduler] that wants to know why it gets no offers. The master then reports the
-// framework's [msg.Standing]: for example, that a role is at its quota limit, or that no agent fits a hinted task. Masters of Mesos and of
-// earlier releases report nothing.
+// framework's [msg.Standing]: for example, that a role is at its quota limit, or that no agent fits a hinted task. Mesos reports nothing.
 type StandingHandler interface {
 	// StandingChanged is called with the current standing after each subscription, and within about two seconds of a change.
 	StandingChanged(d Driver, s msg.Standing)

@@ -24,7 +24,7 @@ import (
 // MiB is its whole size. The order of a task's volumes does not matter: the largest chooses first, and if the others then do not fit,
 // the plan tries other assignments, up to a limit that only many volumes on many disks reach.
 //
-// Masters of Mesos and of earlier releases do not report that a volume is in use. With them, a launch that sets MiB then fails, and the
+// Masters of Mesos do not report that a volume is in use. With them, a launch that sets MiB then fails, and the
 // disk for it stays reserved.
 type Volume struct {
 	ID  string // names the volume; unique for one role on one agent

@@ -43,7 +43,7 @@ func subscribing(t *testing.T, isFirst bool) *rig {
 		return r
 	}
 
-	r.master(msg.Subscribed{Framework: "F1", AnswersUpdates: true})
+	r.master(msg.Subscribed{Framework: "F1"})
 	r.step(msg.LinkDown{Link: r.link})
 	r.tick()
 	r.up()
@@ -93,7 +93,7 @@ func TestSuppressionDoesNotDependOnAnUpdate(t *testing.T) {
 				r := subscribing(t, isFirst)
 				r.drive(r.d.UpdateFramework(withRoles("a", "b", "c")))
 				r.drive(c.call(r.d))
-				r.master(msg.Subscribed{Framework: "F1", AnswersUpdates: true})
+				r.master(msg.Subscribed{Framework: "F1"})
 
 				sent := r.sent()
 				update := slices.IndexFunc(sent, func(m msg.Message) bool { _, is := m.(msg.UpdateFramework); return is })

@@ -149,7 +149,6 @@ func (m *admissionManager) addAgent(l *link, a *agent) {
 	if m.schedule.machineOf(a.info) != nil {
 		m.setWindow(a)
 	}
-	m.setLending(a)
 	m.countAgent(a)
 	m.out.emit(AgentAdded{a.report()})
 	m.maintenance.warnOfMissed(m.schedule.names, a)
@@ -225,9 +224,4 @@ func (m *admissionManager) mayArrive(n msg.Node, id offer.AgentID) error {
 		}
 	}
 	return m.busy(id)
-}
-
-// setLending is called after each registration. An older agent would start regular tasks on top of borrowers.
-func (m *admissionManager) setLending(a *agent) {
-	m.noteFault(m.alloc.SetAgentLending(m.now, a.info.ID, a.capabilities.Lending))
 }

@@ -194,6 +194,7 @@ func TestEveryEndOfATaskIsCountedOnce(t *testing.T) {
 		require.Equal(t, n, got["master/tasks_"+state], state)
 	}
 	require.Equal(t, `Framework has been removed by operator "op"`, last[msg.Error](r, "s").Message)
+	require.Equal(t, msg.ErrTornDown, last[msg.Error](r, "s").Detail)
 }
 
 func TestTheLastTasksAreRememberedHoweverManyFrameworksRanThem(t *testing.T) {

@@ -15,15 +15,14 @@ func awaiting(c *master.Config) { c.AwaitProcesses = true }
 func releasing(b *msg.ReregisterAgent) { b.Capabilities.Leftovers = true }
 
 // withTasks returns a rig in which framework "s" has a command task t1 and a task t2 under executor e, on agent "a".
-func withTasks(t *testing.T, releases bool, change ...func(*master.Config)) (*rig, agentID, frameworkID) {
-	return withTasksOf(t, info("web"), releases, change...)
+func withTasks(t *testing.T, change ...func(*master.Config)) (*rig, agentID, frameworkID) {
+	return withTasksOf(t, info("web"), change...)
 }
 
-func withTasksOf(t *testing.T, i msg.FrameworkInfo, releases bool, change ...func(*master.Config)) (*rig, agentID, frameworkID) {
+func withTasksOf(t *testing.T, i msg.FrameworkInfo, change ...func(*master.Config)) (*rig, agentID, frameworkID) {
 	r := newRig(t, change...)
 	r.up("a")
 	b := registration("a", "cpus:4;mem:1024")
-	b.Capabilities.Leftovers = releases
 	r.say("a", b)
 	a := last[msg.AgentRegistered](r, "a").Agent
 	i.Principal = "ann"
@@ -47,7 +46,7 @@ func (r *rig) listed(only msg.TaskFilter) (live, ended []string) {
 
 // docs/failures.md §8
 func TestLeftoversAreFreedOneByOne(t *testing.T) {
-	r, a, f := withTasks(t, true, awaiting)
+	r, a, f := withTasks(t, awaiting)
 	r.say("s", msg.Teardown{})
 	require.Empty(t, r.states("s"))
 	require.NoError(t, r.operate(msg.DrainAgent{Agent: a}))
@@ -73,7 +72,7 @@ func TestLeftoversAreFreedOneByOne(t *testing.T) {
 //
 // docs/failures.md §8
 func TestATeardownOfLeftoversIsToldToTheScheduler(t *testing.T) {
-	r, _, f := withTasks(t, true, awaiting)
+	r, _, f := withTasks(t, awaiting)
 	call := msg.Subscribe{Framework: r.m.Frameworks()[0].Info}
 	r.down("s")
 	r.advance(call.Framework.FailoverTimeout)
@@ -83,34 +82,31 @@ func TestATeardownOfLeftoversIsToldToTheScheduler(t *testing.T) {
 	r.up("s")
 	require.ErrorIs(t, r.try("s", call), master.ErrInvalid)
 	require.Contains(t, last[msg.Error](r, "s").Message, `Framework has been removed by operator "op"`)
+	require.Equal(t, msg.ErrTornDown, last[msg.Error](r, "s").Detail)
 }
 
-// An older agent never releases a leftover, and Mesos has none. Kills without a grace period work there, too.
+// Mesos has no leftovers. Kills without a grace period work there, too.
 //
 // docs/failures.md §8
 func TestNoLeftovers(t *testing.T) {
-	for _, newAgent := range []bool{false, true} {
-		r, a, f := withTasks(t, newAgent, func(c *master.Config) { c.AwaitProcesses = !newAgent })
-		require.NoError(t, r.operate(msg.TeardownFramework{Framework: f, Now: true}))
-		require.Equal(t, []string{"KillTask", "KillTask", "ShutdownFramework"}, kinds(r.took("a")))
-		require.Equal(t, res(""), r.used(a))
-	}
+	r, a, f := withTasks(t)
+	require.NoError(t, r.operate(msg.TeardownFramework{Framework: f, Now: true}))
+	require.Equal(t, []string{"KillTask", "KillTask", "ShutdownFramework"}, kinds(r.took("a")))
+	require.Equal(t, res(""), r.used(a))
 }
 
 // docs/failures.md §8
 func TestLeftoversEndWithTheirAgent(t *testing.T) {
-	for name, end := range map[string]func(*rig, agentID, msg.ReregisterAgent){
-		"unreachable": func(r *rig, _ agentID, _ msg.ReregisterAgent) { r.advance(2 * time.Minute) },
-		"removed":     func(r *rig, a agentID, _ msg.ReregisterAgent) { r.say("a", msg.UnregisterAgent{Agent: a}) },
-		"gone": func(r *rig, a agentID, _ msg.ReregisterAgent) {
+	for name, end := range map[string]func(*rig, agentID){
+		"unreachable": func(r *rig, _ agentID) { r.advance(2 * time.Minute) },
+		"removed":     func(r *rig, a agentID) { r.say("a", msg.UnregisterAgent{Agent: a}) },
+		"gone": func(r *rig, a agentID) {
 			require.NoError(t, r.operate(msg.MarkAgentGone{Agent: a}))
 		},
-		"downgraded": func(r *rig, _ agentID, report msg.ReregisterAgent) { r.say("a", report) },
 	} {
-		r, a, _ := withTasks(t, true, awaiting)
-		report := r.report(a)
+		r, a, _ := withTasks(t, awaiting)
 		r.say("s", msg.Teardown{})
-		end(r, a, report)
+		end(r, a)
 		live, _ := r.listed(msg.TaskFilter{})
 		require.Empty(t, live, name)
 		require.Zero(t, r.figures()["master/cpus_used"], name)
@@ -122,7 +118,7 @@ func TestLeftoversEndWithTheirAgent(t *testing.T) {
 // docs/failures.md §8
 func TestLeftoversOfAnAbsentAgent(t *testing.T) {
 	var owners []string
-	r, a, f := withTasks(t, true, awaiting, func(c *master.Config) {
+	r, a, f := withTasks(t, awaiting, func(c *master.Config) {
 		c.Authorize = func(q master.Request) error {
 			if q.Action == master.TeardownFramework {
 				owners = append(owners, q.Owner)
@@ -143,7 +139,7 @@ func TestLeftoversOfAnAbsentAgent(t *testing.T) {
 
 // docs/failures.md §8
 func TestSurvivorStaysUsed(t *testing.T) {
-	r, a, f := withTasks(t, true, awaiting)
+	r, a, f := withTasks(t, awaiting)
 	update := status(f, "t1", msg.TaskKilled, 1)
 	update.Survives = true
 	r.say("a", update)
@@ -166,7 +162,7 @@ func TestSurvivorStaysUsed(t *testing.T) {
 func TestLostTaskSurvives(t *testing.T) {
 	i := info("web")
 	i.Checkpoint = false
-	r, a, _ := withTasksOf(t, i, true, awaiting)
+	r, a, _ := withTasksOf(t, i, awaiting)
 	report := r.report(a, releasing, func(b *msg.ReregisterAgent) {
 		b.LeftFrameworks, b.LeftTasks = b.Frameworks, b.Tasks[:1]
 		b.Frameworks, b.Executors, b.Tasks = nil, nil, nil
@@ -187,7 +183,7 @@ func TestLostTaskSurvives(t *testing.T) {
 
 // docs/failures.md §9
 func TestSickAgentIsNotOffered(t *testing.T) {
-	r, a, f := withTasks(t, true)
+	r, a, f := withTasks(t)
 	r.say("s", msg.Revive{})
 	r.offer(f)
 	r.say("a", msg.Pong{Health: msg.AgentHealth{Sick: "too hot"}})

@@ -42,15 +42,6 @@ func (r *rig) freeCPUs(a agentID) float64 {
 	return books.Free.Quantity("cpus").Float()
 }
 
-func TestAgentOfAnOlderReleaseLendsNothing(t *testing.T) {
-	r, a, f := withBorrower(t)
-	old := registration("a", "cpus:4;mem:1024")
-	old.Info.ID = a
-	r.say("a", msg.ReregisterAgent{Info: old.Info, Total: old.Total})
-	require.EqualValues(t, 1, r.freeCPUs(a))
-	require.Contains(t, r.m.Explain(f, "web", a).Reason, "lends nothing")
-}
-
 func TestSurvivingBorrowerIsNotOffered(t *testing.T) {
 	r, a, f := withBorrower(t)
 	r.say("a", msg.StatusUpdate{Framework: f, Latest: msg.TaskKilled, Survives: true,

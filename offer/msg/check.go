@@ -44,7 +44,7 @@ type HealthCheckInfo struct {
 }
 
 // NeverKill as [HealthCheckInfo.Failures] makes a readiness check: the task is reported as unhealthy, and keeps running. Executors then
-// report only the first result and each change of health. Older agents, and Mesos, report every failure.
+// report only the first result and each change of health. Mesos reports every failure.
 const NeverKill = math.MaxInt32
 
 // Default settings of checks.

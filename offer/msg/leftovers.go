@@ -31,6 +31,11 @@ func (Released) isMessage()     {}
 type AgentHealth struct {
 	Sick    string // why its health check fails; then its resources are not offered
 	Trouble string // a problem that does not stop offers
+
+	// These tell of a graceful shutdown. Commit 2750338d sends and reads only certain texts in Sick and Trouble.
+	Stopping      bool `json:",omitempty" digest:"-"`
+	TasksEnd      bool `json:",omitempty" digest:"-"` // with Stopping: no task can outlive the agent
+	BackAfterStop bool `json:",omitempty" digest:"-"` // in a registration: the former run has shut down, but could not say so
 }
 
 // Survivor is a task or an executor with a process that has survived SIGKILL.

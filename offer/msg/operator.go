@@ -84,7 +84,7 @@ type (
 	}
 	// GetState asks for tasks, executors, frameworks and agents, all at the same moment.
 	GetState struct {
-		Only *TaskFilter // nil: everything. Older masters ignore it, and answer with everything
+		Only *TaskFilter // nil: everything. Mesos ignores it, and answers with everything
 	}
 	// GetAgents asks for all agents, including those that are recovering, unreachable or gone.
 	GetAgents struct{}

@@ -179,7 +179,6 @@ func (d spoilingDriver) Accept(ids []msg.OfferID, ops []msg.Operation, f msg.Fil
 		}
 	}
 	ids = d.s.spoil(ids, &task)
-	//lint:ignore SA1019 framework.Answer would not send what is wrong
 	return d.Driver.Accept(ids, []msg.Operation{msg.Launch(task)}, f)
 }
 

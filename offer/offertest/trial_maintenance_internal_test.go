@@ -1,8 +1,6 @@
 package offertest
 
 import (
-	"crypto/sha256"
-	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -21,12 +19,6 @@ func drawnFaults(t *testing.T, opts ...Option) (all []inproc.Schedule) {
 		all = append(all, r.drawFaults())
 	}
 	return all
-}
-
-// The digest is that of release bc11ffe3. Other faults could fail users' tests that pass today.
-func TestSeedsKeepTheirFaults(t *testing.T) {
-	text := fmt.Append(nil, drawnFaults(t), drawnFaults(t, WithStandbys(2)))
-	require.Equal(t, "d26842ead2bc341f", fmt.Sprintf("%.8x", sha256.Sum256(text)))
 }
 
 func TestMaintenanceOnlyAddsFaults(t *testing.T) {

@@ -39,8 +39,8 @@ func window(t *rapid.T) offer.Window {
 	return offer.Window{Start: offer.Time(times.Draw(t, "start")), Duration: time.Duration(max(times.Draw(t, "duration"), -1))}
 }
 
-func machineID(t *rapid.T) registry.MachineID {
-	return registry.MachineID{Hostname: rapid.StringMatching(`[a-z0-9.]{0,8}`).Draw(t, "host"), IP: rapid.StringMatching(`[0-9a-f:.]{1,9}`).Draw(t, "ip")}
+func machineID(t *rapid.T) msg.MachineID {
+	return msg.MachineID{Hostname: rapid.StringMatching(`[a-z0-9.]{0,8}`).Draw(t, "host"), IP: rapid.StringMatching(`[0-9a-f:.]{1,9}`).Draw(t, "ip")}
 }
 
 // records generates any record.
@@ -127,8 +127,8 @@ func TestStoredForms(t *testing.T) {
 		"agents/m-S1":                   {registry.Agent{Info: msg.AgentInfo{ID: "m-S1", IP: "10.0.0.1", Port: 5051}}, `{"v":1,"ip":"10.0.0.1","port":5051,"resources":[],"attributes":[]}`},
 		"unreachable/m-S0":              {registry.Unreachable{ID: "m-S0", Since: 5}, `{"v":1,"since":5}`},
 		"gone/m-S0":                     {registry.Gone{ID: "m-S0", Since: 6}, `{"v":1,"since":6}`},
-		"machines/host.a/10.0.0.1":      {registry.Machine{ID: registry.MachineID{Hostname: "Host.A", IP: "10.0.0.1"}, Mode: registry.Draining, Window: offer.Window{Start: 7, Duration: offer.Endless}}, `{"v":1,"mode":"DRAINING","window":{"start":7,"duration":-1}}`},
-		"schedules/3":                   {registry.Schedule{Number: 3, Machines: []registry.MachineID{{Hostname: "a"}, {IP: "::1"}}, Window: offer.Window{Start: 1, Duration: 2}}, `{"v":1,"machines":[{"hostname":"a"},{"ip":"::1"}],"window":{"start":1,"duration":2}}`},
+		"machines/host.a/10.0.0.1":      {registry.Machine{ID: msg.MachineID{Hostname: "Host.A", IP: "10.0.0.1"}, Mode: registry.Draining, Window: offer.Window{Start: 7, Duration: offer.Endless}}, `{"v":1,"mode":"DRAINING","window":{"start":7,"duration":-1}}`},
+		"schedules/3":                   {registry.Schedule{Number: 3, Machines: []msg.MachineID{{Hostname: "a"}, {IP: "::1"}}, Window: offer.Window{Start: 1, Duration: 2}}, `{"v":1,"machines":[{"hostname":"a"},{"ip":"::1"}],"window":{"start":1,"duration":2}}`},
 		"quota_configs/eng/web":         {registry.Quota{Config: must(quota.Parse("eng/web", "cpus:1", "cpus:2"))}, `{"v":1,"quota":{"role":"eng/web","guarantees":{"cpus":{"value":1}},"limits":{"cpus":{"value":2}}}}`},
 		"weights/eng/web":               {registry.Weight{Weight: role.Weight{Role: "eng/web", Weight: 2.5}}, `{"v":1,"weight":2.5}`},
 		"minimum_capabilities/QUOTA_V2": {registry.Capability{Name: registry.CapabilityQuota}, `{"v":1}`},
@@ -174,9 +174,9 @@ func TestPutRefuses(t *testing.T) {
 		registry.Agent{}, registry.Agent{Info: msg.AgentInfo{ID: "a/b"}}, registry.Agent{Info: msg.AgentInfo{ID: "a", Hostname: "\xff"}},
 		registry.Agent{Info: msg.AgentInfo{ID: "a"}, Drain: &registry.Drain{MaxGrace: -1}},
 		registry.Unreachable{}, registry.Gone{},
-		registry.Machine{}, registry.Machine{ID: registry.MachineID{Hostname: "a/b"}}, registry.Machine{ID: registry.MachineID{IP: "a"}, Mode: 3},
-		registry.Machine{ID: registry.MachineID{IP: "a"}, Window: offer.Window{Duration: -2}},
-		registry.Schedule{}, registry.Schedule{Machines: []registry.MachineID{{}}},
+		registry.Machine{}, registry.Machine{ID: msg.MachineID{Hostname: "a/b"}}, registry.Machine{ID: msg.MachineID{IP: "a"}, Mode: 3},
+		registry.Machine{ID: msg.MachineID{IP: "a"}, Window: offer.Window{Duration: -2}},
+		registry.Schedule{}, registry.Schedule{Machines: []msg.MachineID{{}}},
 		registry.Quota{Config: quota.Config{Role: "a"}}, registry.Weight{Weight: role.Weight{Role: "a", Weight: -1}},
 		registry.Capability{}, registry.Capability{Name: "lower"}, registry.Capability{Name: strings.Repeat("X", 256)},
 	} {
@@ -193,9 +193,9 @@ func TestContents(t *testing.T) {
 	var c registry.Contents
 	for _, r := range []registry.Record{
 		registry.Agent{Info: msg.AgentInfo{ID: "a"}}, registry.Agent{Info: msg.AgentInfo{ID: "b"}, Deactivated: true}, registry.Gone{ID: "g", Since: 1},
-		registry.Machine{ID: registry.MachineID{Hostname: "h"}, Mode: registry.Down}, registry.Master{Info: msg.MasterInfo{ID: "m"}},
+		registry.Machine{ID: msg.MachineID{Hostname: "h"}, Mode: registry.Down}, registry.Master{Info: msg.MasterInfo{ID: "m"}},
 		registry.Capability{Name: registry.CapabilityDraining}, registry.Quota{Config: must(quota.Parse("q", "cpus:1", ""))},
-		registry.Schedule{Machines: []registry.MachineID{{Hostname: "h"}}}, registry.Unreachable{ID: "u", Since: 2}, registry.Weight{Weight: role.Weight{Role: "w", Weight: 2}},
+		registry.Schedule{Machines: []msg.MachineID{{Hostname: "h"}}}, registry.Unreachable{ID: "u", Since: 2}, registry.Weight{Weight: role.Weight{Role: "w", Weight: 2}},
 	} {
 		require.NoError(t, c.Add(must(registry.Put(r))))
 	}

@@ -48,14 +48,14 @@ type (
 	}
 	// Machine is a machine in a maintenance schedule.
 	Machine struct {
-		ID     MachineID
+		ID     msg.MachineID
 		Mode   Mode
 		Window offer.Window // zero if Mode is Up
 	}
 	// Schedule is one window of the maintenance schedule. Numbers begin with 0.
 	Schedule struct {
 		Number   uint32
-		Machines []MachineID
+		Machines []msg.MachineID
 		Window   offer.Window
 	}
 	// Quota is the quota of a role. A default quota is not stored.
@@ -65,9 +65,6 @@ type (
 	// Capability is a feature that every master of this registry must support.
 	Capability struct{ Name string }
 )
-
-// MachineID identifies a machine.
-type MachineID = msg.MachineID
 
 // Mode is the maintenance state of a machine.
 type Mode uint8
@@ -156,7 +153,7 @@ func QuotaKey(r role.Name) string { return inQuota + string(r) }
 func WeightKey(r role.Name) string { return inWeights + string(r) }
 
 // MachineKey returns the key of a machine.
-func MachineKey(id MachineID) string { return inMachines + id.String() }
+func MachineKey(id msg.MachineID) string { return inMachines + id.String() }
 
 // ScheduleKey returns the key of a window in the maintenance schedule.
 func ScheduleKey(number uint32) string { return inSchedules + strconv.FormatUint(uint64(number), 10) }

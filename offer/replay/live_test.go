@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/base/live"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/replay"
@@ -16,7 +15,7 @@ import (
 func TestHeaderKeepsTheLiveMark(t *testing.T) {
 	for _, isLive := range []bool{false, true} {
 		cfg := &master.Config{Entropy: [16]byte{1}, Allocator: offer.Config{Rules: offer.DefaultRules(offer.V2)}}
-		live.Set(&cfg.Allocator, isLive)
+		cfg.Allocator.Live = isLive
 
 		var out bytes.Buffer
 		w, err := replay.NewWriter(&out, replay.Header{Node: "m", Master: cfg})
@@ -25,6 +24,6 @@ func TestHeaderKeepsTheLiveMark(t *testing.T) {
 
 		r, err := replay.NewReader(&out)
 		require.NoError(t, err)
-		require.Equal(t, isLive, live.Is(&r.Header().Master.Allocator))
+		require.Equal(t, isLive, r.Header().Master.Allocator.Live)
 	}
 }

@@ -209,7 +209,6 @@ func TestFirstDifferenceIsNamed(t *testing.T) {
 	step(4, msg.Envelope{Link: 1, Body: msg.Subscribe{Framework: msg.FrameworkInfo{Name: "b", Roles: nil}}},
 		msg.Envelope{Link: 1, Body: msg.Subscribe{Framework: msg.FrameworkInfo{Name: "a", Roles: []role.Name{"web"}}}})
 	require.NoError(t, w.Close())
-	require.Equal(t, uint64(4), w.Steps())
 	p, _, err := play(t, out.Bytes())
 	var d *replay.Difference
 	require.ErrorAs(t, err, &d)

@@ -155,8 +155,5 @@ func (w *Writer) Close() error {
 	return w.Flush()
 }
 
-// Steps returns the number of recorded inputs.
-func (w *Writer) Steps() uint64 { return w.steps }
-
 // Err returns the first error, or nil.
 func (w *Writer) Err() error { return w.err }

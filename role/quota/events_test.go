@@ -238,7 +238,7 @@ func (w *world) consumed(team role.Name) resource.Quantities {
 	for _, t := range w.running {
 		allocated = allocated.Add(t.Taken.Allocate(t.Team))
 	}
-	return quota.Consumption(team, w.total(), allocated)
+	return consumption(team, w.total(), allocated)
 }
 
 // recount compares all books of the scheduler with the facts.
@@ -298,4 +298,11 @@ func TestExampleSchedulerAgreesWithARecount(t *testing.T) {
 	} {
 		require.Positive(t, seen[outcome], outcome)
 	}
+}
+
+// consumption returns the resources that count against the quota of a role and its sub-roles.
+func consumption(team role.Name, total, allocated resource.Resources) resource.Quantities {
+	isOwn := func(r resource.Resource) bool { return r.AllocationRole.IsWithin(team) }
+	used := allocated.Unreserved().NonRevocable().Filter(isOwn)
+	return total.ReservedToSubtree(team).ScalarQuantities().Add(used.ScalarQuantities())
 }

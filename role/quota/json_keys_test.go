@@ -24,7 +24,7 @@ func TestMisspeltKeyGetsASuggestion(t *testing.T) {
 		item := fmt.Sprintf(`{"role":"eng",%q:"cpus:4"}`, key)
 		list := []byte("[" + item + "]")
 
-		_, updateErr := quota.ParseUpdate(list)
+		_, updateErr := parseList(list)
 		for _, err := range []error{updateErr, json.Unmarshal([]byte(item), new(quota.Config)), json.Unmarshal(list, new(quota.Tree))} {
 			require.ErrorIs(t, err, quota.ErrMalformed, key)
 			require.ErrorContains(t, err, fmt.Sprintf("unknown field %q (%s)", key, advice))
@@ -51,7 +51,7 @@ func TestSimilarKeyBesideTheRightOneIsAComment(t *testing.T) {
 		`"guarantor":"ops","guarantees":"cpus:1"`:        {"cpus:1", ""},
 		`"_limits":"lifted in May","limits":{}`:          {"", ""},
 	} {
-		got, err := quota.ParseUpdate([]byte(`[{"role":"eng",` + fields + `}]`))
+		got, err := parseList([]byte(`[{"role":"eng",` + fields + `}]`))
 		require.NoError(t, err, fields)
 
 		config, err := quota.Parse("eng", want[0], want[1])
@@ -60,7 +60,7 @@ func TestSimilarKeyBesideTheRightOneIsAComment(t *testing.T) {
 	}
 
 	for _, fields := range []string{`"guarantees":"cpus:1","limts":"cpus:4"`, `"limits":"cpus:4","limit":"mem:64"`} {
-		_, err := quota.ParseUpdate([]byte(`[{"role":"eng",` + fields + `}]`))
+		_, err := parseList([]byte(`[{"role":"eng",` + fields + `}]`))
 		require.ErrorContains(t, err, `did you mean "limits"?`, fields)
 	}
 }

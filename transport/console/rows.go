@@ -109,7 +109,7 @@ func (b *books) taskRow(whole *master.TaskReport) taskRow {
 	return r
 }
 
-// healthOf returns the result of a task's health check. The last update may be from before a kill, or from an older agent, and so may
+// healthOf returns the result of a task's health check. The last update may be from before a kill, and so may
 // call a task healthy that is ending.
 func healthOf(t *master.TaskReport) *bool {
 	healthy := t.Forwarded.Healthy

@@ -75,7 +75,7 @@ func (f *feed) whyNot(ctx context.Context, q query) (any, error) {
 	}
 	err := f.node.Do(ctx, func(m *master.Machine) {
 		for i, id := range agents {
-			v := taskmeta.ExplainTo(m, f.principal, offer.FrameworkID(d.Chosen.Framework), role.Name(d.Chosen.Role), id)
+			v := m.ExplainTo(f.principal, offer.FrameworkID(d.Chosen.Framework), role.Name(d.Chosen.Role), id)
 			if !whole && v.Gate == offer.GateKept { // the allocator's sentence describes a task that may be hidden
 				v.Reason = "its free room is kept for another task"
 			}

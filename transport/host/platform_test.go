@@ -192,7 +192,6 @@ func (f *farm) launchWith(task msg.TaskInfo, needs resource.Resources) {
 	last := f.offers[len(f.offers)-1]
 	task.Agent = last.Agent
 	task.Resources = needs
-	//lint:ignore SA1019 the test chooses the exact resources
 	require.NoError(f.t, f.driver.Launch([]msg.OfferID{last.ID}, msg.Filters{None: true}, task))
 }
 

@@ -107,7 +107,6 @@ func (f *farm) launch(tasks ...msg.TaskInfo) offer.AgentID {
 	}
 
 	f.offers = nil
-	//lint:ignore SA1019 a Plan would refuse the invalid tasks
 	require.NoError(f.t, f.driver.Launch(ids, msg.Filters{None: true}, tasks...))
 	return on
 }

@@ -23,6 +23,9 @@ type AgentClient struct {
 	User, Password string // for basic authentication; User "" sends none
 	// Timeout is how long a request may wait for an answer, or for more of it. 0: 30 seconds.
 	Timeout time.Duration
+	// KeepWaiting, if set, is asked with the last error before Copy gives up on the agent. So Copy can outlast an upgrade of the agent
+	// after the task's end.
+	KeepWaiting func(error) bool
 }
 
 // ReadFile reads up to MaxRead bytes from offset on, and returns the size of the file, too. See Sandboxes for name. The error wraps
@@ -64,7 +67,7 @@ func (c *AgentClient) ReadFile(ctx context.Context, name string, offset int64) (
 }
 
 // readOutput returns output.ErrNoRecord if the agent cannot serve the file as a stream. An unroutedError comes from a proxy, or from an
-// agent that is too old.
+// agent of Mesos.
 func (c *AgentClient) readOutput(ctx context.Context, name string, offset int64) (p output.Part, err error) {
 	query := url.Values{"path": {name}, "offset": {strconv.FormatInt(offset, 10)}}
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(c.URL, "/")+outputPath+"?"+query.Encode(), nil)
@@ -78,7 +81,7 @@ func (c *AgentClient) readOutput(ctx context.Context, name string, offset int64)
 	defer a.Body.Close()
 	if a.StatusCode != http.StatusOK {
 		switch refused := statusError(a); {
-		case refused.Code == http.StatusConflict, refused.Code == http.StatusNotFound && strings.HasPrefix(refused.Text, httpclient.AgentServes):
+		case refused.Code == http.StatusConflict, refused.Code == http.StatusNotFound && refused.hasCause(httpclient.CauseAgentPath):
 			return p, output.ErrNoRecord
 		case refused.Code == http.StatusNotFound && a.Header.Get(offsetHeader) == "":
 			return p, unroutedError{fmt.Errorf("the request to the agent gets %w", refused)}

@@ -46,12 +46,6 @@ func (e *MissingError) Error() string {
 // waits no longer than the timeout. nil means that w has the whole output. Otherwise the error is a [*MissingError], an error of
 // [AgentClient.ReadFile] or of w, or the cause of ctx.
 func (c *AgentClient) Copy(ctx context.Context, w io.Writer, name string, ended <-chan struct{}) error {
-	return c.CopyPatiently(ctx, w, name, ended, func(error) bool { return false })
-}
-
-// CopyPatiently is like [AgentClient.Copy]. But before it gives up on the agent, it asks keepWaiting with the last error. So it can
-// outlast an upgrade of the agent after the task's end.
-func (c *AgentClient) CopyPatiently(ctx context.Context, w io.Writer, name string, ended <-chan struct{}, keepWaiting func(error) bool) error {
 	if err := checkURL(c.URL); err != nil {
 		return err
 	}
@@ -76,7 +70,7 @@ func (c *AgentClient) CopyPatiently(ctx context.Context, w io.Writer, name strin
 			if giveUp.IsZero() {
 				giveUp = began.Add(c.timeout())
 			}
-			if !time.Now().Before(giveUp) && !keepWaiting(err) {
+			if !time.Now().Before(giveUp) && (c.KeepWaiting == nil || !c.KeepWaiting(err)) {
 				return err
 			}
 		}

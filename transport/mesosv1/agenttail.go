@@ -8,7 +8,7 @@ import (
 )
 
 // tail reads a growing file of a task, even if it is rotated. Rotation renames a full file to NAME.1, which replaces the previous one.
-// It is for files without a record of their parts, such as those of older agents, and it can be misled by output that repeats itself.
+// It is for files without a record of their parts, such as those of Mesos's agents, and it can be misled by output that repeats itself.
 type tail struct {
 	agent   *AgentClient
 	name    string

@@ -148,7 +148,7 @@ func (s *Stream) Next() (msg.Message, error) {
 type masterError msg.Error
 
 func (e masterError) Error() string        { return e.Message }
-func (e masterError) Is(target error) bool { return e.Code != "" && target == e.Code }
+func (e masterError) Is(target error) bool { return msg.Error(e).HasCode(target) }
 
 func (s *Stream) next() (msg.Message, error) {
 	if every := s.Subscribed.HeartbeatInterval; every > 0 {

@@ -28,7 +28,11 @@ type StatusError struct {
 	RetryAfter time.Duration
 	// Proxy names the proxy that has made the answer or passed it on, if one is known.
 	Proxy string
+	// Cause is the header Proffer-Cause, such as "BUSY". It tells apart some answers with the same status.
+	Cause string
 }
+
+func (e *StatusError) hasCause(cause string) bool { return (*httpclient.Refusal)(e).HasCause(cause) }
 
 // Error returns the status, the proxy and the text.
 func (e *StatusError) Error() string { return (*httpclient.Refusal)(e).Error() }
@@ -55,7 +59,7 @@ func refusedForGood(err error) bool { return httpclient.Final(statusCode(err)) }
 // unrouted reports whether err is a 404 that may come from a proxy, while the master behind it restarts.
 func unrouted(err error) bool {
 	s, ok := errors.AsType[*StatusError](err)
-	return ok && httpclient.Unrouted(s.Code, s.Text)
+	return ok && httpclient.Unrouted((*httpclient.Refusal)(s))
 }
 
 // unroutedError is such a 404, if it need not be final. It hides the status.

@@ -278,7 +278,7 @@ func TestPrometheus(t *testing.T) {
 	require.Contains(t, document(t, "GET", c.URL+"/metrics/snapshot", ""), `"master/elected":1`)
 
 	standby := httptest.NewServer(mesosv1.Wrap(inproc.New(inproc.Config{}), mesosv1.Options{Ask: func(_ context.Context, _ string, call msg.OperatorCall) (master.Result, error) {
-		if call != (msg.GetMetrics{}) {
+		if _, isMetrics := call.(msg.GetMetrics); !isMetrics {
 			return nil, master.ErrNotLeading
 		}
 		return master.MetricsResult{Metrics: []master.Metric{{Name: "master/elected"}}}, nil

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/proffer-go/proffer/internal/protocol/httpclient"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -111,6 +112,12 @@ func (s *Server) answerOperatorError(w http.ResponseWriter, r *http.Request, kin
 		return
 	}
 
+	switch {
+	case errors.Is(err, master.ErrBusy):
+		httpclient.SetCause(w, httpclient.CauseBusy)
+	case errors.Is(err, master.ErrFull):
+		httpclient.SetCause(w, httpclient.CauseFull)
+	}
 	answerError(w, refuse(operatorStatus(kind, err), "%v", err))
 }
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptrace"
-	"strings"
 	"sync/atomic"
 
 	"github.com/proffer-go/proffer/internal/protocol/httpclient"
@@ -69,10 +68,9 @@ func mayHaveTakenEffect(err error, sent bool) bool {
 		return sent
 	}
 
-	// A master that has lost its lead answers with the same status, and the API of Mesos has no code for the cause.
+	// A master that has lost its lead answers with the same status.
 	if refused.Code == http.StatusServiceUnavailable {
-		says := func(text string) bool { return strings.Contains(refused.Text, text) }
-		return !says(httpclient.NoEffect) && !says(master.ErrBusy.Error()) && !says(master.ErrFull.Error())
+		return !refused.hasCause(httpclient.CauseNoEffect) && !refused.hasCause(httpclient.CauseBusy) && !refused.hasCause(httpclient.CauseFull)
 	}
 	return refused.Code >= 500 && refused.Code != http.StatusNotImplemented
 }

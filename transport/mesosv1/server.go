@@ -142,6 +142,7 @@ func (s *Server) notFound(w http.ResponseWriter) {
 		operators = "For operators and /metrics, the program must set mesosv1.Options.Ask, or use console.Embed."
 	}
 
+	httpclient.SetCause(w, httpclient.CauseNoSuchPath)
 	http.Error(w, httpclient.NoSuchPath+" "+schedulers+" "+operators+" GET /health tells that the master runs.", http.StatusNotFound)
 }
 
@@ -173,6 +174,7 @@ func (s *Server) leads(w http.ResponseWriter, r *http.Request) bool {
 	if s.isLeading() {
 		return true
 	}
+	httpclient.SetCause(w, httpclient.CauseNoEffect)
 	s.sendToLeader(w, r.URL.RequestURI(), httpclient.NoEffect)
 	return false
 }

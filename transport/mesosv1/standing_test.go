@@ -87,7 +87,6 @@ func TestClientServesASchedulerOfManyTenants(t *testing.T) {
 			good := msg.TaskInfo{ID: "good", Agent: o.Agent, Resources: resource.MustParse("cpus:1"), Executor: &msg.ExecutorInfo{ID: "f"}}
 			bad := good
 			bad.ID, bad.Container = "bad", "[1]"
-			//lint:ignore SA1019 a Plan would refuse the invalid task
 			require.NoError(t, n.Driver().Launch([]msg.OfferID{o.ID}, msg.Filters{}, bad, good))
 			require.Contains(t, nextHeard[msg.TaskStatus](t, c).Message, "the launch was not accepted")
 			require.Equal(t, msg.TaskRunning, nextHeard[msg.TaskStatus](t, c).State)

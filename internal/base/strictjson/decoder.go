@@ -11,9 +11,6 @@ import (
 	"strings"
 )
 
-// UnknownField follows the quoted name in the error for an unknown field. Clients recognize an older master by it, so it must not change.
-const UnknownField = " is not known: "
-
 // Unmarshal reads text into v, a pointer to a new value, like json.Unmarshal. But it rejects unknown fields, duplicate fields, text
 // after the value, and invalid UTF-8. Decoder.Decode explains skip.
 func Unmarshal(text []byte, v any, skip ...string) error { return New(text).Decode(v, skip...) }
@@ -28,8 +25,6 @@ type Decoder struct {
 	Exact bool
 	// Lenient ignores fields that are not known.
 	Lenient bool
-	// LastWins allows duplicate fields. The last value is used, even if it is null.
-	LastWins bool
 	// Own decodes v if its type has a custom format, and reports whether it has. If Own is nil, json.Unmarshaler is used.
 	Own func(v reflect.Value) (bool, error)
 	// Unmarshal, if it is set, is called in place of v.UnmarshalJSON.
@@ -127,10 +122,10 @@ func (d *Decoder) unmarshaler(v json.Unmarshaler) error {
 	return err
 }
 
-// Raw reads any value and returns its text. It rejects duplicate fields, unless LastWins is set.
+// Raw reads any value and returns its text. It rejects duplicate fields.
 func (d *Decoder) Raw() (string, error) {
 	start := d.Next()
-	err := d.skip(!d.LastWins)
+	err := d.skip(true)
 	return d.Text[start:d.At], err
 }
 
@@ -238,7 +233,7 @@ func (d *Decoder) table(v reflect.Value) error {
 			return err
 		}
 		key := reflect.ValueOf(strings.Clone(name)).Convert(t.Key())
-		if v.MapIndex(key).IsValid() && !d.LastWins {
+		if v.MapIndex(key).IsValid() {
 			return d.twice(name, at)
 		}
 		value := reflect.New(t.Elem()).Elem()
@@ -265,8 +260,8 @@ func (d *Decoder) Struct(v reflect.Value, skip ...string) error {
 		case i < 0 && d.Lenient:
 			return d.Skip()
 		case i < 0:
-			return d.fail(at, "field %.80q%s%s", name, UnknownField, instead(known))
-		case seen[i] && !d.LastWins:
+			return d.fail(at, "field %.80q is not known: %s", name, instead(known))
+		case seen[i]:
 			return d.twice(name, at)
 		}
 		seen[i] = true

@@ -194,14 +194,14 @@ func (t taskRow) waitingCells() []string {
 	return []string{strconv.Itoa(t.Waiting)}
 }
 
-// isListed reports whether ps prints a row. An older master ignores the filter, and no master applies it to frameworks.
+// isListed reports whether ps prints a row. Mesos ignores the filter, and no master applies it to frameworks.
 func (t taskRow) isListed(only msg.TaskFilter) bool {
 	within := func(r role.Name) bool { return r.IsWithin(only.Role) }
 	return t.State != stateIdle && !(t.Ended && only.Current) && (only.User == "" || t.User == only.User) &&
 		(only.Role == "" || within(t.Role) || t.Role == "" && slices.ContainsFunc(t.roles, within))
 }
 
-// tasks reads the rows of frameworks, and of the tasks that pass a filter. An older master sends all tasks.
+// tasks reads the rows of frameworks, and of the tasks that pass a filter. Mesos sends all tasks.
 func (o *operator) tasks(only msg.TaskFilter) ([]taskRow, error) {
 	state, err := askMaster[master.StateResult](o, msg.GetState{Only: &only})
 	if err != nil {
@@ -265,7 +265,7 @@ func (o *operator) waiting(frameworks []offer.FrameworkID) (r master.WaitingResu
 	case 1:
 		call.Framework = frameworks[0]
 	}
-	if r, err = askMaster[master.WaitingResult](o, call); statusOf(err) == http.StatusBadRequest { // an older master does not know the call
+	if r, err = askMaster[master.WaitingResult](o, call); statusOf(err) == http.StatusBadRequest { // Mesos does not know the call
 		return r, nil
 	}
 	r.Frameworks = slices.DeleteFunc(r.Frameworks, func(w master.WaitingRow) bool { return w.Count == 0 })

@@ -47,7 +47,7 @@ and reset with each new leader.`,
 			report, err := o.runs(busyPatience).Usage(o.Ctx, q)
 			switch {
 			case statusOf(err) == http.StatusNotFound:
-				return errors.New("the master is of an older release, which does not count the use, so upgrade it; or a proxy does not pass /usage on")
+				return errors.New("only the daemon, proffer master, counts the use; or a proxy does not pass /usage on")
 			case err != nil:
 				return withCure(err)
 			case *asCSV:
@@ -79,12 +79,7 @@ func dayFlag(name, text string, now time.Time) (string, error) {
 	if _, err := time.Parse(time.DateOnly, text); err == nil {
 		return text, nil
 	}
-	if number, inDays := strings.CutSuffix(text, "d"); inDays {
-		if days, err := strconv.ParseUint(number, 10, 16); err == nil {
-			return now.UTC().AddDate(0, 0, -int(days)).Format(time.DateOnly), nil
-		}
-	}
-	if ago, err := time.ParseDuration(text); err == nil && ago >= 0 {
+	if ago, err := cli.ReadDuration(text); err == nil && ago >= 0 {
 		return now.UTC().Add(-ago).Format(time.DateOnly), nil
 	}
 	return "", fmt.Errorf("--%s %q: want a date such as 2026-01-31, or a duration such as 30d or 12h", name, text)

@@ -3,7 +3,7 @@
 //
 // A new leader fills the gap since the last write. That has limits:
 //
-//   - The age of an executor, of a process that has survived SIGKILL, or of a task on an older agent may be unknown; see longestGuess.
+//   - The age of an executor, or of a process that has survived SIGKILL, may be unknown; see longestGuess.
 //   - No gap is filled before the cluster's first write, or for an agent that the new leader marks unreachable.
 //   - If the clocks of the two leaders differ, the gap is wrong by that difference.
 //

@@ -138,7 +138,7 @@ func (r *Run) resume(c *Command) {
 	c.show(0)
 	job, task := r.describe(c)
 	r.enter(c, job.ID)
-	err := r.s.ResumeMembers(job, task, last)
+	err := r.s.Resume(job, task, last...)
 	r.s.setLaunched(c, true)
 	switch {
 	case err != nil: // its tasks are killed like all that no job wants

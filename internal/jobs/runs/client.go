@@ -14,7 +14,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -52,7 +51,7 @@ type Client struct {
 	// Patience is how long a request is repeated while no master answers it. Retrying, if set, is told the first cause.
 	Patience time.Duration
 	Retrying func(error)
-	// Routes, if set, lets the client retry a 404 on a route that has worked. The clients of one command share it.
+	// Routes, if set, lets the client retry a 404 after a request has worked. The clients of one command share it.
 	Routes *httpclient.Routes
 }
 
@@ -162,7 +161,6 @@ func ask[R any](ctx context.Context, c *Client, path string, body []byte) (R, er
 // askRepeatedly is like ask. It also reports whether a master may have had a change without confirming it.
 func askRepeatedly[R any](ctx context.Context, c *Client, path string, body []byte) (result R, unconfirmed bool, err error) {
 	began := time.Now()
-	route := routeOf(path)
 	told := c.Retrying == nil
 	var sent, routeIsLost bool
 
@@ -181,7 +179,7 @@ func askRepeatedly[R any](ctx context.Context, c *Client, path string, body []by
 			}
 		}
 
-		routeIsLost = unrouted(err) && (sent || c.Routes.HasWorked(route))
+		routeIsLost = unrouted(err) && (sent || c.Routes.HasWorked(Path))
 		isFinal := final(err) && !routeIsLost
 		nobodyListens := patience != Forever && !sent && unreachable(err)
 		if isFinal || nobodyListens || ctx.Err() != nil || time.Since(began) >= patience {
@@ -200,31 +198,19 @@ func askRepeatedly[R any](ctx context.Context, c *Client, path string, body []by
 
 	switch code := codeOf(err); {
 	case err == nil:
-		c.Routes.Add(route)
+		c.Routes.Add(Path)
 	case sent && (!final(err) || code == http.StatusUnauthorized || code == http.StatusNotFound):
 		err = fmt.Errorf("%w: %v", ErrUnsure, err)
-	case routeIsLost: // without the status, which would stand for an old master
+	case routeIsLost: // without the status, which would stand for a master without runs
 		err = fmt.Errorf("a proxy has probably lost its route to the master: %v", err)
 	}
 	return result, sent, err
 }
 
-// oldestRoutes matches the paths that every master with runs serves.
-var oldestRoutes = regexp.MustCompile(`^` + Path + `(/r\d+(/commands|/kill)?)?$`)
-
-// routeOf returns the same name for paths that a master serves either all or not at all.
-func routeOf(pathAndQuery string) string {
-	path, _, _ := strings.Cut(pathAndQuery, "?")
-	if oldestRoutes.MatchString(path) {
-		return Path
-	}
-	return path
-}
-
 // unrouted reports whether err is a 404 that may come from a proxy, while the master behind it restarts.
 func unrouted(err error) bool {
 	refused, ok := errors.AsType[*mesosv1.StatusError](err)
-	return ok && httpclient.Unrouted(refused.Code, refused.Text)
+	return ok && httpclient.Unrouted((*httpclient.Refusal)(refused))
 }
 
 func codeOf(err error) int {
@@ -244,9 +230,6 @@ func final(err error) bool {
 type limitError struct{ error }
 
 func (e limitError) Unwrap() error { return e.error }
-
-// limitText matches the texts of limitError from masters of the first release, which do not send refusedHeader. Later ones may reword them.
-var limitText = regexp.MustCompile(`^(you have|\d+ of your|your runs) .* the limit`)
 
 func unreachable(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
@@ -330,7 +313,7 @@ func (c *Client) send(ctx context.Context, timeout time.Duration, to string, bod
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
 		refused := (*mesosv1.StatusError)(httpclient.ReadRefusal(answer))
-		if refused.Code == http.StatusTooManyRequests && (answer.Header.Get(refusedHeader) != "" || limitText.MatchString(refused.Text)) {
+		if refused.Code == http.StatusTooManyRequests && answer.Header.Get(refusedHeader) != "" {
 			return "", limitError{refused}
 		}
 		return "", refused

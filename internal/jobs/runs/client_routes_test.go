@@ -49,10 +49,6 @@ func TestA404IsFinalOnlyAtTheFirstContact(t *testing.T) {
 		_, err = c.List(t.Context(), "name", true)
 		require.NoError(t, err)
 
-		_, err = c.KillNow(t.Context(), "r1", nil)
-		require.Equal(t, http.StatusNotFound, codeOf(err), "an older master lacks this route")
-		require.Zero(t, time.Since(began))
-
 		back = time.Now().Add(30 * time.Second)
 		_, err = c.Commands(t.Context(), "r1", nil, 0, true)
 		require.NoError(t, err)

@@ -108,7 +108,6 @@ func (d gatedDriver) later(call func() error) error {
 }
 
 func (d gatedDriver) Accept(ids []msg.OfferID, ops []msg.Operation, f msg.Filters) error {
-	//lint:ignore SA1019 framework.Answer calls this method
 	return d.later(func() error { return d.HostDriver.Accept(ids, ops, f) })
 }
 

@@ -26,8 +26,8 @@ func (l TimeLimits) Apply(s *runner.Spec) error {
 	return nil
 }
 
-// TimeLimits asks the leader for its limits. answered is false if no master listens, or if the request is refused. An older master refuses
-// it, because it has no limits.
+// TimeLimits asks the leader for its limits. answered is false if no master listens, or if the request is refused. A master without runs
+// refuses it.
 func (c *Client) TimeLimits(ctx context.Context) (limits TimeLimits, answered bool, err error) {
 	limits, err = ask[TimeLimits](ctx, c, timeLimitsPath, nil)
 	if final(err) || unreachable(err) {

@@ -62,6 +62,7 @@ type Refusal struct {
 	Text       string
 	RetryAfter time.Duration
 	Proxy      string
+	Cause      string
 }
 
 var title = regexp.MustCompile(`(?is)<title>(.*?)</title>`)
@@ -71,6 +72,7 @@ func ReadRefusal(answer *http.Response) *Refusal {
 	body, _ := io.ReadAll(io.LimitReader(answer.Body, 4<<10)) // after an error, report the part that was read
 	answer.Body.Close()
 	r := &Refusal{Code: answer.StatusCode, Text: strings.TrimSpace(strings.ToValidUTF8(string(body), "")), RetryAfter: RetryAfter(answer.Header)}
+	r.Cause = answer.Header.Get(CauseHeader)
 	if strings.HasPrefix(answer.Header.Get("Content-Type"), "text/html") { // masters and agents refuse in plain text
 		page := title.FindStringSubmatch(r.Text)
 		r.Text, r.Proxy = "", cmp.Or(answer.Header.Get("Server"), "(unnamed)")

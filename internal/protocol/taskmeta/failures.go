@@ -30,8 +30,22 @@ type Failure struct {
 
 func (f *Failure) Error() string { return f.Cause.Error() }
 
-// ErrorsOf turns the labels of a last status into errors. newKind makes one for the value of a KindLabel.
-func ErrorsOf(labels []resource.Label, newKind func(string) error) []error {
+// ErrorKind is the value of a KindLabel. Users know it as proffer.Error.
+type ErrorKind string
+
+// Error returns e as it was declared.
+func (e ErrorKind) Error() string { return string(e) }
+
+// As always returns false, so it changes no result of [errors.As]. With it, a worker finds each kind in a list that hides its members.
+func (e ErrorKind) As(target any) bool {
+	if found, ok := target.(interface{ AddKind(ErrorKind) }); ok {
+		found.AddKind(e)
+	}
+	return false
+}
+
+// ErrorsOf turns the labels of a last status into errors.
+func ErrorsOf(labels []resource.Label) []error {
 	var found []error
 	for _, l := range labels {
 		switch {
@@ -40,7 +54,7 @@ func ErrorsOf(labels []resource.Label, newKind func(string) error) []error {
 		case l.Key == InputLabel:
 			found = append(found, ErrInput)
 		case l.Key == KindLabel && l.Value != nil:
-			found = append(found, newKind(*l.Value))
+			found = append(found, ErrorKind(*l.Value))
 		}
 	}
 	return found

@@ -8,7 +8,7 @@ import (
 	"github.com/proffer-go/proffer/resource"
 )
 
-// This file has the labels for keys and semaphores. No key or value is longer than PoolLabel. So an older master with a small
+// This file has the labels for keys and semaphores. No key or value is longer than PoolLabel. So a master with a small
 // Bounds.LabelBytes takes them if it takes a pool.
 
 const (

@@ -8,8 +8,7 @@ import (
 	"github.com/proffer-go/proffer/offer/msg"
 )
 
-// Options are the parts of a Setup that an agent must not ignore. Older agents would ignore them in the first form of the wrapper. So a
-// command with Options has a second form, which these agents do not recognize: they run its shell, which says that they are too old.
+// Options are the parts of a Setup that concern signals and the terminal.
 type Options struct {
 	// Signal is sent to the user's own program in place of SIGTERM, such as "USR1". "": all processes get SIGTERM.
 	Signal string `json:"signal,omitempty"`
@@ -20,21 +19,21 @@ type Options struct {
 // Signals are the values of Options.Signal.
 var Signals = []string{"HUP", "INT", "QUIT", "TERM", "USR1", "USR2"}
 
+// optionsVariable holds the text for the shell, so that lists of tasks show the user's command.
 const optionsVariable = "PROFFER_SETUP"
+
+// markUnstarted tells the agent that the command has not started.
+const markUnstarted = `trap ': >"$MESOS_SANDBOX/` + UnstartedFile + `"' EXIT` + "\n"
 
 var optionsWrapper = []string{"/bin/sh", "-c", `eval "$` + optionsVariable + `"`}
 
 // script returns the text for the shell. Its first line is a comment with the Setup.
 func (s Setup) script() string {
-	flag := "--signal"
-	if s.Attach != "" {
-		flag = "--pty and --stdin"
-	}
 	text, _ := json.Marshal(s) // texts always have a JSON, in one line
-	return "#" + string(text) + "\n" + markUnstarted + `echo "this agent is too old for ` + flag + `; upgrade it" >&2; exit 127`
+	return "#" + string(text) + "\n" + markUnstarted + `echo "this agent is too old for one of the flags of this command; upgrade it" >&2; exit 127`
 }
 
-// unwrapOptions undoes Wrap for a Setup with Options. If a later release has added a field, it leaves the command to the shell.
+// unwrapOptions undoes Wrap. If a later release has added a field, it leaves the command to the shell.
 func unwrapOptions(c *msg.CommandInfo) (*msg.CommandInfo, Setup) {
 	at := slices.IndexFunc(c.Env, func(v msg.EnvVar) bool { return v.Name == optionsVariable })
 	if at < 0 {

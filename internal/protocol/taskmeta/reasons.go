@@ -10,7 +10,6 @@ import (
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/msg"
-	"github.com/proffer-go/proffer/role"
 )
 
 // These labels mark the frameworks that our commands start. Their users know only runs.
@@ -69,7 +68,3 @@ func ReasonForUsers(reason string, own offer.FrameworkID, agent offer.AgentID, o
 		return match
 	})
 }
-
-// ExplainTo is the method Explain of a *master.Machine, but its sentences omit the roles and the quota that a principal may not see.
-// It also omits the reason from siblings. Package master sets it once, in an init function, so that the web page needs no exported name.
-var ExplainTo func(machine any, principal string, f offer.FrameworkID, r role.Name, a offer.AgentID) offer.Verdict

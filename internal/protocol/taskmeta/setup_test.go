@@ -1,10 +1,6 @@
-//go:build unix
-
 package taskmeta
 
 import (
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -32,40 +28,20 @@ func TestUnwrapUndoesWrap(t *testing.T) {
 // An agent that does not know an option must not start the command without it.
 func TestUnknownOptionsAreLeftToTheShell(t *testing.T) {
 	wrapped := Setup{Options: Options{Signal: "TERM"}}.Wrap([]string{"true"}, nil)
-	require.NotEqual(t, wrapper, wrapped.Arguments[:len(wrapper)], "older agents would unwrap it")
 	wrapped.Env[0].Value = strings.Replace(wrapped.Env[0].Value, "{", `{"later":1,`, 1)
 	c, _ := Unwrap(msg.TaskInfo{Command: wrapped})
 	require.Equal(t, wrapped, c)
 }
 
-// An older agent runs the wrapper. It does what was asked, or it starts nothing and says why.
-func TestWrapperOnAnOlderAgent(t *testing.T) {
-	dir, err := filepath.EvalSymlinks(t.TempDir())
-	require.NoError(t, err)
-	for _, c := range []struct {
-		setup          Setup
-		variable, want string
-		starts         bool
-	}{
-		{Setup{Dir: dir, Umask: "027"}, "plain_1", dir + "\n0027\n", true},
-		{Setup{Dir: dir + "/missing"}, "plain", "not found", false},
-		{Setup{Dir: dir}, "spark.master", "too old", false},
-		{Setup{Dir: dir}, "BASH_FUNC_module%%", "too old", false},
-		{Setup{Script: true}, "plain", "too old for --script", false},
-		{Setup{Dir: dir, MPI: true}, "plain", "too old for --mpi", false},
-		{Setup{Dir: "/\necho started; exit 0", Options: Options{Signal: "TERM"}}, "plain", "too old for --signal", false},
-		{Setup{Options: Options{Attach: "00"}}, "plain", "too old for --pty and --stdin", false},
-	} {
-		box := t.TempDir()
-		info := c.setup.Wrap([]string{"sh", "-c", "pwd -P; umask"}, []msg.EnvVar{{Name: c.variable}, {Name: "MESOS_SANDBOX", Value: box}})
-		shell := exec.CommandContext(t.Context(), info.Value, info.Arguments[1:]...)
-		for _, v := range info.Env {
-			shell.Env = append(shell.Env, v.Name+"="+v.Value)
-		}
-		out, err := shell.CombinedOutput()
-		require.Contains(t, string(out), c.want)
-		require.Equal(t, c.starts, err == nil)
-		marks, _ := filepath.Glob(filepath.Join(box, UnstartedFile))
-		require.Equal(t, c.starts, marks == nil)
+func TestUnwrapReadsTheFormOfTheRelease(t *testing.T) {
+	text := `umask 027; unset PROFFER_HERE; echo "this agent is too old for --mpi; upgrade it" >&2; exit 127`
+	wrapped := &msg.CommandInfo{
+		Value:     "/bin/sh",
+		Arguments: []string{"/bin/sh", "-c", `eval "$PROFFER_HERE"`, "/home", "ls", "-l"},
+		Env:       []msg.EnvVar{{Name: "PROFFER_HERE", Value: text}},
 	}
+
+	c, setup := Unwrap(msg.TaskInfo{Command: wrapped, Data: []byte("true")})
+	require.Equal(t, Setup{Dir: "/home", Umask: "027", Script: true, MPI: true}, setup)
+	require.Equal(t, &msg.CommandInfo{Value: "ls", Arguments: []string{"ls", "-l"}}, c)
 }

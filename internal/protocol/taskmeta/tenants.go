@@ -13,7 +13,7 @@ import (
 
 // ownRolesLabel marks a framework with tenants: roles that come and go with their jobs, and that agents need not store. The value "2/300"
 // says that the first two of 300 roles are the program's own. The second number shows whether the program has changed the list since.
-// Unlike a new field, a label passes through older masters and the HTTP API.
+// Unlike a new field, a label passes through the HTTP API.
 const ownRolesLabel = "proffer/own-roles"
 
 func isOwnRolesLabel(l resource.Label) bool { return l.Key == ownRolesLabel }

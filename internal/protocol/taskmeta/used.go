@@ -20,7 +20,7 @@ const fullPeakWord = "full_peak=1"
 type Used struct {
 	Took, CPU time.Duration
 	PeakMem   int64 // bytes
-	// FullPeak says that PeakMem was enough for all processes together. Otherwise it is a lower bound. Older agents never set it.
+	// FullPeak says that PeakMem was enough for all processes together. Otherwise it is a lower bound.
 	FullPeak bool
 }
 

@@ -68,6 +68,11 @@ const (
 
 // LacksVolume reports whether a task has not started for such a fault. Other link errors, such as a bad container path, do not count.
 func LacksVolume(s msg.TaskStatus) bool {
+	if HasLabel(s.Labels, NoVolumeLabel) {
+		return true
+	}
+
+	// An agent of commit 2750338d sends only the text. So does a host to its agent, which adds the label.
 	if s.Reason != msg.ReasonContainerLaunchFailed || !strings.HasPrefix(s.Message, VolumeFailure) {
 		return false
 	}

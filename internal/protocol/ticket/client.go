@@ -108,7 +108,7 @@ func (s *Source) issueAt(ctx context.Context, master string, c claims) (string, 
 	}
 	// A proxy may pass only the paths that it knows. No challenge of an agent must lead to these cases.
 	refused := (*mesosv1.StatusError)(httpclient.ReadRefusal(answer))
-	if httpclient.Unrouted(refused.Code, refused.Text) {
+	if httpclient.Unrouted((*httpclient.Refusal)(refused)) {
 		return "", errUnrouted
 	}
 	if code := refused.Code; code == http.StatusNotFound || code == http.StatusMethodNotAllowed ||

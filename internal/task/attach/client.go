@@ -134,7 +134,7 @@ func (c *Client) connect(ctx context.Context, a Agent, t Task, over <-chan struc
 	}
 }
 
-// request returns ErrNotStarted if the command does not wait yet. So it does for an agent that is too old, which refuses the task soon.
+// request returns ErrNotStarted if the command does not wait yet. So it does for an agent that lacks a field of the Setup, which refuses the task soon.
 func (c *Client) request(ctx context.Context, a Agent, query url.Values) (*conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectPatience)
 	defer cancel() // an upgraded connection outlasts it

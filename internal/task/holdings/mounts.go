@@ -54,7 +54,7 @@ func overlapOf(workDir string, mount *resource.DiskSource, others []*resource.Di
 // checkpoint uses it, because that is how a missing disk looks.
 func (h Holdings) CheckMounted(workDir string, all resource.Resources, log *slog.Logger) error {
 	for item := range all.Filter(isMountDisk).Items() {
-		err := detect.CheckSourcesIn(workDir, item.Resources())
+		err := detect.CheckSources(workDir, item.Resources())
 		if err == nil || errors.Is(err, detect.ErrUnsupported) {
 			continue
 		}

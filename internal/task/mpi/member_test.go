@@ -143,28 +143,6 @@ func TestRanksGetTheExportsOfMember0(t *testing.T) {
 	require.Equal(t, "0 ", first.end())
 }
 
-// A member of an older release would take the variables for a part of the line.
-func TestOlderMemberGetsOnlyTheLine(t *testing.T) {
-	port, lines := loopback(t), make(chan string, 2)
-	go func() {
-		for c, err := port.Accept(); err == nil; c, err = port.Accept() {
-			s := &session{Conn: c, secret: "s"}
-			if s.verify() == nil && s.send(accepted, 0) == nil {
-				if line, err := s.readLine(); err == nil {
-					lines <- line
-					_ = s.send(exited, 7)
-				}
-			}
-			c.Close()
-		}
-	}()
-	defer port.Close()
-	status, err := launch{"s", []string{port.Addr().String()}}.run(t.Context(), 0, "line", "A=b")
-	require.NoError(t, err)
-	require.Equal(t, 7, status)
-	require.Equal(t, "line", <-lines)
-}
-
 func TestVariablesForMPIExecDoNotTravel(t *testing.T) {
 	all, err := launch{Peers: []string{"127.0.0.1:1"}}.prepare(t.TempDir(), 1)
 	require.NoError(t, err)

@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"strings"
 	"time"
 )
@@ -43,7 +42,7 @@ const (
 	passSignal       // for member 0. The connection stays open until it ends
 )
 
-// knowsVariables is the value of the answer accepted from a member that knows runWithVariables. Older members answer with 0.
+// knowsVariables is the value of the answer accepted. Without it, a member of commit 2750338d would send no variables.
 const knowsVariables = 1
 
 type header struct {
@@ -78,7 +77,6 @@ type session struct {
 	rank      int // of the member
 	challenge [32]byte
 	header    header
-	answer    byte // the value of accepted
 }
 
 // sign returns a value with its signature.
@@ -117,7 +115,7 @@ func (s *session) ask(o order, line string) error {
 		return err
 	}
 	var err error
-	s.answer, err = s.receive(accepted)
+	_, err = s.receive(accepted)
 	return err
 }
 
@@ -181,11 +179,6 @@ func (l launch) run(ctx context.Context, rank int, line string, variables ...str
 		return 0, err
 	}
 	defer s.Close()
-	if o == runWithVariables && s.answer != knowsVariables {
-		s.Close()
-		fmt.Fprintf(os.Stderr, "proffer --mpi: warning: the ranks of member %d do not get exported variables; upgrade its agent\n", rank)
-		return l.run(ctx, rank, line)
-	}
 	defer context.AfterFunc(ctx, func() { s.Close() })()
 	_, _ = io.WriteString(s, text) // after an error, receive fails too
 	status, err := s.receive(exited)

@@ -144,7 +144,7 @@ func (e *allocator) submit(i, tasks int) {
 }
 
 func (e *allocator) end(t task) {
-	check(e.a.Release(e.now, t.handle.(offer.Allocation), e.tenants[t.tenant].needs))
+	check(e.a.ReleaseTask(e.now, offer.Task{Allocation: t.handle.(offer.Allocation), Resources: e.tenants[t.tenant].needs}))
 }
 
 func (e *allocator) run(d time.Duration) { pass(e.w, d, e.advance) }

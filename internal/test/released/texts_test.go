@@ -5,7 +5,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/proffer-go/proffer/internal/base/strictjson"
 	"github.com/proffer-go/proffer/internal/protocol/httpclient"
 	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/offer/master"
@@ -20,7 +19,6 @@ func TestTextsThatReleasesReadStayTheSame(t *testing.T) {
 		" The request has had no effect.": httpclient.NoEffect,
 		"There is nothing at this path.":  httpclient.NoSuchPath,
 		"This agent serves":               httpclient.AgentServes,
-		" is not known: ":                 strictjson.UnknownField,
 		"Framework has been removed by ":  taskmeta.RemovedBy,
 
 		"Command exited with status ":     taskmeta.CommandPrefix + taskmeta.ExitedWithStatus,

@@ -240,11 +240,11 @@ func (f *framework) launch(s site) {
 
 func (f *framework) end(where offer.Allocation) {
 	c := f.c
-	c.ok(c.a.Release(c.now, where, f.needs))
+	c.ok(c.a.ReleaseTask(c.now, offer.Task{Allocation: where, Resources: f.needs}))
 
 	f.running[where.Agent]--
 	if f.running[where.Agent] == 0 && !f.once.IsEmpty() {
-		c.ok(c.a.Release(c.now, where, f.once))
+		c.ok(c.a.ReleaseTask(c.now, offer.Task{Allocation: where, Resources: f.once}))
 	}
 	if f.replaces {
 		f.submit(1)

@@ -16,7 +16,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/protocol/wiring"
 	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer/agent"
 	"github.com/proffer-go/proffer/offer/agent/dirstore"
@@ -125,11 +124,10 @@ func TestSaveWaitsForRoom(t *testing.T) {
 func TestWaitOnAFullDiskHasItsOwnLimit(t *testing.T) {
 	disk := smallDisk(t)
 	synctest.Test(t, func(t *testing.T) {
-		s, err := dirstore.Open(disk + "/checkpoint")
+		s, err := dirstore.Open(disk+"/checkpoint", dirstore.FullDiskWait(time.Second))
 		require.NoError(t, err)
 		defer s.Close()
 
-		wiring.LimitFullDiskWait(s, time.Second)
 		fill(t, disk)
 
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)

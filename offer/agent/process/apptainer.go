@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"github.com/proffer-go/proffer/internal/base/dirs"
-	"github.com/proffer-go/proffer/internal/protocol/taskmeta"
 	"github.com/proffer-go/proffer/internal/task/reaper"
 	"github.com/proffer-go/proffer/internal/task/sandbox"
 	"github.com/proffer-go/proffer/offer/msg"
@@ -58,7 +57,7 @@ func (l *Launcher) inImage(c *reaper.Command, m image, own []msg.EnvVar, has res
 	// Apptainer passes its variables on, but the image's variables override them. A copy with this prefix overrides the image's.
 	for _, v := range slices.Clone(c.Env) {
 		name, value, _ := strings.Cut(v, "=")
-		if !taskmeta.ShellDrops(name) && !notCopied.MatchString(name) && (name != "PATH" || valueOf(own, name) != "") {
+		if shellName.MatchString(name) && !notCopied.MatchString(name) && (name != "PATH" || valueOf(own, name) != "") {
 			setVariable(c, "APPTAINERENV_"+name, value)
 		}
 	}
@@ -198,3 +197,6 @@ func removeImageDir(dir string) bool {
 	}
 	return true
 }
+
+// shellName matches the variables that every shell passes on, unlike spark.master.
+var shellName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)

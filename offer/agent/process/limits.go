@@ -23,9 +23,6 @@ type Limits struct {
 	failed map[msg.ContainerID]error // why Resize ended them
 }
 
-// OpenLimits is [LimitOptions.Open] with the defaults.
-func OpenLimits(name string) (*Limits, error) { return LimitOptions{}.Open(name) }
-
 // LimitOptions configures [Limits]. The zero value is valid.
 type LimitOptions struct {
 	// Scope keeps the containers in a scope of systemd, beside this program's service. Then their limits hold while the service restarts, and

@@ -20,7 +20,7 @@ const swells = "dd if=/dev/zero of=/dev/null bs=200M count=1"
 //
 // docs/frameworks.md §4
 func TestTooMuchMemory(t *testing.T) {
-	limits, err := process.OpenLimits("test-" + strconv.FormatInt(time.Now().UnixNano(), 36))
+	limits, err := process.LimitOptions{}.Open("test-" + strconv.FormatInt(time.Now().UnixNano(), 36))
 	if err != nil {
 		t.Skip("this host limits nothing: ", err)
 	}

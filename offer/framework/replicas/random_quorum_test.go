@@ -278,7 +278,6 @@ func (d storyDriver) Accept(ids []msg.OfferID, operations []msg.Operation, f msg
 		}
 	}
 
-	//lint:ignore SA1019 a wrapper must pass the call on
 	return d.HostDriver.Accept(ids, operations, f)
 }
 

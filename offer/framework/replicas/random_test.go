@@ -249,7 +249,6 @@ func (d observedDriver) Accept(ids []msg.OfferID, operations []msg.Operation, f 
 		}
 	}
 
-	//lint:ignore SA1019 a wrapper must pass the call on
 	return d.HostDriver.Accept(ids, operations, f)
 }
 

@@ -90,7 +90,7 @@ func (s *changingSite) replace(tasks int) {
 		s.submit([]offer.FrameworkID{"ann", "bob", "bob", "bob"}[s.random.IntN(4)], 1)
 
 		at, last := s.random.IntN(len(s.running)), len(s.running)-1
-		check(s.Release(s.now, s.running[at], changingTask))
+		check(s.ReleaseTask(s.now, offer.Task{Allocation: s.running[at], Resources: changingTask}))
 		s.running[at] = s.running[last]
 		s.running = s.running[:last]
 

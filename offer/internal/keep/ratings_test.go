@@ -34,7 +34,7 @@ func TestSharedPlacesAgreeWithThePlainWay(t *testing.T) {
 		services := s.addServices()
 		s.declineAll()
 		for _, ended := range services {
-			s.ok(s.Release(afterCycle, ended, serviceTask))
+			s.ok(s.ReleaseTask(afterCycle, offer.Task{Allocation: ended, Resources: serviceTask}))
 		}
 
 		shared, err := s.keeper.ComparePlaces(s.random)

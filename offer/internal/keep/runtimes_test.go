@@ -31,7 +31,7 @@ func TestReleasesWithoutAStartCountAsRunTimes(t *testing.T) {
 
 	for range 4 * cpus {
 		now = now.Add(15 * time.Minute)
-		s.ok(s.Release(now, ofBatch, small))
+		s.ok(s.ReleaseTask(now, offer.Task{Allocation: ofBatch, Resources: small}))
 
 		var out offer.Batch
 		s.Poll(now.Add(time.Second), &out)

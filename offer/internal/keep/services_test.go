@@ -39,7 +39,7 @@ func BenchmarkManyCrashes(b *testing.B) {
 func crashAndMove(b *testing.B, a *offer.Allocator, services []offer.Service) {
 	const now = offer.Time(time.Second)
 	for _, s := range services {
-		check(a.Release(now, offer.Allocation{Framework: "web", Role: "web", Agent: s.Agent}, changingTask))
+		check(a.ReleaseTask(now, offer.Task{Allocation: offer.Allocation{Framework: "web", Role: "web", Agent: s.Agent}, Resources: changingTask}))
 	}
 
 	var out offer.Batch
@@ -89,7 +89,7 @@ func TestSmallLaunchesAddUpToEndARest(t *testing.T) {
 	s.ok(s.SetHint(0, "web", "web", &offer.Hint{Unit: small.Quantities(), Count: 2, Services: services}))
 
 	now := offer.Time(time.Second)
-	s.ok(s.Release(now, offer.Allocation{Framework: "web", Role: "web", Agent: agentID(0)}, large))
+	s.ok(s.ReleaseTask(now, offer.Task{Allocation: offer.Allocation{Framework: "web", Role: "web", Agent: agentID(0)}, Resources: large}))
 
 	for i := 1; i <= 2; i++ {
 		require.True(t, s.keeper.AwaitsService(0))

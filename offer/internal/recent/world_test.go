@@ -258,7 +258,7 @@ func (e *onAllocator) poll() {
 
 func (e *onAllocator) finish(j job) {
 	t := j.tenant
-	e.w.must(e.Release(e.w.now, offer.Allocation{Framework: t.framework(), Role: t.role, Agent: j.agent}, t.needs))
+	e.w.must(e.ReleaseTask(e.w.now, offer.Task{Allocation: offer.Allocation{Framework: t.framework(), Role: t.role, Agent: j.agent}, Resources: t.needs}))
 }
 
 func (e *onAllocator) fork()                    { e.Allocator = e.Fork() }

@@ -1,4 +1,4 @@
-// Package redact lets a master ask its allocator for reasons that omit what the reader may not see. A method would stay exported for ever.
+// Package redact lets a master ask its allocator for reasons that omit what the reader may not see.
 package redact
 
 import "github.com/proffer-go/proffer/role"
@@ -23,7 +23,3 @@ func (r Reader) SeesQuota(name role.Name) bool {
 
 // MostNamed is how many of the first roles with quota a reason lists after a failover.
 const MostNamed = 3
-
-// For returns the reasons of an *offer.Allocator for one reader, as the interface Reasons of the master's package explain. Package offer
-// sets it once, in an init function.
-var For func(allocator any, reader Reader) any

@@ -7,7 +7,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/proffer-go/proffer/internal/base/live"
 	"github.com/proffer-go/proffer/internal/test/long"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/role"
@@ -18,7 +17,7 @@ const usualWait = 3 * time.Millisecond
 // newLiveWorld has the rules of a live master, and one agent for each slot.
 func newLiveWorld(t *testing.T, seed uint64, slots int, change func(*offer.Config)) *world {
 	cfg := offer.Config{Seed: seed, Rules: offer.DefaultRules(offer.V2)}
-	live.Set(&cfg, true)
+	cfg.Live = true
 	if change != nil {
 		change(&cfg)
 	}
@@ -50,7 +49,7 @@ func TestWhoWaitsForMoreChanges(t *testing.T) {
 		{name: "a first task", tasks: 1},
 		{name: "two tasks", tasks: 2, want: usualWait},
 		{name: "a team that holds something", held: 1, tasks: 1, want: usualWait},
-		{name: "by hand", change: func(c *offer.Config) { live.Set(c, false) }, tasks: 1, want: usualWait},
+		{name: "by hand", change: func(c *offer.Config) { c.Live = false }, tasks: 1, want: usualWait},
 		{name: "a shorter wait", change: func(c *offer.Config) { c.Rules.Coalesce = time.Millisecond }, tasks: 1, want: time.Millisecond},
 		{name: "a longer wait", change: func(c *offer.Config) { c.Rules.Coalesce = 2 * usualWait }, tasks: 1, want: 2 * usualWait},
 		{name: "past use counts", change: func(c *offer.Config) { c.Rules.HalfLife = time.Hour }, tasks: 1, want: usualWait},

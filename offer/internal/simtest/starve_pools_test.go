@@ -295,7 +295,7 @@ func TestExplainSeesThePresentRoomOfAnotherPartition(t *testing.T) {
 	own.kinds[0].left = 3
 	l.hint(own)
 	l.run(time.Second)
-	l.ok(l.a.Release(l.now, filler, cpusWithMem(3)))
+	l.ok(l.a.ReleaseTask(l.now, offer.Task{Allocation: filler, Resources: cpusWithMem(3)}))
 
 	verdict := l.a.Explain(own.id, "ml", "agent1")
 	require.Equal(t, 3, cpusIn(verdict.Offer), verdict)

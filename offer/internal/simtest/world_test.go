@@ -154,7 +154,7 @@ func (w *world) answer(f *tenant, o offer.Offer, end offer.Time) {
 		d, task := f.lasts(), f.task
 		f.left, f.started = f.left-1, append(f.started, w.now)
 		f.held += max(min(w.now.Add(d), end).Sub(max(w.now, w.from)), 0)
-		w.after(d, func() { w.ok(w.a.Release(w.now, al, task)) })
+		w.after(d, func() { w.ok(w.a.ReleaseTask(w.now, offer.Task{Allocation: al, Resources: task})) })
 	}
 	if n > 0 {
 		w.renewHint(f)

@@ -16,14 +16,7 @@ import (
 	"github.com/proffer-go/proffer/transport/host"
 )
 
-// olderWrapper passes on what Do needed before there was StandingChanged.
-type olderWrapper struct {
-	framework.Scheduler
-	framework.UpdateHandler
-	framework.EndHandler
-}
-
-func TestDeployIsNoCrashBehindAnOlderWrapper(t *testing.T) {
+func TestDeployIsNoCrashForOwnSession(t *testing.T) {
 	deaf := host.Func(func(context.Context, msg.TaskInfo) ([]byte, error) {
 		time.Sleep(time.Minute)
 		return nil, nil
@@ -36,7 +29,7 @@ func TestDeployIsNoCrashBehindAnOlderWrapper(t *testing.T) {
 				f.worker.Close()
 				f.session.Close()
 				f.jobs, _ = batch.New(batch.Config{})
-				f.run(host.OpenScheduler(f.Context(), f.net, framework.SchedulerConfig{}, olderWrapper{f.jobs, f.jobs, f.jobs}, noLog))
+				f.run(host.OpenScheduler(f.Context(), f.net, framework.SchedulerConfig{}, f.jobs, noLog))
 				defer time.Sleep(time.Minute) // for the last deaf function
 
 				call := f.do("ann", "1m")

@@ -412,38 +412,6 @@ func TestTenantsShareByTheirWeights(t *testing.T) {
 	})
 }
 
-// olderMaster makes a master look like one that does not answer UpdateFramework.
-type olderMaster struct {
-	transport.Transport
-	transport.Port
-}
-
-func (o olderMaster) Open(ctx context.Context, self msg.Node, in transport.Inbox) (_ transport.Port, err error) {
-	o.Port, err = o.Transport.Open(ctx, self, in)
-	return o, err
-}
-
-func (o olderMaster) Send(e msg.Envelope) error {
-	switch m := e.Body.(type) {
-	case msg.Subscribed:
-		m.AnswersUpdates = false
-		e.Body = m
-	case msg.UpdateFrameworkAnswer:
-		return nil
-	}
-	return o.Port.Send(e)
-}
-
-func TestDoWithAnOlderMaster(t *testing.T) {
-	onFarm(t, master.Config{}, batch.Config{}, func(f *farm) {
-		require.NoError(f, <-f.do("a", "1s"))
-		f.net = olderMaster{Transport: f.net}
-		f.restartMaster()
-		require.NoError(f, <-f.do("b", "1s"))
-		require.NoError(f, <-f.do("c", "1s"))
-	})
-}
-
 // The task finishes while its scheduler is away, and its worker crashes before it can repeat the result.
 func TestDoWithALostResult(t *testing.T) {
 	for _, once := range []bool{false, true} {

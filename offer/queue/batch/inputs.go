@@ -3,7 +3,6 @@ package batch
 import (
 	"fmt"
 
-	"github.com/proffer-go/proffer/internal/protocol/wiring"
 	"github.com/proffer-go/proffer/offer/msg"
 	"github.com/proffer-go/proffer/offer/queue"
 )
@@ -11,15 +10,9 @@ import (
 // sendableInput is the most Data that any launch can carry. A message has it in base64.
 var sendableInput = (msg.DefaultCodecBounds().Bytes - callOverhead) / 4 * 3
 
-func init() {
-	wiring.LimitInput = func(scheduler any, bytes int) {
-		if s, ok := scheduler.(interface{ limitInput(int) }); ok {
-			s.limitInput(bytes)
-		}
-	}
-}
-
-func (s *Scheduler) limitInput(bytes int) { s.maxInput.Store(int64(bytes)) }
+// LimitInput tells s its master's Bounds.TaskData, so that a call with a larger input fails at once. 0 means unknown. Package proffer
+// calls it before each session.
+func (s *Scheduler) LimitInput(bytes int) { s.maxInput.Store(int64(bytes)) }
 
 // checkInput returns the error that a launch with this input would get, so that its call need not wait for a worker.
 func (s *Scheduler) checkInput(id queue.JobID, input []byte) error {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/queue"
-	"github.com/proffer-go/proffer/offer/queue/internal/feasible"
 	"github.com/proffer-go/proffer/role"
 )
 
@@ -137,7 +136,7 @@ func (p *Pool) diagnose(now offer.Time, j *job) *stuckCall {
 	if now < p.stuck.quietUntil || p.jobs[j.id] != j {
 		return nil
 	}
-	if feasible.Job(p.queue, string(j.id)) {
+	if p.queue.IsFeasible(j.id) {
 		return nil
 	}
 

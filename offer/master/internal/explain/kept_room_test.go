@@ -55,7 +55,7 @@ func (s *keptSite) ask(name role.Name, count, cpus int, services ...offer.Servic
 }
 
 func (s *keptSite) end(name role.Name, agent offer.AgentID, cpus int) {
-	require.NoError(s.t, s.Release(s.now, offer.Allocation{Framework: offer.FrameworkID(name), Role: name, Agent: agent}, withCPUs(cpus)))
+	require.NoError(s.t, s.ReleaseTask(s.now, offer.Task{Allocation: offer.Allocation{Framework: offer.FrameworkID(name), Role: name, Agent: agent}, Resources: withCPUs(cpus)}))
 }
 
 // wait lets five seconds pass, in which nothing may be offered.
@@ -72,7 +72,7 @@ func (s *keptSite) wait() {
 
 func (s *keptSite) why(name role.Name, cpus int) string {
 	c := Cluster{Allocator: s.Fork(), Agents: s.agents, AllHere: true}
-	for _, k := range ReasonsFor(s.Allocator, redact.Reader{}).KeptRoom() {
+	for _, k := range s.Allocator.ReasonsFor(redact.Reader{}).KeptRoom() {
 		c.Kept = append(c.Kept, KeptRoom{KeptRoom: k, First: withCPUs(cpus).Quantities()})
 	}
 
@@ -195,7 +195,7 @@ func TestAShorterTimeLimitIsComputedOutsideTheMaster(t *testing.T) {
 	require.NoError(t, s.SetHint(s.now, "small", "small", &offer.Hint{Shapes: []offer.Shape{small}}))
 	s.wait()
 
-	for _, k := range ReasonsFor(s.Allocator, redact.Reader{}).KeptRoom() {
+	for _, k := range s.Allocator.ReasonsFor(redact.Reader{}).KeptRoom() {
 		require.Zero(t, k.BackfillLimit)
 	}
 

@@ -87,7 +87,7 @@ func TestRoundTrip(t *testing.T) {
 
 // notOnTheWire are fields that the API has no place for, or not beside the others of the message.
 var notOnTheWire = []string{"ExecutorRef.Framework", "MasterInfo.Node", "Filters.Refuse", "Filters.None",
-	"CheckInfo.Command", "CheckInfo.HTTP", "CheckStatus.ExitCode", "CheckStatus.Connected", "Error.Code",
+	"CheckInfo.Command", "CheckInfo.HTTP", "CheckStatus.ExitCode", "CheckStatus.Connected", "Error.Code", "Error.Detail",
 	"Subscribe.Session", "Subscribe.Attempt", "Subscribe.WantsStanding", "Subscribe.KeepsAttributes", "Subscribed.AnswersUpdates", "UpdateFramework.WantsAnswer"}
 
 // Every field of a message that the API has a place for arrives.

@@ -1,4 +1,4 @@
-package resourcetest
+package resource_test
 
 import (
 	"math"
@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/proffer-go/proffer/resource"
+	"github.com/proffer-go/proffer/resource/resourcetest"
 	"github.com/proffer-go/proffer/role"
 )
 
@@ -16,16 +17,15 @@ var nasty = []string{
 	"a//b", "-", "-a", "/a", "cpus", ": ", "<SHARED>", "{REV}", strings.Repeat("x", 300),
 }
 
-// Text generates texts that often cause faults in parsers and printers.
-func Text() *rapid.Generator[string] {
+// nastyText generates texts that often cause faults in parsers and printers.
+func nastyText() *rapid.Generator[string] {
 	return rapid.OneOf(rapid.SampledFrom(nasty), rapid.String())
 }
 
-// HostileResource generates resources that are mostly invalid, in different ways. Use it to test that your code does
-// not panic and refuses them.
-func HostileResource() *rapid.Generator[resource.Resource] {
+// hostileResource generates resources that are mostly invalid, in different ways.
+func hostileResource() *rapid.Generator[resource.Resource] {
 	return rapid.Custom(func(t *rapid.T) resource.Resource {
-		r := Resource().Draw(t, "resource").Clone()
+		r := resourcetest.Resource().Draw(t, "resource").Clone()
 		for range rapid.IntRange(1, 3).Draw(t, "changes") {
 			spoil(t, &r)
 		}
@@ -36,22 +36,22 @@ func HostileResource() *rapid.Generator[resource.Resource] {
 func spoil(t *rapid.T, r *resource.Resource) {
 	switch rapid.IntRange(0, 11).Draw(t, "change") {
 	case 0:
-		r.Name = Text().Draw(t, "name")
+		r.Name = nastyText().Draw(t, "name")
 	case 1:
 		r.Kind = resource.Kind(rapid.Byte().Draw(t, "kind"))
 	case 2:
 		r.Scalar = resource.Scalar(rapid.SampledFrom([]int64{-1, math.MinInt64, math.MaxInt64, int64(resource.MaxScalar) + 1, 0}).Draw(t, "scalar"))
 	case 3:
-		r.Ranges = Ranges().Draw(t, "ranges")
+		r.Ranges = resourcetest.Ranges().Draw(t, "ranges")
 	case 4:
-		r.Set, _ = resource.NewSet(Text().Draw(t, "member"))
+		r.Set, _ = resource.NewSet(nastyText().Draw(t, "member"))
 	case 5:
-		r.Reservations = append(r.Reservations, Reservation().Draw(t, "reservation"))
+		r.Reservations = append(r.Reservations, resourcetest.Reservation().Draw(t, "reservation"))
 	case 6:
-		text := Text().Draw(t, "principal")
-		r.Reservations = append(r.Reservations, resource.Reservation{Role: role.Name(Text().Draw(t, "role")), Principal: &text})
+		text := nastyText().Draw(t, "principal")
+		r.Reservations = append(r.Reservations, resource.Reservation{Role: role.Name(nastyText().Draw(t, "role")), Principal: &text})
 	case 7:
-		r.Disk = &resource.Disk{Persistence: &resource.Persistence{ID: Text().Draw(t, "id")}}
+		r.Disk = &resource.Disk{Persistence: &resource.Persistence{ID: nastyText().Draw(t, "id")}}
 	case 8:
 		r.Disk = &resource.Disk{Source: &resource.DiskSource{Type: resource.SourceType(rapid.IntRange(0, 9).Draw(t, "source")), Root: "/r"}}
 	case 9:
@@ -59,12 +59,12 @@ func spoil(t *rapid.T, r *resource.Resource) {
 	case 10:
 		r.Shared = !r.Shared
 	case 11:
-		r.AllocationRole, r.ProviderID = role.Name(Text().Draw(t, "allocation")), Text().Draw(t, "provider")
+		r.AllocationRole, r.ProviderID = role.Name(nastyText().Draw(t, "allocation")), nastyText().Draw(t, "provider")
 	}
 }
 
-// HostileText generates texts that are almost valid: resources, attributes, quantities and JSON.
-func HostileText() *rapid.Generator[string] {
+// hostileText generates texts that are almost valid: resources, attributes, quantities and JSON.
+func hostileText() *rapid.Generator[string] {
 	pieces := append([]string{
 		"cpus", "mem", "ports", "zones", "gpus", ":", ";", "(", ")", "[", "]", "{", "}", ",", "-", "1", "5", "0.0004", "1e3", "1e400", "4.9e-324",
 		"18446744073709551615", "18446744073709551616", "[1-5]", "{a,b}", "(r)", "*", "\n", "\t", "inf", "0x10",

@@ -30,7 +30,14 @@ func (p *Pool) SetTotals(t *Vec) {
 // It has the same bits on every platform, because only two divisions use floats, and both are correctly
 // rounded. Equal fractions give equal shares if quantities are below 2^53.
 func (p *Pool) Share(held *Vec, weight float64) float64 {
-	return max(p.largest(held.N[:min(len(p.by), inline)], 0), p.largest(held.More, inline)) / weight
+	most := p.largest(held.N[:min(len(p.by), inline)], 0)
+	if len(held.More) > 0 {
+		most = max(most, p.largest(held.More, inline))
+	}
+	if weight == 1 {
+		return most
+	}
+	return most / weight
 }
 
 // SlimShare is like [Pool.Share], for holdings in a [Slim].

@@ -2,6 +2,7 @@ package fairshare
 
 import (
 	"math/bits"
+	"slices"
 
 	"github.com/proffer-go/proffer/offer/internal/amount"
 )
@@ -107,13 +108,14 @@ func (c *Cluster) beginSearches(clients []*Node) {
 	for _, client := range clients {
 		for _, w := range client.Wishes {
 			w.firstFree, w.firstEarmarked = 0, 0
-			if w.inBlocks() {
+			if w.inBlocks() && !w.Unit.Contains(&c.smallest) {
 				c.smallest = amount.Lowest(&c.smallest, &w.Unit)
 			}
 		}
 	}
 
-	c.blocks = make([]block, (len(c.Agents)+blockSize-1)/blockSize)
+	blocks := (len(c.Agents) + blockSize - 1) / blockSize
+	c.blocks = slices.Grow(c.blocks[:0], blocks)[:blocks]
 	for i := range c.blocks {
 		c.sumUp(i, lowBits(len(c.Agents)-i*blockSize))
 	}
@@ -165,7 +167,10 @@ func (c *Cluster) nextPlace(s *search, from int, in scope) int {
 		}
 
 		b := &c.blocks[i]
-		candidates := b.withEarmarks.candidates(among&s.client.earmarked.Word(i), &w.Unit)
+		var candidates uint64
+		if s.client.earmarked != nil {
+			candidates = b.withEarmarks.candidates(among&s.client.earmarked.Word(i), &w.Unit)
+		}
 		if in == allAgents {
 			candidates |= b.unreserved.candidates(among, &w.Unit)
 		}

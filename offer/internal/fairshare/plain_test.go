@@ -207,7 +207,7 @@ func (s *sample) renewFirstPlainly(n *Node) {
 
 func putBestFirst(nodes []*Node) {
 	for i, n := range nodes {
-		if n.rank.before(&nodes[0].rank) {
+		if n.rank.before(&nodes[0].rank) == 1 {
 			nodes[0], nodes[i] = n, nodes[0]
 		}
 	}

@@ -1,6 +1,7 @@
 package runspec
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -90,15 +91,17 @@ func readScript(c *cli.Call, file string) (string, error) {
 	if len(raw) > maxScript {
 		return "", fmt.Errorf("it has more than %d KiB; keep large programs and data in files that the agents can read", maxScript>>10)
 	}
-	if raw, err = usertext.Decode(raw); err != nil {
+	decoded, err := usertext.Decode(raw)
+	if err != nil && bytes.IndexByte(raw, 0) >= 0 {
+		return "", fmt.Errorf("%w; if it is not a text but a program, name it after -- instead", err)
+	}
+	if err != nil {
 		return "", err
 	}
-	text := string(raw)
+	text := string(decoded)
 	switch rest := strings.TrimSpace(text); {
 	case rest == "":
 		return "", errors.New("it is empty")
-	case strings.ContainsRune(text, 0):
-		return "", errors.New("it is not a text; to run a program, name it after -- instead")
 	case strings.Contains(text, "\r\n"):
 		line := 1 + strings.Count(text[:strings.Index(text, "\r\n")], "\n")
 		return "", fmt.Errorf("line %d has a Windows line end (CR LF), which shells misread; convert the file with dos2unix", line)

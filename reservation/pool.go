@@ -32,11 +32,7 @@ func (p *Pool) Remaining() resource.Resources { return p.remaining }
 // Used returns the resources of all launches. A shared volume counts once for each launch.
 func (p *Pool) Used() resource.Resources { return p.used }
 
-// Extra returns the copies of shared volumes that are in Used but were not offered. Add them to the framework's allocation, never to
-// the agent's total.
-func (p *Pool) Extra() resource.Resources { return p.extra }
-
-// Total returns all resources of the pool, used or not, as the operations have changed them. It leaves out [Pool.Extra].
+// Total returns all resources of the pool, used or not, as the operations have changed them. It leaves out the [Extra] copies.
 func (p *Pool) Total() resource.Resources {
 	return p.remaining.Add(p.resized).Add(p.used).SubSaturating(p.extra)
 }

@@ -39,8 +39,8 @@ type FailedCall struct {
 	Agent offer.AgentID
 }
 
-// ReportJobs returns false for a scheduler that neither is nor embeds a *batch.Scheduler. Package batch sets it.
-var ReportJobs = func(scheduler any) (JobsReport, bool) { return JobsReport{}, false }
+// A reporter is a *batch.Scheduler, or embeds one.
+type reporter interface{ Report() JobsReport }
 
 // neighbour is a scheduler in the process of its master.
 type neighbour struct{ master, scheduler any }
@@ -76,8 +76,8 @@ func JobsAt(master any) (reports []JobsReport) {
 		if n.master != master {
 			continue
 		}
-		if report, ok := ReportJobs(n.scheduler); ok {
-			reports = append(reports, report)
+		if s, ok := n.scheduler.(reporter); ok {
+			reports = append(reports, s.Report())
 		}
 	}
 	return reports

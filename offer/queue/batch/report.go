@@ -13,22 +13,14 @@ import (
 // mostReported limits the groups of waiting jobs in a report, because each needs an explanation.
 const mostReported = 256
 
-func init() {
-	wiring.ReportJobs = func(scheduler any) (wiring.JobsReport, bool) {
-		if s, ok := scheduler.(interface{ report() wiring.JobsReport }); ok {
-			return s.report(), true
-		}
-		return wiring.JobsReport{}, false
-	}
-}
-
 // A jobGroup has the waiting jobs of a role that share a cause.
 type jobGroup struct {
 	first *job
 	count int
 }
 
-func (s *Scheduler) report() wiring.JobsReport {
+// Report returns the waiting jobs and the failed calls, for the web page of a master in the same process.
+func (s *Scheduler) Report() wiring.JobsReport {
 	s.lock()
 	defer s.mu.Unlock()
 

@@ -179,6 +179,12 @@ func TestChangeAWeight(t *testing.T) {
 
 	do(t, ctx, chromedp.Focus("[data-set]"), chromedp.KeyEvent("\r"))
 	holds(t, ctx, "document.getElementById('confirm').open")
+	ask[bool](t, ctx, `new Promise((resolve) => { // it opens again before the browser has reported its closing
+		const dialog = document.getElementById("confirm");
+		dialog.close();
+		document.querySelector("[data-set]").click();
+		dialog.addEventListener("close", () => resolve(true));
+	})`)
 	do(t, ctx, chromedp.KeyEvent("\t\r"))
 	holds(t, ctx, "location.hash === '#overview'")
 	require.Equal(t, []role.Weight{{Role: "web", Weight: 3}}, weights())

@@ -168,7 +168,10 @@ function confirmed(change) {
   dialog.returnValue = "";
   dialog.showModal();
 
-  return new Promise((resolve) => dialog.addEventListener("close", () => resolve(dialog.returnValue === "yes"), { once: true }));
+  // The event comes late, so that of an earlier question may arrive now.
+  return new Promise((resolve) => {
+    dialog.onclose = () => dialog.open || resolve(dialog.returnValue === "yes");
+  });
 }
 
 /** apply makes the change of an answer, unless its role has changed since. It returns what went wrong, or "". */

@@ -20,11 +20,14 @@ var ErrEncoding = errors.New("save the text as UTF-8")
 const mark = "\uFEFF" // the byte order mark, in UTF-8
 
 // Decode returns the text of a file as UTF-8 without a byte order mark. It accepts UTF-8, and UTF-16 with a mark. For other encodings the
-// error wraps ErrEncoding.
+// error wraps ErrEncoding. The result may share memory with file.
 func Decode(file []byte) ([]byte, error) {
-	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), file)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", err, ErrEncoding)
+	text := file
+	if !utf8.Valid(file) { // a large file needs no copy
+		var err error
+		if text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), file); err != nil {
+			return nil, fmt.Errorf("%w: %w", err, ErrEncoding)
+		}
 	}
 	text = bytes.TrimLeft(text, mark)
 

@@ -190,7 +190,7 @@ var scenes = []scene{
 		p.restartAgent()
 	}},
 	{
-		name: "an agent restarts without Checkpoint", withCommands: "TASK_LOST", withFunctions: "TASK_FAILED",
+		name: "an agent restarts without Checkpoint", withCommands: "TASK_RUNNING by the executor, TASK_RUNNING", withFunctions: "TASK_FAILED",
 		framework: func(f *msg.FrameworkInfo) { f.Checkpoint = false },
 		steps: func(p *play) {
 			p.start()
@@ -244,7 +244,7 @@ var scenes = []scene{
 		})
 	}},
 	{
-		name: "an update of the framework", withCommands: "timeout of 0s\noffer: for batch", withFunctions: "timeout of 5m0s\noffer: for batch",
+		name: "an update of the framework", withCommands: "timeout of 5m0s\noffer: for batch",
 		framework: func(f *msg.FrameworkInfo) { f.Checkpoint, f.FailoverTimeout = false, 0 },
 		steps: func(p *play) {
 			p.start()

@@ -93,8 +93,11 @@ func (s scene) bounds() (guarantee, limit, due int) {
 
 // capacity returns the cpus that all tenants may use together.
 func (s scene) capacity() int {
-	_, _, due := s.bounds()
-	return due * s.tenants
+	if s.quota == atLimits {
+		_, limit, _ := s.bounds()
+		return limit * s.tenants
+	}
+	return s.agents * agentCPUs
 }
 
 // work runs a scene on an engine, and keeps its own books.

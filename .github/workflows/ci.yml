@@ -28,7 +28,7 @@ jobs:
           fetch-depth: 0 # static reads the last release, and the commit that the module with etcd requires
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false # the jobs build different things, and would share one key
       - run: bash .ci/run all ${{ matrix.step }}
@@ -63,7 +63,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false
       - run: go test ./...

@@ -20,7 +20,7 @@ jobs:
           fetch-depth: 0 # for the tag of the module with etcd
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false # nothing of another run gets into a release
       - run: bash .ci/pack "$VERSION" dist

@@ -94,7 +94,7 @@ func TestErrorsNameTheCause(t *testing.T) {
 	for text, want := range map[string]string{
 		encode(pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: sealed}):                                                   "remove its password",
 		encode(pem.Block{Type: "RSA PRIVATE KEY", Bytes: sealed, Headers: map[string]string{"Proc-Type": "4,ENCRYPTED"}}): "remove its password",
-		"No longer ENCRYPTED\n" + otherKey:                                                                                "does not match",
+		"No longer ENCRYPTED\n" + otherKey: "does not match",
 	} {
 		_, err := pemfile.ReadKeyPair(write(t, cert), write(t, text))
 		require.ErrorContains(t, err, want)

@@ -45,11 +45,11 @@ func (n Name) IsWithin(r Name) bool { return n == r || n.IsStrictSubroleOf(r) }
 
 // Parent returns the role directly above n, and false if there is none.
 func (n Name) Parent() (Name, bool) {
-	i := strings.LastIndex(string(n), separator)
-	if i < 0 {
+	parent, _, ok := strings.CutLast(string(n), separator)
+	if !ok {
 		return "", false
 	}
-	return n[:i], true
+	return Name(parent), true
 }
 
 // Ancestors returns the roles above n, nearest first, and nil if there are none.

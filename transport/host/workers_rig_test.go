@@ -67,8 +67,7 @@ func (f *farm) run(run func(context.Context) error, end func() error) {
 		running.Wait()
 	})
 
-	time.Sleep(4 * time.Second)
-	synctest.Wait() // unlike a sleep, this tells the race detector that stopped nodes have left their stores
+	synctest.Sleep(4 * time.Second) // unlike time.Sleep, this tells the race detector that stopped nodes have left their stores
 }
 
 func (f *farm) startMaster() {

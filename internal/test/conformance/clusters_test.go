@@ -147,8 +147,7 @@ func (e *embedded) sicken(msg.TaskID)              {}
 func (e *embedded) exit(id msg.TaskID, status int) { e.exitOf(id) <- status }
 
 func (e *embedded) wait(d time.Duration, _ func() bool) {
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 }
 
 func (e *embedded) addScheduler(info msg.FrameworkInfo, s framework.Scheduler) {

@@ -56,8 +56,7 @@ func (p *loggedPool) Write(line []byte) (int, error) {
 // logsWithin lets time pass, and then expects one new line for each text.
 func (p *loggedPool) logsWithin(d time.Duration, texts ...string) {
 	p.t.Helper()
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -109,8 +109,7 @@ func (s *site) work(alive context.Context, name, build string) bool {
 
 // after lets time pass, and returns all starts so far.
 func (s *site) after(d time.Duration) (starts []start) {
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 	s.locked(func() { starts = s.starts })
 	return starts
 }

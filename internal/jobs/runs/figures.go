@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"sync"
 
 	"github.com/proffer-go/proffer/internal/jobs/runner"
 	"github.com/proffer-go/proffer/offer"
 	"github.com/proffer-go/proffer/offer/master"
-	"github.com/proffer-go/proffer/offer/msg"
 )
 
 // waitingRuns are the runs of one framework whose commands wait. The web page shows it.
@@ -81,25 +79,11 @@ func (all backlogs) toExplain() (reports []*Report) {
 	return reports
 }
 
-// explain is Report.explain for all runs. It asks for the agents only once.
+// explain is Report.explain for all runs.
 func (all backlogs) explain(ask runner.Ask) {
-	agents := sync.OnceValues(func() (master.Result, error) { return ask(msg.GetAgents{}) })
-	askOnce := func(call msg.OperatorCall) (master.Result, error) {
-		if _, isForAgents := call.(msg.GetAgents); !isForAgents {
-			return ask(call)
-		}
-
-		result, err := agents()
-		if own, ok := result.(master.AgentsResult); ok { // the receiver may change its list
-			own.Agents = slices.Clone(own.Agents)
-			result = own
-		}
-		return result, err
-	}
-
 	for _, report := range all.toExplain() {
 		if report.spec != nil {
-			report.explain(askOnce)
+			report.explain(ask)
 		}
 	}
 }

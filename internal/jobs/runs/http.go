@@ -149,7 +149,7 @@ func (h *Host) complete(ctx context.Context, q request, result any) (any, error)
 		}
 		return result, nil
 	case backlogs:
-		result.explain(ask)
+		h.answers.explain(q.principal, result, ask)
 	case commandOutput:
 		return h.readOutput(ctx, result, q.query)
 	}

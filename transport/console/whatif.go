@@ -135,13 +135,7 @@ func (f *feed) whatIf(ctx context.Context, form url.Values) (p preview, err erro
 	}
 	roles := visible.(master.RolesResult).Roles
 
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.books == nil {
-		return p, errors.New(f.problem)
-	}
-
-	q, err := f.books.parseQuestion(form, a)
+	q, open, err := f.readQuestion(form, a)
 	if err != nil {
 		return p, err
 	}
@@ -149,9 +143,19 @@ func (f *feed) whatIf(ctx context.Context, form url.Values) (p preview, err erro
 	if p.Change, err = q.previewChange(roles, a.Roles()); err != nil {
 		return p, err
 	}
-	if p.Offers, err = f.books.changedOffers(a, q); err != nil {
+
+	changes, err := q.changedOffers(a, open) // slow, so without the lock
+	if err != nil {
 		return p, err
 	}
+
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.books == nil {
+		return p, errors.New(f.problem)
+	}
+
+	p.Offers = cut(changes, defaultRows, compareChanges, f.books.changeRow)
 	if q.lost != "" {
 		p.Loss = &lossPreview{q.lost, f.books.place(q.lost), f.books.running[q.lost], len(f.roles.volumes[q.lost])}
 	}
@@ -161,6 +165,18 @@ func (f *feed) whatIf(ctx context.Context, form url.Values) (p preview, err erro
 	p.Shares = f.changedShares(before, f.books.sceneAfter(before, q))
 	p.At = time.Now().UnixMilli()
 	return p, nil
+}
+
+// readQuestion is parseQuestion under the lock. It also returns the open offers.
+func (f *feed) readQuestion(form url.Values, a *offer.Allocator) (q question, open []offer.OfferID, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.books == nil {
+		return q, nil, errors.New(f.problem)
+	}
+
+	q, err = f.books.parseQuestion(form, a)
+	return q, f.books.numbers(), err
 }
 
 // previewChange returns nil for a question about an agent.
@@ -182,25 +198,22 @@ func (q question) previewChange(visible, all []offer.RoleReport) (*changePreview
 }
 
 // changedOffers first rescinds the open offers of a, so that all resources without a task are offered again.
-func (b *books) changedOffers(a *offer.Allocator, q question) (rows list[changeRow], err error) {
+func (q question) changedOffers(a *offer.Allocator, open []offer.OfferID) ([]offer.Change, error) {
 	now := offer.Time(time.Now().UnixNano())
-	for _, id := range b.numbers() {
+	for _, id := range open {
 		if _, isOpen := a.Outstanding(id); isOpen {
 			if err := a.Withdraw(now, id); err != nil {
-				return rows, err
+				return nil, err
 			}
 		}
 	}
 
 	diff, err := a.WhatIf(now, func(a *offer.Allocator) error { return q.try(now, a) })
-	if err != nil {
-		return rows, err
-	}
+	return diff.Changes, err
+}
 
-	order := func(x, y offer.Change) int {
-		return cmp.Or(cmp.Compare(x.Role, y.Role), cmp.Compare(x.Framework, y.Framework), compareIDs(string(x.Agent), string(y.Agent)))
-	}
-	return cut(diff.Changes, defaultRows, order, b.changeRow), nil
+func compareChanges(x, y offer.Change) int {
+	return cmp.Or(cmp.Compare(x.Role, y.Role), cmp.Compare(x.Framework, y.Framework), compareIDs(string(x.Agent), string(y.Agent)))
 }
 
 func (b *books) changeRow(x offer.Change) changeRow {

@@ -28,7 +28,7 @@ type HTTPCheck struct {
 	Path   string // "", or a path that begins with "/"
 	Scheme string // only for health checks: "http" or "https"; "" means "http"
 	// Statuses are the responses of a healthy task, each from 100 to 599. They are only for health checks. If empty, the executor
-	// decides; Mesos accepts 200 to 399.
+	// decides; Proffer's and Mesos's accept 200 to 399.
 	Statuses []int
 }
 

@@ -151,6 +151,15 @@ func must(err error) {
 }
 
 // A scheduler to copy, with one method for each event. After each event, try to start the waiting tasks again.
+//
+// Three situations need more:
+//
+//   - A machine is cordoned. Count in free only the machines that accept tasks. Otherwise Admit relies on CPUs that no task can use, and
+//     lets other teams take the guaranteed ones. Tasks that still run on the machine stay in Shares.
+//   - The pool scales from zero. Add the machines that you may still rent to free, and to Facts.Capacity. Otherwise one unused guarantee
+//     blocks all other teams, so no machine is ever rented.
+//   - Each pass rebuilds Shares from a snapshot. That forgets whose turn it is: of six teams on four slots, two never start a task. Store
+//     the order of the teams' last starts. After granting the running tasks, Grant each team an empty amount in that order, oldest first.
 func Example_events() {
 	guarantee, err := quota.Parse("hotfix", "cpus:4", "")
 	must(err)

@@ -25,6 +25,8 @@ import (
 
 // A Stream carries the bytes of one link in both directions, in order. It may split and join pieces. Calls of one function never overlap,
 // but Send, Recv and Close may run at the same time. An error of Send or Recv ends the link.
+//
+// With SSH, replace the whole connection when its keep-alives fail, or its channels leak goroutines.
 type Stream struct {
 	// Send sends a piece of at most 16 KiB, and may keep it. It should block while the peer does not read.
 	Send func(piece []byte) error

@@ -30,7 +30,10 @@ surviving tasks are charged without a gap, and a task that has ended meanwhile o
 roles or users, some are added up as "other roles" or "other users".
 
 --json has the fields cpu_hours, gpu_hours and mem_gib_hours. The metrics proffer_usage_…_seconds_total are per role, include sub-roles,
-and reset with each new leader.`,
+and reset with each new leader.
+
+With access rules, reports by user or by day include only the Unix users that view_frameworks lets you see. Reports by role, the web page's
+plot and the metrics follow view_roles, and sum all users of a role. Overall utilisation is visible to every caller.`,
 	flags: func(f *cli.Flags) func(*operator) error {
 		since := f.String("since", "30d", "the first `DAY`: a date such as 2026-01-31, or a time before now, such as 7d or 12h")
 		until := f.String("until", "0d", "the last `DAY`, written like --since")

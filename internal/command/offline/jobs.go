@@ -33,6 +33,8 @@ requested time is over.
 Export the jobs of Slurm with this line. A job on N nodes becomes N equal members. Steps, and jobs that never started, are left out.
   sacct --allusers --allocations --duplicates --parsable2 --starttime now-30days \
     --format JobID,User,Account,Partition,Submit,Start,Elapsed,Timelimit,AllocTRES,State >jobs.txt
+AllocTRES includes GPUs only if AccountingStorageTRES in slurm.conf lists gres/gpu. sacct also lists jobs that were submitted before
+--starttime; one very old job makes the replay begin early, which understates utilisation.
 
 The Parallel Workloads Archive has many files in the Standard Workload Format. A job that used N processors becomes N members with one cpu each.
 

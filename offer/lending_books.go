@@ -47,6 +47,7 @@ func (b lenderBooks) settings() *settings            { return &b.a.set }
 func (b lenderBooks) sizes() *amount.Sizes           { return b.a.sizes }
 func (b lenderBooks) hasFrameworks() bool            { return b.a.frameworks.len() > 0 }
 func (b lenderBooks) isPaused() bool                 { return b.a.sched.paused }
+func (b lenderBooks) hidesScarce() bool              { return b.a.HidesScarceAgents() }
 func (b lenderBooks) setTime(now Time)               { b.a.now = now }
 
 func (b lenderBooks) withholds() bool {

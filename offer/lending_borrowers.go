@@ -47,6 +47,7 @@ func (l *lender) openBooks(now Time, first FrameworkSpec, cfg Config) error {
 	}
 
 	b.lentBy = l
+	b.scarcity.isOpen = !l.regular.hidesScarce()
 	b.bounds = bounds
 	b.bounds.Frameworks = min(bounds.Frameworks, math.MaxInt-1) + 1 // for regularWork
 	if err := b.AddFramework(now, first); err != nil {

@@ -21,15 +21,27 @@ func (a *Allocator) HidesScarceAgents() bool { return !a.scarcity.isOpen }
 
 // renewScarcity is called after a change of the agents, or of the missing ones.
 func (a *Allocator) renewScarcity() {
-	s := &a.scarcity
-	isOpen := !a.likeMesos() && !s.hadPlain && s.missing == 0 && a.cluster.scarce.Len() > 0
-	if isOpen == s.isOpen {
+	if a.servesBorrowers() { // these books know neither the agents from before the first borrower, nor the missing ones
 		return
 	}
 
-	s.isOpen = isOpen
+	s := &a.scarcity
+	a.setScarceOpen(!a.likeMesos() && !s.hadPlain && s.missing == 0 && a.cluster.scarce.Len() > 0)
+}
+
+// setScarceOpen opens or hides the agents with scarce resources, for borrowers too.
+func (a *Allocator) setScarceOpen(isOpen bool) {
+	if isOpen == a.scarcity.isOpen {
+		return
+	}
+
+	a.scarcity.isOpen = isOpen
 	for c := range a.clients.all() {
 		a.describeClient(c)
 	}
 	a.changed(everyAgent)
+
+	if b := a.lender.borrowers; b != nil {
+		b.setScarceOpen(isOpen)
+	}
 }

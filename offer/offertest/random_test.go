@@ -46,6 +46,8 @@ func TestBooksAgreeWhateverBreaks(t *testing.T) {
 		info.Checkpoint = rapid.Bool().Draw(t, "checkpoint")
 		info.Capabilities.PartitionAware = rapid.Bool().Draw(t, "aware")
 		c.Scheduler(info, &endless{})
+		c.Advance(time.Second) // a short history would end before the first offer
+
 		agents := rapid.SampledFrom([]msg.Node{"agent-1", "agent-2"})
 		peers := rapid.SampledFrom([]msg.Node{"agent-1", "agent-2", "scheduler-1"})
 		heals := map[msg.Node]func(){}
